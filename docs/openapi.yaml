@@ -5822,6 +5822,330 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/avatar:
+    get:
+      operationId: getAvatar
+      tags: [identities]
+      summary: Get a user's avatar
+      description: >-
+        Needs a signed-in client that may see the user's name.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: v
+          in: query
+          schema: {$ref: '#/components/schemas/ImageVersion'}
+          description: "Gives each version its own address, so that an open page loads it. The response is always the current image."
+        - name: If-None-Match
+          in: header
+          schema: {type: string}
+          description: "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the setting does not exist."
+        - name: Range
+          in: header
+          schema: {type: string}
+          description: "One range of bytes, such as `bytes=1000-`. A request for several ranges gets the whole file."
+        - name: If-Range
+          in: header
+          schema: {type: string}
+          description: "An ETag. If the file has another ETag, `Range` does not apply."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+            image/png:
+              schema: {type: string, format: binary}
+            image/jpeg:
+              schema: {type: string, format: binary}
+            image/gif:
+              schema: {type: string, format: binary}
+            image/webp:
+              schema: {type: string, format: binary}
+        "206":
+          description: Partial Content.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+            image/png:
+              schema: {type: string, format: binary}
+            image/jpeg:
+              schema: {type: string, format: binary}
+            image/gif:
+              schema: {type: string, format: binary}
+            image/webp:
+              schema: {type: string, format: binary}
+        "304":
+          description: Not Modified.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "416":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: setAvatar
+      tags: [identities]
+      summary: Set a user's avatar
+      description: >-
+        The body is a PNG, JPEG, GIF or WebP image of at most 64 KiB. Needs the same rights as a change of the full name.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: {type: string}
+            example: dark
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "507":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: removeAvatar
+      tags: [identities]
+      summary: Remove a user's avatar
+      description: >-
+        Succeeds also if the user has no avatar.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/logo:
+    get:
+      operationId: getLogo
+      tags: [settings]
+      summary: Get the site's logo
+      description: >-
+        Needs no authentication, even on a private server, because the sign-in page shows the logo.
+      security: []
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+            image/png:
+              schema: {type: string, format: binary}
+            image/jpeg:
+              schema: {type: string, format: binary}
+            image/gif:
+              schema: {type: string, format: binary}
+            image/webp:
+              schema: {type: string, format: binary}
+        "206":
+          description: Partial Content.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+            image/png:
+              schema: {type: string, format: binary}
+            image/jpeg:
+              schema: {type: string, format: binary}
+            image/gif:
+              schema: {type: string, format: binary}
+            image/webp:
+              schema: {type: string, format: binary}
+        "304":
+          description: Not Modified.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "416":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: setLogo
+      tags: [settings]
+      summary: Set the site's logo
+      description: >-
+        The body is a PNG, JPEG, GIF or WebP image of at most 64 KiB. Works also while uploads are turned off.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: {type: string}
+            example: dark
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "507":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: removeLogo
+      tags: [settings]
+      summary: Remove the site's logo
+      description: >-
+        Succeeds also if there is no logo.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -5859,6 +6183,10 @@ components:
       description: >-
         1 to 64 characters without white space, control or invisible characters; stored as NFC.
         Unique, ignoring case. "anonymous" is reserved.
+    ImageVersion:
+      type: integer
+      format: int64
+      description: The version of an avatar or of the logo. The field is absent if there is no image.
     Identity:
       type: object
       required: [uuid, login, name, created_at, modified_at, created_from]
@@ -5875,6 +6203,7 @@ components:
         email_verified: {const: true, description: "An admin has verified the address. Only one account can have a given address verified."}
         disabled: {const: true, description: "The user cannot authenticate."}
         admin: {const: true}
+        avatar: {$ref: '#/components/schemas/ImageVersion'}
         bot: {const: true, description: "Incoming webhooks can post as this account."}
         groups: {type: array, items: {type: string}, description: "The names of the user's groups. Present if the `groups` parameter is true."}
         has_password: {type: boolean, description: Present if the `has_password` parameter is true.}
@@ -6098,6 +6427,7 @@ components:
               uuid: {$ref: '#/components/schemas/Uuid'}
               login: {$ref: '#/components/schemas/Login'}
               name: {type: string}
+              avatar: {$ref: '#/components/schemas/ImageVersion'}
               muted: {const: true}
               moderator: {const: true}
               disabled: {const: true, description: Only with `status=true`.}
@@ -6146,6 +6476,7 @@ components:
       properties:
         name: {type: string}
         site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}
+        logo: {$ref: '#/components/schemas/ImageVersion'}
         address: {type: string, description: The option `address`. Absent if unset.}
         private: {type: boolean, description: Present if the server is private.}
         mail: {type: boolean, description: Present if the server can send e-mail.}
@@ -6652,7 +6983,11 @@ components:
           additionalProperties:
             type: object
             required: [login, name]
-            properties: {login: {type: string}, name: {type: string}, bot: {const: true}}
+            properties:
+              login: {type: string}
+              name: {type: string}
+              bot: {const: true}
+              avatar: {$ref: '#/components/schemas/ImageVersion'}
         next:
           type: [integer, 'null']
           format: int64
@@ -6713,6 +7048,7 @@ components:
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
         name: {type: string, description: "The title to show. It is empty for a deleted user."}
+        avatar: {$ref: '#/components/schemas/ImageVersion'}
         read: {type: integer, format: int64, description: "The user's read marker, or 0."}
         last: {type: integer, format: int64, description: "The ID of the newest message, or 0."}
         unread: {type: integer, maximum: 100, description: "Others' messages after the marker."}
@@ -7097,6 +7433,7 @@ components:
             - file_absent
             - app_absent
             - webhook_absent
+            - avatar_absent
             - claim_absent
             - credential_absent
             - reservation_absent

@@ -5,6 +5,7 @@
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "cluster/members/member.h"
+#include "http/files/avatar_routes.h"
 #include "http/files/download.h"
 #include "http/internal/control.h"
 #include "http/internal/node_port.h"
@@ -107,8 +108,9 @@ static int start(struct http_server *server, struct err *err) {
     server->signed_in = signed_in_open();
     server->mail_limits = mail_limits_open();
     server->webhook_posts = rate_table_open(INCOMING_POSTS_MAX, INCOMING_WINDOW_MS);
+    server->avatar_changes = rate_table_open(AVATAR_CHANGES_MAX, AVATAR_CHANGES_WINDOW_MS);
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
-        server->mail_limits == NULL || server->webhook_posts == NULL ||
+        server->mail_limits == NULL || server->webhook_posts == NULL || server->avatar_changes == NULL ||
         second_factors_init(&server->second_factors) != 0 || http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
@@ -283,6 +285,7 @@ void http_server_close(struct http_server *server) {
     push_close(server->push);
     mail_limits_close(server->mail_limits);
     rate_table_close(server->webhook_posts);
+    rate_table_close(server->avatar_changes);
     buf_free(&server->document);
     free(server->drain_mails);
     free(server->workers);

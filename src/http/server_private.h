@@ -41,8 +41,9 @@ struct http_server {
     struct push *push;
     struct invitations *invitations;
     struct mail_limits *mail_limits;
-    struct rate_table *webhook_posts; // limits the posts of each incoming webhook
-    _Atomic unsigned resets_pending;  // "forgot password" requests whose link is not stored yet
+    struct rate_table *webhook_posts;  // limits the posts of each incoming webhook
+    struct rate_table *avatar_changes; // limits the new avatars of each account
+    _Atomic unsigned resets_pending;   // "forgot password" requests whose link is not stored yet
     struct http_worker *workers;
     unsigned worker_count, workers_open;
     unsigned next_gate;

@@ -25,6 +25,8 @@ bool file_prepare_add(struct call *call);
 bool file_prepare_write(struct call *call);
 bool file_prepare_delete(struct call *call);
 bool uploads_prepare_delete(struct call *call);
+// Responds to a change of a file that has not succeeded, and returns STEP_OVER.
+enum step_result file_refuse_change(struct call *call);
 
 // --- file_lists.c --------------------------------------------------------------------------------------------
 

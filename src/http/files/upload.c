@@ -59,8 +59,7 @@ static bool has_succeeded(const struct answer *answer) {
     return answer->outcome == OUTCOME_DONE || answer->outcome == OUTCOME_REPEATED;
 }
 
-// Responds to a change that has not succeeded.
-static enum step_result refuse(struct call *call) {
+enum step_result file_refuse_change(struct call *call) {
     const struct proposal *proposal = &call->edit->proposal;
     const struct answer *answer = &proposal->answer;
     bool failed = answer->outcome == OUTCOME_FAILED;
@@ -140,7 +139,7 @@ static enum step_result step_respond_added(struct call *call) {
     const struct proposal *proposal = &call->edit->proposal;
     const struct uuid *id = &proposal->answer.account.uuid;
     struct file_header header;
-    if (!has_succeeded(&proposal->answer)) return refuse(call);
+    if (!has_succeeded(&proposal->answer)) return file_refuse_change(call);
     (void)file_header_decode(proposal->change.value, &header);
     call_begin_answer(call, &proposal->answer);
     call_put_location(call, "/v1/files/", id);
@@ -248,7 +247,7 @@ static enum step_result step_check_chunk(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
     // A recovery has set the cluster back since the previous chunk.
     if (answer->outcome == OUTCOME_VERSION) return refuse_gap(call, answer->received);
-    if (!has_succeeded(answer)) return refuse(call);
+    if (!has_succeeded(answer)) return file_refuse_change(call);
     upload->received = answer->received;
     return STEP_DONE;
 }
@@ -291,7 +290,7 @@ bool file_prepare_delete(struct call *call) {
 
 static enum step_result step_respond_deleted(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
-    if (!has_succeeded(answer)) return refuse(call);
+    if (!has_succeeded(answer)) return file_refuse_change(call);
     call_changed(call, answer);
     return STEP_OVER;
 }

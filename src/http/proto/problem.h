@@ -27,6 +27,7 @@
     X(NO_FILE, "file_absent", 404, "File not found")                                                         \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
     X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
+    X(NO_AVATAR, "avatar_absent", 404, "Avatar or logo not found")                                           \
     X(NO_CLAIM, "claim_absent", 404, "Claim rule not found")                                                 \
     X(NO_CREDENTIAL, "credential_absent", 404, "Credential not found")                                       \
     X(NO_RESERVATION, "reservation_absent", 404, "Reserved login not found")                                 \

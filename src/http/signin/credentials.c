@@ -517,7 +517,9 @@ bool permit_self_service(struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     // Users who remove their password lock themselves out, so that is treated like deleting the account.
     bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
-    if (change->kind != CHANGE_DELETE && (change->kind != CHANGE_MODIFY || sets_password)) return true;
+    bool edits_profile =
+        change->kind == CHANGE_AVATAR_PUT || (change->kind == CHANGE_MODIFY && !sets_password);
+    if (change->kind != CHANGE_DELETE && !edits_profile) return true;
     call_problem(call, PROBLEM_FORBIDDEN,
                  "on this server you can only change your password; ask an admin for other changes", NULL);
     return false;

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 from herald_harness import new_name, new_secret
+from herald_harness.avatars import avatar_path, png
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
@@ -54,6 +55,7 @@ def held(site):
     post(site, friend, f"with={user.login}", "in private")
     for path in f"/v1/activities/log.rooms/{message}/reactions/%F0%9F%91%8D", f"/v1/blocks/{friend.uuid}":
         assert site.request("PUT", path, user=user.basic).status == 204
+    assert site.request("PUT", avatar_path(user.uuid), png(), user=user.basic).status == 204
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
     authenticator = site.enrol(user)
@@ -251,6 +253,13 @@ def probe_blocks(site, held):
     return kept_if(response.status != 202)
 
 
+def probe_avatar(site, held):
+    account = owner(site, held)
+    response = site.request("GET", avatar_path(account["uuid"]), token=site.admin)
+    assert response.status == (200 if "avatar" in account else 404), response
+    return kept_if(response.body == png())
+
+
 HOLDINGS = {
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
     "Push subscriptions": probe_push,
@@ -267,6 +276,7 @@ HOLDINGS = {
     "User rooms": probe_user_rooms,
     "Reactions": probe_reactions,
     "Blocks": probe_blocks,
+    "Avatar": probe_avatar,
 }
 
 

@@ -16,6 +16,7 @@ PUBLIC = {"GET /openapi.yaml", "GET /v1/about", "GET /v1/features", "GET /health
 # These routes are part of signing in, so they need no credentials.
 SIGN_IN = {"POST /v1/challenges": 409, "POST /v1/resets": 202, "POST /v1/authorizations": 422}
 HOOK = {"POST /hooks/{secret}": 404}  # The URL is the credential.
+LOGO = {"GET /v1/logo": 404}  # The sign-in page shows the logo.
 # The server validates a body before it checks permissions, so each route gets a valid one.
 BODIES = {"NewIdentity": {"login": "visitor", "password": "long enough"}, "IdentityPatch": {"name": "Visitor"},
           "SignIn": {"login": "visitor", "password": "long enough"}, "NewGroup": {"name": "visitors"},
@@ -60,7 +61,8 @@ def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private
             with Http(private) as http:
                 answer = http.request(method.upper(), path.format(**values), body_of(operation))
             statuses[f"{method.upper()} {path}"] = answer.status
-    assert {route: status for route, status in statuses.items() if status != 401} == dict.fromkeys(PUBLIC, 200) | SIGN_IN | HOOK
+    expected = dict.fromkeys(PUBLIC, 200) | SIGN_IN | HOOK | LOGO
+    assert {route: status for route, status in statuses.items() if status != 401} == expected
     with Http(private) as http:
         assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
                                                    "stream_port", "stream_tls", *["private"] * private.has_switch}

@@ -8,6 +8,7 @@ from uuid import uuid4
 
 import pytest
 from herald_harness import admin, binary, control, eventually, new_name
+from herald_harness.avatars import LOGO, avatar_path, png
 from herald_harness.backlog import add_backlog, count_rows
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import upgrade
@@ -285,6 +286,23 @@ def write_webhooks(site):
     assert listed(site, "paused")["paused"]
 
 
+def refuse_avatars(site):
+    for path in avatar_path(site.add_user().uuid), LOGO:
+        for method, body in ("PUT", png()), ("DELETE", None):
+            refusal = site.request(method, path, body, token=site.admin)
+            assert refusal.status == 503 and "runs Herald 0.1.0" in refusal.json["detail"], refusal
+        assert site.request("GET", path, token=site.admin).code == "avatar_absent"
+
+
+def write_avatars(site):
+    kept, removed, deleted = (site.add_user() for _ in range(3))
+    assert site.request("PUT", "/v1/settings/herald.files.size", b"1GiB", token=site.admin).status < 300
+    for path in LOGO, *(avatar_path(user.uuid) for user in (kept, kept, removed, deleted)):
+        site.manage("PUT", path, png())
+    site.manage("DELETE", avatar_path(removed.uuid))
+    site.manage("DELETE", f"/v1/identities/{deleted.uuid}")
+
+
 FAMILIES = [write_accounts, write_settings, write_admin_tokens, write_groups, write_sessions, write_messages, write_applications,
             write_grants, write_suspension, write_credentials]
 
@@ -374,6 +392,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
             assert "runs Herald 0.1.0" in add_user_with_scrypt(Site(cluster.members[0], ADDRESS), "scrypt").json["detail"]
             write_privacy_at_an_old_node(cluster.members[0], cluster.members[2])
             refuse_names(cluster.members[0], cluster.members[2], home)
+            refuse_avatars(Site(cluster.members[0], ADDRESS))
         restart(cluster, upgraded)
     assert [cluster.told(number)["version"] for number in range(3)] == [new] * 3
     eventually(lambda: add_application_with_capitals(Site(cluster.members[2], ADDRESS))["ok"], "the name is accepted")
@@ -386,6 +405,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     assert add_user_with_scrypt(Site(cluster.members[2], ADDRESS), "scrypt").status == 201
     assert let_in(cluster.members[2], ("scrypt", PASSWORD))
     write_names(cluster.members[2], home)
+    write_avatars(Site(cluster.members[2], ADDRESS))
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201

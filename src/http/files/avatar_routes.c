@@ -1,0 +1,161 @@
+// Reads and changes avatars and the logo over HTTP. See avatar_routes.h.
+#include "http/files/avatar_routes.h"
+
+#include "auth/rate_table.h"
+#include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/directory/edit.h"
+#include "http/files/download.h"
+#include "http/files/file_routes.h"
+#include "http/server_private.h"
+#include "http/signin/credentials.h"
+#include "store/files/avatars.h"
+
+// --- reading -------------------------------------------------------------------------------------------------
+
+// Without access to the directory, users see their own name, their correspondents' and those of the members of their
+// groups. Returns 1 if the client may see the name of the account in the path, 0 if not, or -1.
+static int may_see_name(const struct call *call, struct store *store, struct err *err) {
+    struct account shown;
+    struct room_view view;
+    const struct room_ref conversation = {.uuid = call->target, .direct = true};
+    int found = store_find_uuid(store, &call->target, &shown, NULL, err);
+    if (found != 1) return found;
+    if (permit_readers(&call->worker->settings, call->asker, call_is_admins(call)) ||
+        uuid_equal(&call->target, &call->account.uuid))
+        return 1;
+    found = store_share_group(store, &call->account, &shown, err);
+    if (found != 0 || file_call_is_restricted(call)) return found;
+    found = store_room_view(store, &call->account.uuid, &conversation, &view, err);
+    return found == 1 ? view.number != ROOM_UNUSED : found;
+}
+
+static enum step_result step_send_avatar(struct call *call) {
+    struct store *store = worker_store(call->worker);
+    struct avatar avatar;
+    struct err err;
+    int found = may_see_name(call, store, &err);
+    if (found == 1) found = store_avatar(store, &call->target, &avatar, &err);
+    if (found == 0 && steps_catch_up(call)) return STEP_WAITING;
+    if (found < 0)
+        call_broken(call, &err);
+    else if (found == 0)
+        call_problem(call, PROBLEM_NO_AVATAR, "the user has no avatar, or you may not look up this user",
+                     NULL);
+    else
+        download_respond(call, &avatar.file, DOWNLOAD_REVALIDATE);
+    return STEP_OVER;
+}
+
+static const struct step avatar_read_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),       STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_send_avatar),
+};
+
+static void send_logo(struct call *call) {
+    struct avatar logo;
+    struct err err;
+    int found = store_avatar(worker_store(call->worker), LOGO_OWNER, &logo, &err);
+    if (found < 0)
+        call_broken(call, &err);
+    else if (found == 0)
+        call_problem(call, PROBLEM_NO_AVATAR, "this site has no logo; an admin can upload one", NULL);
+    else
+        download_respond(call, &logo.file, "no-cache");
+}
+
+// --- writing -------------------------------------------------------------------------------------------------
+
+// A route of the logo has no account in its path, so call->target is nil. These writes are idempotent, and need no key.
+static bool begin_change(struct call *call) {
+    if (call->route->who == WHO_OWNER && uuid_is_nil(&call->target)) {
+        call_problem(call, PROBLEM_NO_IDENTITY, "no account has the nil UUID; the logo is at /v1/logo", NULL);
+        return false;
+    }
+    if (!edit_new(call, CHANGE_AVATAR_PUT)) return false;
+    call->edit->proposal.change = (struct change){.kind = CHANGE_AVATAR_PUT, .member = call->target};
+    return permit_self_service(call);
+}
+
+// A removal is never limited, because it advances the revision at most once for each new avatar.
+static bool is_rate_limited(const struct call *call) {
+    return call->route->method == METHOD_PUT && !call_is_admins(call);
+}
+
+static bool put_image(struct call *call) {
+    if (!begin_change(call)) return false;
+    if (image_type_of(call->request->body) == NULL) {
+        call_problem(call, PROBLEM_MEDIA, "the body must be a PNG, JPEG, GIF or WebP image", NULL);
+        return false;
+    }
+    struct rate_table *changes = call->worker->server->avatar_changes;
+    uint64_t wait_ms =
+        is_rate_limited(call) ? rate_table_take(changes, &call->target, clock_monotonic_ms()) : 0;
+    if (wait_ms > 0) {
+        call_problem_wait(call, PROBLEM_WAIT,
+                          "you can change your avatar 20 times in an hour; try again later", wait_ms);
+        return false;
+    }
+    uuid_random(&call->edit->proposal.change.uuid);
+    call->edit->proposal.change.value = call->request->body;
+    return true;
+}
+
+static enum step_result step_respond(struct call *call) {
+    struct answer *answer = &call->edit->proposal.answer;
+    // A removal without an effect is not the replay of an earlier request.
+    if (answer->outcome == OUTCOME_REPEATED) answer->outcome = OUTCOME_DONE;
+    // Clients repeat a request that has not reached the log.
+    if (answer->outcome == OUTCOME_FAILED && is_rate_limited(call))
+        rate_table_refund(call->worker->server->avatar_changes, &call->target);
+    if (answer->outcome != OUTCOME_DONE && answer->outcome != OUTCOME_ABSENT) return file_refuse_change(call);
+    call_changed(call, answer);
+    return STEP_OVER;
+}
+
+static const struct step write_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
+    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+};
+
+// --- the routes ----------------------------------------------------------------------------------------------
+
+#define AVATAR "/v1/identities/{uuid}/avatar"
+#define LOGO   "/v1/logo"
+#define IMAGE  "The body is a PNG, JPEG, GIF or WebP image of at most 64 KiB. "
+
+static const struct route routes[] = {
+    {METHOD_GET, AVATAR, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .steps = avatar_read_steps, .limited = true,
+     .query = "v", .headers = "If-None-Match Range If-Range", .operation = "getAvatar", .tag = "identities",
+     .summary = "Get a user's avatar", .about = "Needs a signed-in client that may see the user's name.",
+     .gives = "200 FileContents,206 FileContents,304,404,416"},
+    {METHOD_PUT, AVATAR, WHO_OWNER, TAKES_BYTES, AVATAR_MAX, .prepare = put_image, .steps = write_steps,
+     .operation = "setAvatar", .tag = "identities", .summary = "Set a user's avatar",
+     .about = IMAGE "Needs the same rights as a change of the full name.", .body = "Value",
+     .gives = "204,404,415,507"},
+    {METHOD_DELETE, AVATAR, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = begin_change, .steps = write_steps,
+     .operation = "removeAvatar", .tag = "identities", .summary = "Remove a user's avatar",
+     .about = "Succeeds also if the user has no avatar.", .gives = "204,404"},
+
+    {METHOD_GET, LOGO, WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = send_logo, .query = "v",
+     .headers = "If-None-Match Range If-Range", .operation = "getLogo", .tag = "settings",
+     .summary = "Get the site's logo",
+     .about = "Needs no authentication, even on a private server, because the sign-in page shows the logo.",
+     .gives = "200 FileContents,206 FileContents,304,400,404,416,503"},
+    {METHOD_PUT, LOGO, WHO_ADMIN, TAKES_BYTES, AVATAR_MAX, .prepare = put_image, .steps = write_steps,
+     .operation = "setLogo", .tag = "settings", .summary = "Set the site's logo",
+     .about = IMAGE "Works also while uploads are turned off.", .body = "Value", .gives = "204,415,507"},
+    {METHOD_DELETE, LOGO, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = begin_change, .steps = write_steps,
+     .operation = "removeLogo", .tag = "settings", .summary = "Remove the site's logo",
+     .about = "Succeeds also if there is no logo.", .gives = "204"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"v", "query", "{$ref: '#/components/schemas/ImageVersion'}",
+     "Gives each version its own address, so that an open page loads it. The response is always the current "
+     "image."},
+    {0},
+};
+
+const struct api_section avatars_api = {routes, sizeof routes / sizeof routes[0], parameters, NULL, NULL};
