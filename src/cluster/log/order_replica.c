@@ -27,6 +27,7 @@ static void read_settings(struct replica *replica) {
     atomic_store(&replica->is_private, store_is_private(replica->store, NULL) != 0);
     if (store_room_settings(replica->store, &settings, NULL) != 0) return;
     if (replica->order->encodes) replica->message_rate = settings.rate;
+    if (replica->order->encodes) replica->upload_rate = settings.files.rate;
     atomic_store(&replica->stream_off, !settings.public_stream);
 }
 

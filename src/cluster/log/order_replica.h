@@ -65,6 +65,7 @@ struct replica {
     uint64_t last_message; // the highest message ID at the last commit
     uint64_t sessions;     // the number of sessions, links and grants at the last commit
     uint64_t message_rate; // bytes of room messages per second that this node accepts; 0 if unlimited
+    uint64_t upload_rate;  // the same for uploads
     uint8_t process[BATCH_PROCESS];
     uint64_t number;       // number of the last batch
     struct batch *waiting; // own batches with unanswered proposals, oldest first

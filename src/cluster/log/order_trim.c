@@ -81,10 +81,12 @@ uint64_t trim_to(struct trim *trim, const struct trim_settings *settings, const 
     uint64_t bytes = journal->written;
     if (count == 0 || count > TRIM_MEMBERS) return 0;
     mark(trim, settings, journal->revision, bytes, now_ms);
-    uint64_t far = revision_before(trim, bytes, settings->keep_bytes, now_ms, UINT64_MAX);
+    bool crowded = settings->crowded_bytes > 0 && journal->used > settings->crowded_bytes;
+    uint64_t far =
+        revision_before(trim, bytes, settings->keep_bytes, now_ms, crowded ? settings->away_ms : UINT64_MAX);
     // Rule 5: keep the most recent entries.
     uint64_t to = revision_before(trim, bytes, settings->keep_bytes, now_ms, settings->keep_ms);
-    if (settings->crowded_bytes > 0 && journal->used > settings->crowded_bytes) to = journal->revision;
+    if (crowded) to = journal->revision;
     uint64_t majority = of_majority(members, count);
     for (size_t i = 0; i < count; i++) {
         const struct trim_member *member = &members[i];

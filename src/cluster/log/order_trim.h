@@ -7,7 +7,8 @@
 //  2. Entries that a majority of the voters has not yet synced are always kept. Standbys do not count, so a
 //     dead standby cannot fill the log.
 //  3. Entries that an online node lacks are kept, unless it is more than `keep_bytes` behind. Such a node
-//     must download a snapshot.
+//     must download a snapshot. While the log exceeds `crowded_bytes`, so must a node that is `away_ms` behind, because
+//     uploads pause before a new coordinator has counted `keep_bytes`.
 //  4. While a node downloads a snapshot, the entries after it are kept, until the log exceeds `most_bytes`.
 //  5. The entries of the last `keep_ms` are kept, up to `keep_bytes`, so that a brief outage needs no
 //     snapshot. This rule is suspended while the log exceeds `crowded_bytes`, which can happen because each

@@ -11,9 +11,7 @@
 #include "cluster/log/propose.h"
 
 #include "base/log.h"
-#include "cluster/log/order_watch.h"
 #include "cluster/log/propose_private.h"
-#include "cluster/log/propose_space.h"
 #include "net/thread.h"
 #include "store/checkpoint.h"
 #include "store/directory/cache.h"
@@ -35,7 +33,7 @@
 #define WARM_AFTER_US    5000               // without a proposal: then accounts are read into memory,
 #define WARM_PAGE        256                // so many before a proposal is looked for again
 #define TIDY_AFTER_US    1000000            // without a change: then the index of names is tidied
-#define SPACE_WARNING_US 60000000           // between two warnings that room messages are refused
+#define SPACE_WARNING_US 60000000           // between two warnings that messages or uploads are refused
 #define CLOSE_MS         2000u              // for the others to answer before the end
 
 static uint64_t now_us(void) {
@@ -95,6 +93,10 @@ static uint64_t available(const struct proposer *proposer) {
     return queue_available(&proposer->queue, now_us());
 }
 
+static uint64_t gathered(const struct proposer *proposer) {
+    return queue_gathered(&proposer->queue, now_us());
+}
+
 // Waits until so many are in the queue, until there is news, or until then.
 static void wait_for(struct proposer *proposer, uint64_t wanted, uint64_t until_us) {
     int rc = 0;
@@ -133,7 +135,7 @@ static void wait_warming(struct proposer *proposer, uint64_t until_us) {
 static bool gather(struct proposer *proposer) {
     uint64_t now = now_us(), until = proposer->gather_us > 0 ? proposer->gather_us : now + proposer->pause_us;
     proposer->gather_us = 0;
-    uint64_t waiting = available(proposer);
+    uint64_t waiting = gathered(proposer);
     if (waiting == 0 || waiting >= proposer->together || proposer->closing) return true;
     if (now >= until) return true;
     wait_for(proposer, proposer->together, until);
@@ -145,7 +147,9 @@ static bool gather(struct proposer *proposer) {
 static struct proposal *take_batch(struct proposer *proposer) {
     proposer->queue.clock = proposer->replica.clock;
     struct proposal_list batch = queue_take_batch(&proposer->queue, now_us());
-    // An iteration that only handles events of the log keeps the expected batch size.
+    // A chunk does not count, or the next message would wait for another chunk.
+    if (batch.last && proposal_is_upload(batch.last)) batch.count--;
+    // An iteration that only handles events of the log or a chunk keeps the expected batch size.
     if (batch.count > 0) proposer->together = batch.count;
     return batch.first;
 }
@@ -153,7 +157,7 @@ static struct proposal *take_batch(struct proposer *proposer) {
 // Who has come meanwhile is of the same company.
 static void note_pace(struct proposer *proposer, uint64_t took_us) {
     pthread_mutex_lock(&proposer->mutex);
-    proposer->together += available(proposer);
+    proposer->together += gathered(proposer);
     if (proposer->together > BATCH_CHANGES) proposer->together = BATCH_CHANGES;
     pthread_mutex_unlock(&proposer->mutex);
     proposer->pause_us = took_us / 2 < PAUSE_MAX_US ? took_us / 2 : PAUSE_MAX_US;
@@ -171,7 +175,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
     bool ready = replica_ready(&proposer->replica);
     pthread_mutex_lock(&proposer->mutex);
     struct propose_queue *queue = &proposer->queue;
-    queue_set_rate(queue, proposer->replica.message_rate);
+    queue_set_rates(queue, proposer->replica.message_rate, proposer->replica.upload_rate);
     again_us = earlier(again_us, queue_throttled_until(queue, now_us()));
     again_us = earlier(again_us, marker_queue_due(&proposer->markers));
     if (ready)
@@ -180,7 +184,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
         wait_for(proposer, queue_length(queue) > 0 ? UINT64_MAX : 1,
                  earlier(again_us, queue_next_expiry(queue, REPLICA_FATE_MS * 1000)));
     struct turn turn = {.closing = proposer->closing};
-    if (turn.closing) queue_set_rate(queue, 0);
+    if (turn.closing) queue_set_rates(queue, 0, 0);
     if (turn.closing || marker_queue_due(&proposer->markers) <= now_us())
         marker_queue_release(&proposer->markers, queue, now_us());
     if (ready) {
@@ -289,12 +293,38 @@ static void refuse_outdated(struct proposer *proposer, struct proposal **batch) 
     }
 }
 
-// Passes a batch to the replica, without the messages for which there is no space.
+// Uploads can fill the log between two measurements, so the batches that were applied since the last one count too.
+static uint64_t estimate_log_size(struct proposer *proposer) {
+    uint64_t growth = proposer->replica.bytes - atomic_load(&proposer->log_measured_at);
+    return atomic_load(&proposer->log_bytes) + growth;
+}
+
+// Removes the batch's chunk and fails it, if there is no space for it.
+static void refuse_upload(struct proposer *proposer, struct proposal **batch, uint64_t began_us) {
+    struct err err;
+    while (*batch && !proposal_is_upload(*batch)) batch = &(*batch)->next;
+    struct proposal *chunk = *batch;
+    if (!chunk) return;
+    pthread_mutex_lock(&proposer->mutex);
+    const struct cluster_space space = proposer->space;
+    pthread_mutex_unlock(&proposer->mutex);
+    uint64_t log_bytes = estimate_log_size(proposer);
+    if (space_permit_upload(&chunk->change, proposer->replica.store, &space, log_bytes, &err) == 0) return;
+    if (began_us >= proposer->upload_warning_us) {
+        log_warn(L_MSG("uploads are refused"), L_STR("why", err.text));
+        proposer->upload_warning_us = began_us + SPACE_WARNING_US;
+    }
+    *batch = NULL;
+    fail(proposer, chunk, err.code, err.text);
+}
+
+// Passes a batch to the replica, without the messages and the chunk for which there is no space.
 static void submit(struct proposer *proposer, struct proposal *batch, uint64_t began_us) {
     struct replica *replica = &proposer->replica;
     const char *why;
     for (struct proposal *p = batch; p; p = p->next) p->waited_us = began_us - p->proposed_us;
     refuse_outdated(proposer, &batch);
+    refuse_upload(proposer, &batch, began_us);
     struct proposal *refused =
         space_take_refused(&batch, replica->store, atomic_load(&proposer->log_bytes), &why);
     if (refused && began_us >= proposer->space_warning_us) {
@@ -316,7 +346,8 @@ static uint64_t take_turn(struct proposer *proposer, const struct turn *turn) {
     run_task(proposer);
     struct proposal *answered = replica_step(replica, began_us / 1000, &again_ms);
     proposer->warming |= proposer->cache && proposer_clock(proposer) != before;
-    if (answered) note_pace(proposer, now_us() - answered->proposed_us - answered->waited_us);
+    if (answered && !proposal_is_upload(answered))
+        note_pace(proposer, now_us() - answered->proposed_us - answered->waited_us);
     answer(proposer, answered);
     if (turn->stale) fail(proposer, turn->stale, ERR_BUSY, replica_trouble(replica));
     if (!turn->closing) tidy(proposer, proposer_clock(proposer) != before);
@@ -414,46 +445,6 @@ void proposer_news(void *context) {
     wake(proposer);
 }
 
-void proposer_keep_time(struct proposer *proposer, bool keeps) {
-    if (atomic_exchange(&proposer->replica.keeps_time, keeps) != keeps) proposer_news(proposer);
-}
-
-void proposer_compare(struct proposer *proposer) {
-    atomic_store(&proposer->replica.compares, true);
-    proposer_news(proposer);
-}
-
-struct store *proposer_moment(struct proposer *proposer) {
-    return atomic_exchange(&proposer->replica.moment, NULL);
-}
-
-void proposer_agree(struct proposer *proposer, uint8_t level, const char *why) {
-    pthread_mutex_lock(&proposer->mutex);
-    (void)snprintf(proposer->older, sizeof proposer->older, "%s", why);
-    pthread_mutex_unlock(&proposer->mutex);
-    atomic_store(&proposer->level, level);
-    atomic_store(&proposer->knows_level, true);
-}
-
-void proposer_note_log_size(struct proposer *proposer, uint64_t bytes) {
-    atomic_store(&proposer->log_bytes, bytes);
-}
-
-void proposer_note_time(struct proposer *proposer, uint64_t wall_ms) {
-    atomic_store(&proposer->ids.others_ms, wall_ms);
-}
-
-bool proposer_supports(struct proposer *proposer, uint8_t level, char why[PROPOSER_WHY]) {
-    if (level <= atomic_load(&proposer->level)) return true;
-    pthread_mutex_lock(&proposer->mutex);
-    (void)snprintf(why, PROPOSER_WHY, "%s",
-                   proposer->older[0] != '\0'
-                       ? proposer->older
-                       : "the Herald versions of the other nodes are not known yet; try again");
-    pthread_mutex_unlock(&proposer->mutex);
-    return false;
-}
-
 // Of what is older whoever proposes it has asked (proposer_may).
 static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
     char why[PROPOSER_WHY];
@@ -529,11 +520,11 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
         if (first) proposer_news(proposer);
         return;
     }
-    if (!queue_admits(&proposer->queue, proposal)) {
+    const char *refusal = queue_refusal(&proposer->queue, proposal);
+    if (refusal) {
         pthread_mutex_unlock(&proposer->mutex);
         proposal->waited_us = 0;
-        fail(proposer, proposal, ERR_BUSY,
-             "64 MiB of room messages are waiting to be stored; try again later");
+        fail(proposer, proposal, ERR_BUSY, refusal);
         return;
     }
     queue_add(&proposer->queue, proposal);
@@ -562,15 +553,6 @@ void proposer_close(struct proposer *proposer) {
     int errnum = pthread_join(proposer->thread, NULL);
     assert(errnum == 0);
     free_proposer(proposer);
-}
-
-struct watch *proposer_watch(struct proposer *proposer, struct mailbox *mailbox, watch_callback *callback,
-                             void *context) {
-    return watches_add(proposer->replica.watches, mailbox, callback, context);
-}
-
-void proposer_unwatch(struct proposer *proposer, struct watch *watch) {
-    watches_remove(proposer->replica.watches, watch);
 }
 
 // --- repeats -----------------------------------------------------------------------------------------------

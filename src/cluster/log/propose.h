@@ -32,7 +32,7 @@ struct proposal {
     uint64_t waited_us, committed_us; // before its batch began; from there until the batch was durable
     struct proposal *next;            // the proposer's
     uint64_t proposed_us;             // the proposer's
-    uint64_t place, due_ms;           // the proposer's: order_replica.h
+    uint64_t place, due_ms;           // the proposer's: order_replica.h, propose_queue.h
 };
 
 struct proposer;
@@ -128,6 +128,11 @@ uint64_t proposer_ended(struct proposer *proposer);
 bool proposer_is_private(struct proposer *proposer);
 // While `hold` is true, proposer_is_private returns true whatever the database says. Any thread may call this.
 void proposer_hold_private(struct proposer *proposer, bool hold);
+
+// --- uploads ----------------------------------------------------------------------------------------------
+// The changes of the queue FILES are applied in the order in which their `member` proposed them. A refused one has
+// OUTCOME_FAILED with ERR_LIMIT if a node's disk is short of space (propose_space.h). It has ERR_BUSY if its queue or
+// the replicated log is full, or without quorum. The chunks behind a refused chunk can still be applied.
 
 // --- watching ---------------------------------------------------------------------------------------------
 // Whoever was let in as this account, or by this admin token, before that change must go: renamed, given a

@@ -6,6 +6,7 @@
 #include "cluster/log/propose_ids.h"
 #include "cluster/log/propose_index.h"
 #include "cluster/log/propose_queue.h"
+#include "cluster/log/propose_space.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -22,6 +23,7 @@ struct proposer {
     uint64_t warmed;                        // the accounts created up to this revision have been offered
     uint64_t tidy_us;                       // when to tidy the search index; UINT64_MAX if it is tidy
     uint64_t space_warning_us;              // earliest next warning about a shortage of space
+    uint64_t upload_warning_us;             // the same for uploads
     uint64_t together, pause_us, gather_us; // how long to wait for a larger batch; see gather
     bool warming;                           // some accounts may not have been offered to the cache yet
     bool failing;                           // `trouble` is not empty
@@ -31,6 +33,7 @@ struct proposer {
     pthread_cond_t filled; // signalled when `wanted` is reached, and for `news` and `closing`
     struct propose_queue queue;
     struct marker_queue markers;
+    struct cluster_space space;
     uint64_t wanted;     // number of proposals that the storage thread waits for; 0 if it is not waiting
     struct task *task;   // work for the storage thread that another thread waits for, or NULL
     pthread_cond_t done; // signalled when the task has ended
@@ -42,6 +45,7 @@ struct proposer {
     _Atomic uint8_t level;
     _Atomic bool knows_level;
     _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
-    _Atomic uint64_t log_bytes;     // see proposer_note_log_size
-    _Atomic uint64_t busy_since_ms; // monotonic time at which the current turn began, or 0 between turns
+    _Atomic uint64_t log_bytes;       // see proposer_note_log_size
+    _Atomic uint64_t log_measured_at; // `replica.bytes` at the time of that measurement
+    _Atomic uint64_t busy_since_ms;   // monotonic time at which the current turn began, or 0 between turns
 };

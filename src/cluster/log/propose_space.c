@@ -1,10 +1,15 @@
-// Refuses room messages while storage is short of space. See propose_space.h.
+// Refuses room messages and uploads while storage is short of space. See propose_space.h.
 #include "cluster/log/propose_space.h"
 
+#include "cluster/log/propose_queue.h"
 #include "store/backup/image.h"
+#include "wire/file_change.h"
+
+// --- room messages ----------------------------------------------------------------------------------------
 
 static bool stores_body(const struct proposal *proposal) {
-    return change_is_bulky(proposal->change.kind) && proposal->change.value.len > 0;
+    return change_is_bulky(proposal->change.kind) && proposal->change.value.len > 0 &&
+           !proposal_is_upload(proposal);
 }
 
 static const char *find_shortage(struct store *store, uint64_t log_bytes, uint64_t new_bytes) {
@@ -36,4 +41,41 @@ struct proposal *space_take_refused(struct proposal **batch, struct store *store
         end = &p->next;
     }
     return refused;
+}
+
+// --- uploads ----------------------------------------------------------------------------------------------
+
+// A chunk counts only with its own bytes, so that an upload that was admitted can finish.
+static int count_needed_bytes(const struct change *change, struct store *store, uint64_t *bytes,
+                              struct err *err) {
+    struct file_header header;
+    *bytes = change->value.len;
+    if (change->kind != CHANGE_FILE_ADD || !file_header_decode(change->value, &header)) return 0;
+    if (store_unwritten_bytes(store, bytes, err) != 0) return -1;
+    *bytes += header.size;
+    return 0;
+}
+
+static int check_disk(const struct file_space *space, const char *node, uint64_t bytes, struct err *err) {
+    if (file_space_spare(space) >= (int64_t)bytes) return 0;
+    return err_set(
+        err, ERR_LIMIT,
+        "%s%s has no disk space for this file, because it keeps 1 GiB plus three times the size of "
+        "its database free; delete some files, or ask an admin to free disk space",
+        node[0] ? "node " : "the server", node);
+}
+
+int space_permit_upload(const struct change *change, struct store *store, const struct cluster_space *cluster,
+                        uint64_t log_bytes, struct err *err) {
+    uint64_t bytes;
+    if (change->value.len == 0) return 0; // It removes an avatar or the logo.
+    const struct file_space own = store_file_space(store);
+    if (count_needed_bytes(change, store, &bytes, err) != 0 ||
+        check_disk(&own, cluster->own_name, bytes, err) != 0 ||
+        check_disk(&cluster->other, cluster->other_name, bytes, err) != 0)
+        return -1;
+    if (log_bytes <= SPACE_UPLOAD_LOG_BYTES) return 0;
+    return err_set(err, ERR_BUSY,
+                   "the replicated log exceeds 256 MiB, so uploads are paused until it has been compacted; "
+                   "try again later");
 }

@@ -1,14 +1,39 @@
-// Refuses room messages while storage is short of space, so that chat can never stop account changes.
+// Refuses writes while storage is short of space. Uploads are refused long before room messages, so that they never
+// stop the chat. Messages are refused before the disk or etcd is full, so that chat never stops account changes.
 // Deletions and read markers are always accepted.
+//
+// Only the proposing node decides this, because applying a change must not depend on a node's disk.
 #pragma once
 
 #include "cluster/log/propose.h"
+#include "store/files/file_space.h"
 
-// Messages are refused while etcd's database uses more than this. Its quota is 1 GiB.
-#define SPACE_LOG_BYTES (384u << 20)
+// Uploads and messages are refused while etcd's database uses more than this. Its quota is 1 GiB.
+#define SPACE_UPLOAD_LOG_BYTES (256u << 20)
+#define SPACE_LOG_BYTES        (384u << 20)
 
 // If space is short, removes the proposals that would store a message body from the list *batch, and returns
 // them with *why set to the cause and its remedy. Otherwise returns NULL. `log_bytes` is the size of the
 // replicated log, or 0 on a single server. Call it on the storage thread, outside a transaction.
 struct proposal *space_take_refused(struct proposal **batch, struct store *store, uint64_t log_bytes,
                                     const char **why);
+
+#define SPACE_NAME_SIZE 64
+
+struct cluster_space {              // It is all zeros on a single server.
+    char own_name[SPACE_NAME_SIZE]; // of this node
+    char
+        other_name[SPACE_NAME_SIZE]; // Among the other online nodes, this node has the least space for files.
+    struct file_space other;         // what that node has reported
+};
+// Tells the proposer about the other nodes' disks. Any thread may call this.
+void proposer_note_space(struct proposer *proposer, const struct cluster_space *space);
+
+// Checks a proposal of the queue FILES, on the storage thread. Returns 0 if it may be written. Otherwise returns -1
+// with one of these error codes:
+//   ERR_LIMIT    The disk of this node or of another online node would be short of space (store/files/file_space.h).
+//                A new file counts with its declared size, plus the bytes that unfinished uploads have yet to write.
+//   ERR_BUSY     `log_bytes` is above SPACE_UPLOAD_LOG_BYTES.
+//   another one  The database cannot be read.
+int space_permit_upload(const struct change *change, struct store *store, const struct cluster_space *cluster,
+                        uint64_t log_bytes, struct err *err);

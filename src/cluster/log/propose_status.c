@@ -1,10 +1,13 @@
-// Reports the state of the storage thread to other threads. See propose.h.
+// Lets other threads read the state of the storage thread, and tell it about the cluster. See propose.h.
 #include "cluster/log/propose_private.h"
 
 #include "base/clock.h"
+#include "cluster/log/order_watch.h"
 #include "store/damage.h"
 
 #include <stdio.h>
+
+// --- reading ----------------------------------------------------------------------------------------------
 
 bool proposer_may(struct proposer *proposer, enum change_kind kind) {
     return batch_level_of(kind) <= atomic_load(&proposer->level);
@@ -107,4 +110,62 @@ void proposer_counts(struct proposer *proposer, struct proposer_counts *counts) 
     counts->batches = atomic_load_explicit(&proposer->replica.batches, memory_order_relaxed);
     for (int i = 0; i <= OUTCOME_UNKNOWN; i++)
         counts->outcomes[i] = atomic_load_explicit(&proposer->outcomes[i], memory_order_relaxed);
+}
+
+struct watch *proposer_watch(struct proposer *proposer, struct mailbox *mailbox, watch_callback *callback,
+                             void *context) {
+    return watches_add(proposer->replica.watches, mailbox, callback, context);
+}
+
+void proposer_unwatch(struct proposer *proposer, struct watch *watch) {
+    watches_remove(proposer->replica.watches, watch);
+}
+
+// --- the cluster ------------------------------------------------------------------------------------------
+
+void proposer_keep_time(struct proposer *proposer, bool keeps) {
+    if (atomic_exchange(&proposer->replica.keeps_time, keeps) != keeps) proposer_news(proposer);
+}
+
+void proposer_compare(struct proposer *proposer) {
+    atomic_store(&proposer->replica.compares, true);
+    proposer_news(proposer);
+}
+
+struct store *proposer_moment(struct proposer *proposer) {
+    return atomic_exchange(&proposer->replica.moment, NULL);
+}
+
+void proposer_agree(struct proposer *proposer, uint8_t level, const char *why) {
+    pthread_mutex_lock(&proposer->mutex);
+    (void)snprintf(proposer->older, sizeof proposer->older, "%s", why);
+    pthread_mutex_unlock(&proposer->mutex);
+    atomic_store(&proposer->level, level);
+    atomic_store(&proposer->knows_level, true);
+}
+
+void proposer_note_log_size(struct proposer *proposer, uint64_t bytes) {
+    atomic_store(&proposer->log_bytes, bytes);
+    atomic_store(&proposer->log_measured_at, atomic_load(&proposer->replica.bytes));
+}
+
+void proposer_note_space(struct proposer *proposer, const struct cluster_space *space) {
+    pthread_mutex_lock(&proposer->mutex);
+    proposer->space = *space;
+    pthread_mutex_unlock(&proposer->mutex);
+}
+
+void proposer_note_time(struct proposer *proposer, uint64_t wall_ms) {
+    atomic_store(&proposer->ids.others_ms, wall_ms);
+}
+
+bool proposer_supports(struct proposer *proposer, uint8_t level, char why[PROPOSER_WHY]) {
+    if (level <= atomic_load(&proposer->level)) return true;
+    pthread_mutex_lock(&proposer->mutex);
+    (void)snprintf(why, PROPOSER_WHY, "%s",
+                   proposer->older[0] != '\0'
+                       ? proposer->older
+                       : "the Herald versions of the other nodes are not known yet; try again");
+    pthread_mutex_unlock(&proposer->mutex);
+    return false;
 }

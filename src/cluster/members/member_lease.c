@@ -18,12 +18,13 @@ static bool may_lease(const struct member *member, const struct roster_member *r
 }
 
 // Returns true if the report differs from that of the previous call. `applied` is ignored, because `synced` follows
-// it within a second, and each batch would otherwise cause two reports.
+// it within a second, and each batch would otherwise cause two reports. needs_repeat judges the time and the space.
 static bool note_content(struct report_lease *lease, struct roster_member report) {
     const struct secret_key none = {0};
     struct secret_digest before = lease->written;
     struct buf text = {0};
     report.wall_ms = report.applied = 0;
+    report.space = (struct file_space){0};
     int rc = roster_write_report(&report, &text);
     secret_digest(&none, buf_str(&text), &lease->written);
     buf_free(&text);
@@ -42,6 +43,9 @@ static bool needs_repeat(const struct member *member, const struct roster_member
     // other nodes have taken this node for dead.
     if (own->report < own->record || own->report < roster->coordinator_since) return true;
     if (llabs((long long)(report->wall_ms - own->wall_ms)) > CLOCK_JUMP_MS) return true;
+    if (space_has_drifted(&own->space, &report->space)) return true;
+    // etcd counts compacted entries as used until later writes release their pages, and paused uploads write nothing.
+    if (coordinates && member_log_is_large(member)) return true;
     if (member->slow.writes > 0 && member->slow.writes < MEMBER_SLOW_WRITES) return true;
     return now_ms - member->lease.written_ms >= (coordinates ? LEASE_COORDINATOR_REPEAT_MS : LEASE_REPEAT_MS);
 }

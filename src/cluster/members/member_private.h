@@ -10,6 +10,7 @@
 #include "cluster/members/member_lease.h"
 #include "cluster/members/member_problems.h"
 #include "cluster/members/member_requests.h"
+#include "cluster/members/member_space.h"
 #include "cluster/members/member_start.h"
 #include "cluster/members/recover.h"
 #include "etcd/child.h"

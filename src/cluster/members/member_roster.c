@@ -119,6 +119,9 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->knows_leases = read_number(value, "leases") == 1;
     member->level = (unsigned)read_number(value, "level");
     member->number = read_number(value, "number");
+    member->space = (struct file_space){.is_known = value_member(value, "free") != NULL,
+                                        .free = read_number(value, "free"),
+                                        .database = read_number(value, "database")};
     (void)read_text(value, "url", member->url, sizeof member->url);
     (void)read_text(value, "trouble", member->trouble, sizeof member->trouble);
     read_problems(value, member);
@@ -259,6 +262,11 @@ static int write_problems(const struct roster_member *member, struct buf *out) {
     return rc;
 }
 
+static int write_space(const struct file_space *space, struct buf *out) {
+    if (!space->is_known) return 0;
+    return buf_printf(out, ",\"free\":%" PRIu64 ",\"database\":%" PRIu64, space->free, space->database);
+}
+
 int roster_write_report(const struct roster_member *member, struct buf *out) {
     return buf_printf(out,
                       "{\"applied\":%" PRIu64 ",\"synced\":%" PRIu64 ",\"holds\":%" PRIu64
@@ -268,9 +276,9 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
                       member->ready, member->unfit, member->level, member->number, member->roll.schema,
                       member->roll.moment) |
            buf_printf(out, ",\"leases\":1,\"time\":%" PRIu64, member->wall_ms) | write_problems(member, out) |
-           write_text(out, "digest", member->roll.digest) | write_text(out, "http", member->http) |
-           write_text(out, "stream", member->stream) | write_text(out, "server", member->server) |
-           write_text(out, "version", member->version) |
+           write_space(&member->space, out) | write_text(out, "digest", member->roll.digest) |
+           write_text(out, "http", member->http) | write_text(out, "stream", member->stream) |
+           write_text(out, "server", member->server) | write_text(out, "version", member->version) |
            (member->url[0] ? write_text(out, "url", member->url) : 0) |
            (member->trouble[0] ? write_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }

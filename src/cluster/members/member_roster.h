@@ -14,6 +14,7 @@
 #include "base/problem_list.h"
 #include "base/secret.h"
 #include "etcd/etcd.h"
+#include "store/files/file_space.h"
 #include "store/journal.h"
 #include "wire/message.h"
 
@@ -71,8 +72,9 @@ struct roster_member {
     uint64_t wall_ms;     // its Unix time (member_advance_clocks); 0 for an older node
     char url[ROSTER_URL]; // its option `address`; known only if wall_ms is not 0
     struct roster_roll roll;
-    uint64_t lease_term; // etcd's Raft term in which the report got its lease; 0 if it has no lease
-    bool knows_leases;   // It counts other nodes with a lease as online. Older releases do not.
+    struct file_space space; // It is not known for an older node.
+    uint64_t lease_term;     // etcd's Raft term in which the report got its lease; 0 if it has no lease
+    bool knows_leases;       // It counts other nodes with a lease as online. Older releases do not.
     bool ready;
     bool unfit; // its etcd should not lead, because its disk is slow or etcd is not running
     bool odd;   // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)

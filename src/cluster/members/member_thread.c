@@ -10,7 +10,6 @@
 #include "base/secret.h"
 #include "cluster/log/order.h"
 #include "cluster/log/order_batch.h"
-#include "cluster/log/propose_space.h"
 #include "cluster/members/member_actions.h"
 #include "cluster/members/recover_compare.h"
 #include "net/thread.h"
@@ -22,15 +21,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ROOM_MS       10000u     // minimum interval between attempts to free space in etcd
-#define MEASURE_BYTES (1u << 20) // growth of the replicated log after which its size is measured again
-#define TRY_MS        10000u     // time without quorum before a local etcd that was given up is restarted
-
-static const struct trim_settings trims = {.away_ms = 60000,
-                                           .keep_ms = 3600000,
-                                           .keep_bytes = 128u << 20,
-                                           .crowded_bytes = 320u << 20,
-                                           .most_bytes = 512u << 20};
+#define ROOM_MS 10000u // minimum interval between attempts to free space in etcd
+#define TRY_MS  10000u // time without quorum before a local etcd that was given up is restarted
 
 static const struct roster_member *own_of(const struct member *member) {
     return roster_find(&member->view.roster, member->state.id);
@@ -245,19 +237,10 @@ static void note_time(const struct member *member, struct proposer *proposer) {
     proposer_note_time(proposer, latest != NULL ? latest->wall_ms : 0);
 }
 
-// Tells the proposer how large the replicated log is, so that it can refuse room messages. An idle node does not
-// ask etcd again unless the log is too large.
-static void measure_log(struct member *member, struct proposer *proposer) {
-    struct etcd_state state;
-    struct err err;
-    uint64_t applied;
-    (void)proposer_revision(proposer, &applied);
-    bool fits = member->log_size.used > 0 && member->log_size.used <= SPACE_LOG_BYTES;
-    if (fits && applied - member->log_size.applied < MEASURE_BYTES) return;
-    if (etcd_status(member->etcd, &state, &err) != 0) return;
-    member->log_size.used = state.used;
-    member->log_size.applied = applied;
-    proposer_note_log_size(proposer, state.used);
+static void note_space(const struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    const struct cluster_space space =
+        space_of_cluster(&member->view.roster, &member->presence, member->state.id, now_ms);
+    proposer_note_space(proposer, &space);
 }
 
 static void write_report(struct member *member, const struct roster_member *report, uint64_t now_ms) {
@@ -293,6 +276,7 @@ void member_report(struct member *member, struct proposer *proposer, uint64_t no
     now.wall_ms = (uint64_t)clock_wall_ms();
     now.roll = member_roll(member);
     now.number = member->number;
+    now.space = file_space_measure(member->data);
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
     bool slow = member->state.votes && now_ms < member->slow.until_ms;
     now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
@@ -303,7 +287,7 @@ void member_report(struct member *member, struct proposer *proposer, uint64_t no
         now.epoch = proposer_epoch(proposer);
         now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer);
         now.holds = member_holds(member, now_ms);
-        measure_log(member, proposer);
+        member_measure_log(member, proposer);
     }
     pthread_mutex_lock(&member->mutex);
     memcpy(now.http, member->served.http, sizeof now.http);
@@ -327,34 +311,6 @@ static bool keep_lease(struct member *member, struct err *err) {
     bool lost = member->leads.lease == 0;
     if (!lost && etcd_lease_keep(member->etcd, member->leads.lease, &lost, err) != 0) return false;
     return !lost || etcd_lease(member->etcd, MEMBER_LEASE_S, &member->leads.lease, err) == 0;
-}
-
-static void trim_journal(struct member *member, struct proposer *proposer, uint64_t now_ms) {
-    const struct roster *roster = &member->view.roster;
-    uint64_t keys[ROSTER_MEMBERS];
-    struct trim_member members[ROSTER_MEMBERS];
-    struct etcd_state state;
-    struct err err;
-    if (member->leads.comparison.revision != 0 || now_ms - member->leads.trimmed_ms < 1000 ||
-        etcd_status(member->etcd, &state, &err) != 0)
-        return;
-    member->leads.trimmed_ms = now_ms;
-    for (size_t i = 0; i < roster->count; i++) {
-        keys[i] = strtoull(roster->members[i].id, NULL, 16);
-        bool leased = roster_is_leased(roster, &roster->members[i]);
-        members[i] = (struct trim_member){.report = leased ? now_ms : roster->members[i].report,
-                                          .applied = roster->members[i].synced,
-                                          .holds = roster->members[i].holds,
-                                          .standby = roster->members[i].role != ROSTER_VOTER};
-    }
-    struct trim_journal journal = {.revision = roster->revision, .used = state.used};
-    (void)proposer_revision(proposer, &journal.written);
-    uint64_t to = trim_to(&member->leads.trim, &trims, keys, members, roster->count, &journal, now_ms);
-    if (to == 0) return;
-    if (etcd_compact(member->etcd, to, &err) == 0)
-        member->leads.trim.compacted = to;
-    else
-        log_warn(L_MSG("cannot compact the replicated log"), L_STR("why", err.text));
 }
 
 static int carry_out(struct member *member, const struct decision *decision, uint64_t now_ms,
@@ -393,7 +349,7 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     member_greet(member, now_ms);
     member_tend_tokens(member, now_ms);
     member_compare(member, now_ms);
-    trim_journal(member, proposer, now_ms);
+    member_trim_log(member, proposer, now_ms);
 }
 
 // --- the thread -------------------------------------------------------------------------------------------
@@ -441,6 +397,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     if (proposer && member_end(member, proposer)) return;
     member->reach.learned = 0;
     if (proposer) note_time(member, proposer); // It comes first, because `agree` enables room messages.
+    if (proposer) note_space(member, proposer, now_ms);
     if (proposer) agree(member, proposer, now_ms);
     play_role(member);
     member_judge_etcd(member, now_ms);

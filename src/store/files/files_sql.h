@@ -56,6 +56,8 @@
       FILE_SELECT "INDEXED BY files_unattached WHERE uploader = ?1 AND role = 0 ORDER BY id")                \
     X(FILES_UNATTACHED_COUNT, false,                                                                         \
       "SELECT count(*) FROM files INDEXED BY files_unattached WHERE uploader = ?1 AND role = 0")             \
+    X(FILES_UNWRITTEN, false,                                                                                \
+      "SELECT coalesce(sum(size - received), 0) FROM files INDEXED BY files_unattached WHERE role = 0")      \
     X(FILE_OLDEST, true, "SELECT since_ms FROM files WHERE role = ?1 ORDER BY since_ms LIMIT 1")             \
     X(FILE_EXPIRED, false, FILE_SELECT "WHERE role = ?1 AND since_ms <= ?2 ORDER BY since_ms, id LIMIT 1")   \
     X(FILES_START_AGEING, false, "UPDATE files SET since_ms = ?2 WHERE role = ?1 AND since_ms IS NULL")      \

@@ -60,6 +60,7 @@ static enum lease_result pass_second(void) {
     own->report = ++roster->revision;
     own->number = report.number;
     own->wall_ms = report.wall_ms;
+    own->space = report.space;
     own->lease_term = node.lease.id != 0 ? roster->term : 0;
     return result;
 }
@@ -119,6 +120,33 @@ static void a_node_writes_once_for_each_change(void **state) {
     assert_one_write();
     own->number = 9; // A second process runs as this node.
     assert_one_write();
+}
+
+static void only_a_large_change_of_the_free_space_causes_a_report(void **state) {
+    const uint64_t mib = 1 << 20;
+    (void)state;
+    report.space = (struct file_space){.is_known = true, .free = FILE_SPACE_RESERVE + 1700 * mib};
+    assert_one_write();
+    for (int i = 0; i < 99; i++) {
+        report.space.free -= mib;
+        assert_int_equal(pass_second(), LEASE_RENEWED);
+    }
+    report.space.database += mib;
+    assert_one_write();
+    report.space = (struct file_space){.is_known = true, .free = FILE_SPACE_RESERVE};
+    assert_one_write();
+    report.space.free += 16 * mib;
+    assert_int_equal(pass_second(), LEASE_RENEWED);
+    report.space.free++;
+    assert_one_write();
+}
+
+static void the_coordinator_writes_every_second_while_uploads_wait_for_compaction(void **state) {
+    (void)state;
+    node.log_size.used = SPACE_UPLOAD_LOG_BYTES;
+    assert_int_equal(count_writes(10), 0);
+    memcpy(roster->coordinator, SELF, sizeof SELF);
+    assert_int_equal(count_writes(10), 10);
 }
 
 static void a_slow_write_is_repeated_until_the_disk_can_be_judged(void **state) {
@@ -251,6 +279,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(an_idle_node_rarely_repeats_its_report),
         TEST(a_node_writes_once_for_each_change),
+        TEST(only_a_large_change_of_the_free_space_causes_a_report),
+        TEST(the_coordinator_writes_every_second_while_uploads_wait_for_compaction),
         TEST(a_slow_write_is_repeated_until_the_disk_can_be_judged),
         TEST(a_node_writes_every_second_for_older_nodes_and_until_it_is_ready),
         TEST(a_busy_node_has_no_lease),

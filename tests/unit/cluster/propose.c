@@ -540,6 +540,48 @@ static void a_queued_change_is_refused_if_the_level_falls_before_its_turn(void *
     assert_int_equal(plain.proposal.answer.outcome, OUTCOME_DONE);
 }
 
+// The account does not exist, so a chunk that reaches the database has OUTCOME_CREDENTIAL.
+static void ask_to_write(struct world *world, struct asked *asked) {
+    *asked = (struct asked){.proposal.done = answered};
+    message_change_init(&asked->proposal.change, CHANGE_FILE_WRITE, 1);
+    asked->proposal.change.uuid = asked->proposal.change.member = (struct uuid){{99}};
+    asked->proposal.change.value = STR("abc");
+    propose(world->proposer, &asked->proposal);
+}
+
+static void chunks_do_not_make_the_next_change_wait_for_company(void **state) {
+    struct world *world = *state;
+    static struct asked asked[9];
+    assert_int_equal(proposer_change_order(world->proposer, open_slow, NULL, NULL, NULL), 0);
+    unsigned batches = slow.batches;
+    slow.held = true;
+    ask(world, &asked[0], "ann", 1);
+    await_more(&slow.batches, batches);
+    for (int i = 1; i < 9; i++) ask_to_write(world, &asked[i]);
+    slow.held = false;
+    wait_for(world, 9);
+    assert_int_equal(slow.batches - batches, 9);
+    pthread_mutex_lock(&world->proposer->mutex);
+    uint64_t together = world->proposer->together;
+    pthread_mutex_unlock(&world->proposer->mutex);
+    assert_int_equal(together, 1);
+}
+
+static void batches_since_the_last_measurement_count_towards_the_size_of_the_log(void **state) {
+    struct world *world = *state;
+    struct asked asked;
+    proposer_note_log_size(world->proposer, SPACE_UPLOAD_LOG_BYTES);
+    world->proposer->replica.bytes++;
+    ask_to_write(world, &asked);
+    wait_for(world, 1);
+    assert_int_equal(asked.proposal.answer.outcome, OUTCOME_FAILED);
+    assert_int_equal(asked.proposal.err.code, ERR_BUSY);
+    proposer_note_log_size(world->proposer, SPACE_UPLOAD_LOG_BYTES);
+    ask_to_write(world, &asked);
+    wait_for(world, 2);
+    assert_int_equal(asked.proposal.answer.outcome, OUTCOME_CREDENTIAL);
+}
+
 #define STORY(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void) {
@@ -552,6 +594,8 @@ int main(void) {
         STORY(news_does_not_part_who_comes_together),
         STORY(news_on_an_empty_queue_keeps_the_expected_batch_size),
         STORY(news_without_end_holds_up_nobody),
+        STORY(chunks_do_not_make_the_next_change_wait_for_company),
+        STORY(batches_since_the_last_measurement_count_towards_the_size_of_the_log),
         STORY(a_batch_has_a_limit),
         STORY(a_refused_change_does_not_hurt_its_neighbours),
         STORY(a_proposal_may_be_proposed_again_in_its_answer),

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 struct scratch {
@@ -22,8 +23,11 @@ static inline int scratch_remove_one(const char *path, const struct stat *stat, 
 }
 
 static inline int scratch_make(struct scratch *scratch) {
-    // In memory where that is possible: what a sync costs is no concern of these tests.
-    const char *in = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
+    // In memory where that is possible: what a sync costs is no concern of these tests. A container's
+    // /dev/shm is too small for uploads, which leave 1 GiB free.
+    struct statvfs memory;
+    bool fits = statvfs("/dev/shm", &memory) == 0 && memory.f_bavail * memory.f_frsize > UINT64_C(2) << 30;
+    const char *in = fits && access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
     snprintf(scratch->root, sizeof scratch->root, "%s/herald-test-XXXXXX", in);
     if (!mkdtemp(scratch->root)) return -1;
     snprintf(scratch->directory, sizeof scratch->directory, "%s/data", scratch->root);
