@@ -1,5 +1,6 @@
 // Changes: whatever is accepted is exactly what the encoder would have written.
 #include "wire/change.h"
+#include "wire/file_change.h"
 
 #include <stdint.h>
 #include <stdlib.h>
@@ -17,6 +18,19 @@ static void check_attributes(struct str list) {
                last = user_attribute_for_apps(&user, USER_last_name);
     if (!str_equal_text(list, again) || !user_value_is_valid(str_of(name)) || !user_value_is_valid(first) ||
         !user_value_is_valid(last) || last.len == 0)
+        abort();
+}
+
+// Applying a change of a file, or a message that has files, relies on these bounds.
+static void check_files(const struct change *change) {
+    struct file_header header;
+    char bytes[FILE_HEADER_SIZE];
+    if (change->message.files.count > MESSAGE_FILES_MAX) abort();
+    if (change->kind == CHANGE_FILE_ADD && (!file_header_decode(change->value, &header) ||
+                                            !str_equal(file_header_encode(&header, bytes), change->value)))
+        abort();
+    if (change->kind == CHANGE_FILE_WRITE &&
+        (change->value.len == 0 || change->value.len > FILE_CHUNK_MAX || change->file_offset > FILE_SIZE_MAX))
         abort();
 }
 
@@ -38,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
              (change.sets & ~(unsigned)(CHANGE_SETS_ACCOUNT | CHANGE_SETS_ATTRIBUTES)) != 0))
             abort();
         check_attributes(change.attributes);
+        check_files(&change);
     }
     buf_free(&again);
     return 0;
