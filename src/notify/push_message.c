@@ -6,6 +6,7 @@
 #include "render/mention.h"
 #include "render/plain.h"
 #include "store/directory/directory.h"
+#include "store/files/files.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -73,6 +74,24 @@ static int note_mention(const struct login *login, void *context) {
     return buf_append(&message->mentioned, &account.uuid, sizeof account.uuid) == 0 ? 1 : -1;
 }
 
+static bool append_file_name(const struct stored_file *file, void *context) {
+    struct reading *reading = context;
+    struct buf *text = &reading->reader->text;
+    if (plain_append_after(text, text->len > 0 ? ", " : "", str_of(file->name)) != 0)
+        reading->result = NO_MEMORY;
+    return reading->result != NO_MEMORY;
+}
+
+// Clients usually describe their files in the activity. If a message has nothing but files, their names are its text.
+static int write_text(struct reading *reading, const struct value *activity) {
+    struct push_reader *reader = reading->reader;
+    int files = activity_is_blank(activity) ? store_message_files(reading->store, reader->message.id,
+                                                                  append_file_name, reading, reading->err)
+                                            : 0;
+    if (files < 0 || reading->result == NO_MEMORY) return -1;
+    return files > 0 ? 0 : plain_append(&reader->text, buf_str(&reader->verbatim));
+}
+
 // Sets reading->err only if the database fails.
 static int parse_message(struct reading *reading) {
     struct push_reader *reader = reading->reader;
@@ -86,7 +105,7 @@ static int parse_message(struct reading *reading) {
     bool parsed = why.code != ERR_MEMORY &&
                   activity_render(&reader->activity, reader->parser, activity, &reader->verbatim) == 0 &&
                   mentions_find(&search, activity, buf_str(&reader->verbatim)) == 0 &&
-                  plain_append(&reader->text, buf_str(&reader->verbatim)) == 0;
+                  write_text(reading, activity) == 0;
     reader->message.mentions_everyone = search.everyone;
     parser_forget(reader->parser);
     return parsed ? 0 : -1;

@@ -125,6 +125,22 @@ static int put_members(struct writing *writing, const struct value *activity) {
     return plain_append(writing->out, buf_str(json));
 }
 
+// Returns whether all fields but `except` are technical or empty.
+static bool has_blank_fields(const struct value *object, const struct value *except) {
+    struct value_walk walk = value_walk(object);
+    for (const struct value *each; (each = value_next(&walk));) {
+        bool is_empty = value_kind(each) == VALUE_TEXT && value_text(each).len == 0;
+        if (each != except && !is_empty && !text_has("authenticated_user type mediaType @context", walk.name))
+            return false;
+    }
+    return true;
+}
+
+bool activity_is_blank(const struct value *activity) {
+    const struct value *note = note_of(activity);
+    return has_blank_fields(activity, note) && has_blank_fields(note, NULL);
+}
+
 int activity_render(struct activity_reader *reader, struct parser *parser, const struct value *activity,
                     struct buf *out) {
     struct writing writing = {reader, parser, out};

@@ -11,3 +11,5 @@
 // activity is not a JSON object. Returns -1 if out of memory.
 int activity_render(struct activity_reader *reader, struct parser *parser, const struct value *activity,
                     struct buf *out);
+// Returns whether an activity and its object have nothing to show but their types, like a message that has only files.
+bool activity_is_blank(const struct value *activity);
