@@ -24,6 +24,7 @@
     X(DISK, "disk", "disk space is low")                                                                     \
     X(EVICTION, "eviction", "old messages are being deleted because the history is full")                    \
     X(HISTORY, "history", "the message history is near its size limit")                                      \
+    X(FILE_SPACE, "file_space", "the space for uploaded files is nearly used up")                            \
     X(MAIL, "mail", "the server cannot send e-mail")                                                         \
     X(MAIL_DEFERRED, "mail_deferred", "the mail server keeps deferring e-mails")                             \
     X(WEBHOOK_FAILING, "webhook_failing", "an outgoing webhook does not deliver its events")                 \
@@ -53,7 +54,7 @@ enum listed_id {
 #define LISTED_SHARED                                                                                        \
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \
      LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_FAILING) |         \
-     LISTED_BIT(LISTED_WEBHOOK_PAUSED))
+     LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE))
 
 #define LISTED_TEXT_SIZE 640
 // In a remedy, this follows each command that needs an admin's credentials.

@@ -36,13 +36,13 @@ static const struct known_setting table[] = {
      "a size above 0 and below 8388608TiB, such as 5GiB", "1GiB"},
     {"herald.files.max", KNOWN_SIZE, false, 1, FILE_SIZE_MAX, "a size above 0 and up to 1TiB, such as 500MB",
      "100MiB"},
-    {"herald.files.age", KNOWN_AGE, false, 1000, ROOM_AGE_MAX_MS,
+    {"herald.files.age", KNOWN_AGE, true, 1000, ROOM_AGE_MAX_MS,
      "a duration from 1s to 36500d, such as 12h or 90d, or none", ""},
     {"herald.files.rate", KNOWN_SIZE, false, 1, INT64_MAX,
      "a size above 0 and below 8388608TiB, such as 8MiB", "4MiB"},
     {"herald.admin_second_factor", KNOWN_LINE_SWITCH, false, 0, 0, "on or off", "off"},
     {"herald.ignore", KNOWN_PROBLEMS, false, 0, 0,
-     "one or more of history, disk, clock and offline, separated by commas, or none", ""},
+     "one or more of history, file_space, disk, clock and offline, separated by commas, or none", ""},
 };
 
 const struct known_setting *known_setting_at(size_t index) {
@@ -93,7 +93,8 @@ uint64_t known_setting_limit(const struct known_setting *setting, struct str sto
 }
 
 bool known_setting_problems(struct str stored, uint32_t *problems) {
-    static const enum listed_id ignorable[] = {LISTED_HISTORY, LISTED_DISK, LISTED_CLOCK, LISTED_OFFLINE};
+    static const enum listed_id ignorable[] = {LISTED_HISTORY, LISTED_FILE_SPACE, LISTED_DISK, LISTED_CLOCK,
+                                               LISTED_OFFLINE};
     struct str text = trim_end(stored);
     uint32_t all = 0;
     for (size_t start = 0, end = 0; start < text.len; start = ++end) {

@@ -23,7 +23,7 @@ enum known_type {
 struct known_setting {
     const char *key;
     enum known_type type;
-    bool retains;         // Lowering the value deletes messages.
+    bool retains;         // Lowering the value deletes messages or files.
     uint64_t least, most; // bytes or milliseconds
     const char *values;   // the valid values, for error messages and the manual
     const char *fallback; // the default in a new database; empty if there is none

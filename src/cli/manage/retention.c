@@ -30,10 +30,18 @@ static const char *in_words(const struct known_setting *setting, uint64_t limit,
     return words;
 }
 
+static bool is_of_files(const struct known_setting *setting) {
+    return strcmp(setting->key, "herald.files.age") == 0;
+}
+
 void retention_say(const struct known_setting *setting, struct str stored) {
     char words[WORDS_SIZE];
     uint64_t limit = known_setting_limit(setting, stored);
-    if (setting->type != KNOWN_AGE)
+    if (is_of_files(setting) && limit == UINT64_MAX)
+        say("files are kept as long as their messages");
+    else if (is_of_files(setting))
+        say("files are deleted after %s, and their messages stay", in_words(setting, limit, words));
+    else if (setting->type != KNOWN_AGE)
         say("room messages are kept until the history reaches %s", in_words(setting, limit, words));
     else if (limit == UINT64_MAX)
         say("room messages have no age limit, unless their room has its own max_age");
@@ -54,10 +62,10 @@ enum exits retention_confirm(struct api *api, const struct known_setting *settin
     uint64_t after = known_setting_limit(setting, stored);
     ask_fini(&ask);
     if (outcome != EXIT_DONE || after >= before) return outcome;
-    bool confirmed =
-        confirm(api->args, api->signals,
-                "this lowers %s from %s to %s and permanently deletes the messages beyond that limit",
-                setting->key, in_words(setting, before, from), in_words(setting, after, to));
+    bool confirmed = confirm(api->args, api->signals,
+                             "this lowers %s from %s to %s and permanently deletes the %s beyond that limit",
+                             setting->key, in_words(setting, before, from), in_words(setting, after, to),
+                             is_of_files(setting) ? "files" : "messages");
     return confirmed ? EXIT_DONE : EXIT_REFUSED;
 }
 

@@ -1,4 +1,4 @@
-// Explains and confirms changes to the limits of the message history.
+// Explains and confirms changes to the limits of the message history, and to the age limit of files.
 #pragma once
 
 #include "cli/manage/api.h"

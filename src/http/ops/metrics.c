@@ -173,6 +173,9 @@ static int write_history(struct store *store, struct buf *out) {
     rc |= one(out, "herald_history_limit_bytes", "gauge", "The setting herald.history.size", settings.size);
     rc |= one(out, "herald_history_stored_total", "counter", "Room messages stored in this database",
               state.stored);
+    rc |= one(out, "herald_files", "gauge", "Uploaded files, including avatars", state.files);
+    rc |= one(out, "herald_files_bytes", "gauge", "Size of the uploaded files", state.file_bytes);
+    rc |= one(out, "herald_files_limit_bytes", "gauge", "The setting herald.files.size", settings.files.size);
     rc |= one(out, "herald_history_indexing", "gauge", "Whether the search index is being built",
               store_index_lags(store, NULL) == 1);
     return rc | one(out, "herald_history_evicted_total", "counter",

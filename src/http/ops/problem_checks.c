@@ -110,7 +110,7 @@ static void read_ignored(struct problem_checks *checks) {
     buf_free(&value);
 }
 
-// --- the message history ----------------------------------------------------------------------------------
+// --- the message history and files ------------------------------------------------------------------------
 
 // Once the oldest messages reach the age limit, the history stops growing, and a higher usage is no reason to warn.
 static bool is_expiring(struct store *store, const struct room_settings *limits) {
@@ -167,6 +167,23 @@ static void check_history(struct problem_checks *checks) {
     (void)snprintf(cause, sizeof cause, "room messages use %s of %s (%.0f%%)", size_text(history.bytes, used),
                    limit, percent);
     report(LISTED_HISTORY, near && !evicts, cause, remedy);
+}
+
+// Like the warning about the history, this one ends a little below its threshold.
+static void check_file_space(const struct problem_checks *checks) {
+    struct history_state history;
+    struct room_settings limits;
+    char used[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE], cause[256];
+    if (store_history_state(checks->store, &history, NULL) != 0 ||
+        store_room_settings(checks->store, &limits, NULL) != 0)
+        return;
+    double percent = limits.files.size > 0 ? 100 * (double)history.file_bytes / (double)limits.files.size : 0;
+    bool near = percent >= (is_listed(LISTED_FILE_SPACE) ? 88 : 90);
+    (void)snprintf(cause, sizeof cause, "files use %s of %s (%.0f%%), and uploads beyond that are refused",
+                   size_text(history.file_bytes, used), size_text(limits.files.size, limit), percent);
+    report(LISTED_FILE_SPACE, near && !is_ignored(checks, LISTED_FILE_SPACE), cause,
+           "delete files, or raise their size limit or set an age limit in Settings, or run herald settings "
+           "set herald.files.size SIZE" LISTED_AS_ADMIN);
 }
 
 // --- storage ----------------------------------------------------------------------------------------------
@@ -339,6 +356,7 @@ void problem_checks_run(struct problem_checks *checks) {
     check_writes(checks);
     check_space(checks);
     check_history(checks);
+    check_file_space(checks);
     check_clock(checks);
     check_connections(checks);
     check_push(checks);

@@ -7,7 +7,7 @@ import { Herald, Refused } from "../herald.js";
 export const SETUP = "herald.setup";
 export const FINISHED = "finished";
 // The problems that an admin can repair on the Settings page.
-const IN_SETTINGS = ["open", "history", "eviction"];
+const IN_SETTINGS = ["open", "history", "eviction", "file_space"];
 
 /** @param {string | number} time */
 export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time))}`;

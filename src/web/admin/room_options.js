@@ -65,10 +65,10 @@ export const removalWarning = ({ past }) =>
 export const confirmRemoval = (login, group) =>
   confirmAction(`Remove ${login} from ${group.name}?`, [removalWarning(group)], "Remove from group");
 
-// Asks before a change deletes messages. Resolves to false if the admin cancels.
-/** @param {string} consequence */
-export const confirmDeletion = (consequence) =>
-  confirmAction("Delete old messages?", [`${consequence} This cannot be undone.`], "Save and delete");
+// Asks before a change deletes messages or files. Resolves to false if the admin cancels.
+/** @param {string} consequence @param {string} [question] */
+export const confirmDeletion = (consequence, question = "Delete old messages?") =>
+  confirmAction(question, [`${consequence} This cannot be undone.`], "Save and delete");
 
 /**
  * Returns the form for the history of a group's room.

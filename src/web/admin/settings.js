@@ -16,9 +16,16 @@ const KNOWN = {
     "How the coordinator is elected: stable, bully, random, rank, or chain followed by node names in order of preference, such as: chain s2 s1 s3",
 };
 
-// Returns whether a write can delete messages, which Undo would not bring back. Without a size limit, the default applies.
+// Asks before a write that can delete messages or files, which Undo would not bring back. Resolves to false if the admin
+// cancels. Without a size limit, the default applies.
 /** @param {string} key @param {BlobPart | null} bytes */
-const limitsHistory = (key, bytes) => key === "herald.history.size" || (key === "herald.history.age" && bytes !== null);
+async function confirmWrite(key, bytes) {
+  if (key === "herald.history.size" || (key === "herald.history.age" && bytes !== null))
+    return confirmDeletion("If the new limit is lower, messages beyond it will be deleted.");
+  if (key === "herald.files.age" && bytes !== null)
+    return confirmDeletion("If the new limit is lower, files beyond it will be deleted.", "Delete old files?");
+  return true;
+}
 
 /** @param {string} key */
 const path = (key) => `/v1/settings/${key.split("/").map(encodeURIComponent).join("/")}`;
@@ -85,8 +92,7 @@ async function editor({ herald }, key, on) {
   /** @param {BlobPart | null} bytes Null deletes the setting. @param {Stored} [old] The version to replace. */
   const put = async (bytes, old = there) => {
     wrong.textContent = "";
-    if (limitsHistory(key, bytes) && !(await confirmDeletion("If the new limit is lower, messages beyond it will be deleted.")))
-      return;
+    if (!(await confirmWrite(key, bytes))) return;
     /** @type {Record<string, string>} */
     const only = old.tag ? { "If-Match": old.tag } : { "If-None-Match": "*" };
     try {

@@ -4,6 +4,7 @@ import { section } from "../account/account_section.js";
 import { byteSize } from "../byte_size.js";
 import { button, fill, form, inRow, loadFailure, make, reopen, toast, when } from "../dom.js";
 import { checkbox } from "../panel.js";
+import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
 import { privacySection } from "./privacy.js";
 import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.js";
 import { perhaps } from "./server_status.js";
@@ -18,6 +19,7 @@ const KEYS = {
   age: "herald.history.age",
   size: "herald.history.size",
   factor: "herald.admin_second_factor",
+  ...FILE_KEYS,
 };
 /** @typedef {Record<keyof KEYS, string>} Values */
 
@@ -55,9 +57,10 @@ function bytesOf(text) {
 /** @param {AppPage} page @returns {Promise<[Values, string[]]>} */
 async function load({ herald, about }) {
   // The defaults of General and direct messages depend on the database's origin, so the server reports the values in force.
-  const [, now, general, direct, rooms, age, size, factor] = await Promise.all([
+  const [, now, files, general, direct, rooms, age, size, factor] = await Promise.all([
     herald.loadAbout(),
     herald.request("GET", "/v1/read"),
+    loadFileSettings(herald),
     ...[KEYS.general, KEYS.direct, KEYS.rooms, KEYS.age, KEYS.size, KEYS.factor].map((key) => readText(herald, key)),
   ]);
   const values = {
@@ -69,6 +72,7 @@ async function load({ herald, about }) {
     age,
     size: size === DEFAULT_SIZE ? "" : size,
     factor: factor === "on" ? factor : "",
+    ...files,
   };
   return [values, [...(general ? [] : ["general"]), ...(direct ? [] : ["direct"])]];
 }
@@ -170,6 +174,7 @@ function settingsForm(saved, status, save) {
     saved.size,
     "When it is full, the user who has written most loses their oldest messages.",
   );
+  const files = fileSettings(saved);
   const factor = checkbox(
     "Require a second factor for admins",
     "An admin who signs in with only a password has no admin rights until they set one up. This includes you.",
@@ -186,6 +191,7 @@ function settingsForm(saved, status, save) {
         age: age.input.value,
         size: size.input.value,
         factor: factor.input.checked ? "on" : "",
+        ...files.values(),
       }).filter(([key, value]) => value !== saved[/** @type {keyof Values} */ (key)]),
     );
   return when(
@@ -194,12 +200,16 @@ function settingsForm(saved, status, save) {
         section("Site", title.whole),
         section("Chat", general.whole, stream.whole, direct.whole, rooms.whole),
         section("Message history", age.whole, size.whole, status && usage(status.history)),
+        files.whole,
         section("Security", factor.whole),
       ],
       "Save",
       async () => {
         const shrinks = ageOf(age.input.value) < ageOf(saved.age) || bytesOf(size.input.value) < bytesOf(saved.size);
-        if (!shrinks || (await confirmDeletion("Messages beyond the new limit will be deleted."))) await save(changes());
+        if (shrinks && !(await confirmDeletion("Messages beyond the new limit will be deleted."))) return;
+        if (files.deletes() && !(await confirmDeletion("Files beyond the new age limit will be deleted.", "Delete old files?")))
+          return;
+        await save(changes());
       },
     ),
     () => Object.keys(changes()).length > 0,

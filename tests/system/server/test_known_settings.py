@@ -141,6 +141,14 @@ def test_the_command_prints_a_limit_and_asks_before_it_lowers_one(site):
     assert site.get(AGE) == "365d"
 
 
+def test_the_command_asks_before_it_lowers_the_age_limit_of_files(site):
+    assert site.on_terminal(b"n\n", "set", "herald.files.age", "30d") == (REFUSED, True) and site.get("herald.files.age") is None
+    assert "files are deleted after 30 days" in site.run("settings", "set", "herald.files.age", "30d").stderr
+    assert site.on_terminal(b"", "set", "herald.files.age", "90d") == (DONE, False)
+    assert site.on_terminal(b"", "set", "herald.files.size", "0") == (DONE, False)  # A lower quota deletes nothing.
+    assert "as long as their messages" in site.run("settings", "delete", "herald.files.age").stderr
+
+
 def test_an_invalid_stored_value_keeps_its_meaning_and_is_reported(site):
     site.put(SIZE, "4GiB")
     with closing(sqlite3.connect(site.server.directory / "state.db", timeout=30)) as database, database:

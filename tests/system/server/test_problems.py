@@ -136,6 +136,14 @@ def eviction(site):
     site.set("herald.ignore", "history")
 
 
+def file_space(site):
+    site.open()
+    site.set("herald.files.size", "100KiB")
+    assert request(site.server, site.school["ann"], "POST", "/v1/files", {"name": "large", "size": 95 * 1024})[0] == 201
+    yield ["file_space"]
+    site.set("herald.ignore", "file_space")
+
+
 def disk(site):
     small = site.small_disk()
     site.leave_free(7)
@@ -300,7 +308,8 @@ def check_repair(site, home, scenario):
 
 @pytest.mark.long
 @pytest.mark.parametrize("provoke", [history, eviction, disk, messages, full_disk, failing_writes, hung_disk, moved_directory,
-                                     damage, clock_behind, message_ids_ahead, settings, connections, mail, mail_deferred])
+                                     damage, clock_behind, message_ids_ahead, settings, connections, mail, mail_deferred,
+                                     file_space])
 def test_a_problem_appears_once_in_every_channel_and_clears(site, home, provoke):
     scenario = provoke(site.with_mail())
     names = next(scenario)

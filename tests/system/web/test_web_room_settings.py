@@ -112,6 +112,28 @@ def test_the_site_is_named_and_its_chat_is_configured(window, server):
 
 
 @pytest.mark.long
+def test_files_are_configured_and_a_lower_age_limit_asks_first(window, server):
+    def settings():
+        return [setting(server, f"herald.files.{key}") for key in ("size", "user", "max", "age", "rate")]
+    show(window, "settings")
+    window.wait("document.querySelector('[name=filesSize]')?.value === '10GiB'")
+    for label, option in {"Storage for all files": "Uploads are off", "Storage for each user": "5 GiB", "Largest file": "25 MiB",
+                          "Delete old files": "After 30 days", "Upload speed of a cluster node": "8 MiB"}.items():
+        choose(window, label, option)
+    window.press("Save")
+    window.reads("Delete old files?")
+    assert settings() == [None] * 5
+    window.press("Save and delete")
+    eventually(lambda: settings() == ["0", "5GiB", "25MiB", "30d", "8MiB"], "the settings are saved")
+    show(window, "texts?open=herald.files.age")
+    window.type("aside textarea", "1d")
+    window.press("Save")
+    window.reads("Delete old files?")
+    window.press("Cancel")
+    assert setting(server, "herald.files.age") == "30d"
+
+
+@pytest.mark.long
 def test_an_upgraded_site_offers_to_turn_on_general_and_direct_messages(window, tmp_path):
     shutil.copytree(RELEASED / "f3cb9a8" / "stopped" / "data", tmp_path / "data", ignore=shutil.ignore_patterns("*.xz"))
     upgraded = Server(tmp_path / "data")
@@ -119,6 +141,7 @@ def test_an_upgraded_site_offers_to_turn_on_general_and_direct_messages(window, 
         other = signed_in(window.driver, with_admin(upgraded))
         other.press("Settings")
         other.reads("General and direct messages are off.")
+        other.wait("document.querySelector('[name=filesSize]').selectedOptions[0].text === 'Uploads are off'")
         look(other, "settings-upgraded")
         other.press("Turn both on")
         other.wait("document.querySelector('[name=general]').checked && !document.querySelector('.admin .note')")
