@@ -7145,7 +7145,7 @@ components:
     UpdatedEvent:
       description: A message's files, reactions or pin have changed. Sent only with `events=updated`.
       type: object
-      required: [id, reactions, pinned]
+      required: [id, files, reactions, pinned]
       properties:
         to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}

@@ -142,7 +142,7 @@ static const char *const schemas[] = {
     "    UpdatedEvent:",
     "      description: A message's files, reactions or pin have changed. Sent only with `events=updated`.",
     "      type: object",
-    "      required: [id, reactions, pinned]",
+    "      required: [id, files, reactions, pinned]",
     "      properties:",
     ROOM_PROPERTIES,
     "        id: {type: integer, format: int64, description: The ID of the message.}",

@@ -58,6 +58,8 @@ def held(site):
     assert site.request("PUT", avatar_path(user.uuid), png(), user=user.basic).status == 204
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
+    file = site.request("POST", "/v1/files", {"name": "empty.txt", "size": 0}, user=user.basic).json["id"]
+    post(site, user, f"with={friend.login}&files={file}", "with a file")
     authenticator = site.enrol(user)
     cookie, link = authenticator.cookie, site.link(user)
     phone = site.push.device()
@@ -260,6 +262,14 @@ def probe_avatar(site, held):
     return kept_if(response.body == png())
 
 
+def probe_files(site, held):
+    """The file stays with its message in any case."""
+    messages = site.request("GET", f"/v1/messages?with={held.user.uuid}", user=held.friend.basic).json["messages"]
+    assert any("files" in message for message in messages)
+    uploaders = site.manage("GET", "/v1/file-usage")["uploaders"]
+    return kept_if(owner(site, held)["uuid"] in [uploader["uuid"] for uploader in uploaders])
+
+
 HOLDINGS = {
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
     "Push subscriptions": probe_push,
@@ -277,6 +287,7 @@ HOLDINGS = {
     "Reactions": probe_reactions,
     "Blocks": probe_blocks,
     "Avatar": probe_avatar,
+    "Files": probe_files,
 }
 
 

@@ -27,6 +27,7 @@ PAGES = [
     "accounts.md",
     "messaging.md",
     "rooms.md",
+    "files.md",
     "api.md",
     "users.md",
     "backup.md",

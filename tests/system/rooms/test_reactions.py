@@ -82,7 +82,7 @@ def test_reactions_and_pins_reach_the_history_and_the_subscribers_that_ask(start
         web = start.keep(WebSocket(school.server, f"?{room}&events=updated", Authorization=basic(school["x"].user))).begun()
         tcp = start.keep(Subscriber(school.server, school["x"], rooms="all"))
         done(react(school, "y", message))
-        update = fields | {"id": message, "reactions": [reaction(school, THUMB, "y")], "pinned": False}
+        update = fields | {"id": message, "files": [], "reactions": [reaction(school, THUMB, "y")], "pinned": False}
         assert reader.event() == ("updated", update)
         line = web.line()
         assert line == {"command": "HERALD", "updated": update, "cursor": line["cursor"]}
@@ -94,7 +94,7 @@ def test_reactions_and_pins_reach_the_history_and_the_subscribers_that_ask(start
         done(*(react(school, login, message, emoji, "DELETE") for login in "xy" for emoji in (THUMB, HEART)),
              pin(school, "x", message, "DELETE"))
         assert not {"reactions", "pinned"} & set(history(school, "x", room)[0])
-        while reader.event() != ("updated", fields | {"id": message, "reactions": [], "pinned": False}):
+        while reader.event() != ("updated", fields | {"id": message, "files": [], "reactions": [], "pinned": False}):
             pass
         post(school, "x", room, 1)
         assert next_message(plain) == 1

@@ -16,6 +16,7 @@ from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import herald_run, url
 from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
+from herald_harness.files import CHUNK, Files, bytes_on_disk, contents
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
@@ -313,6 +314,18 @@ def smtp(tmp_path_factory):
         yield server
 
 
+def write_files(cluster):
+    """Uploads are off until an admin turns them on."""
+    school = School(cluster.members[2], {"uploaders": ["uploader"]})
+    uploader, data = Files(school.server, school["uploader"]), contents(CHUNK + 1)
+    assert "uploads are turned off" in uploader.create(1).json["detail"] and "files" not in features_of(school.server)
+    school.set("herald.files.size", "1GiB")
+    assert "files" in features_of(school.server)
+    file = uploader.upload(data)
+    uploader.attach("to=uploaders", file)
+    eventually(lambda: all(bytes_on_disk(node, file) == data for node in cluster.members), "every node has the file")
+
+
 def lose_factors(node, smtp):
     """Returns whether a passkey's session ends with a reset of the factors, and whether a passkey survives a reset by mail."""
     site = Site(node, ADDRESS)
@@ -401,6 +414,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_application_extension(Site(cluster.members[2], ADDRESS))
     write_privacy(cluster.members[2])
     write_webhooks(Site(cluster.members[2], ADDRESS))
+    write_files(cluster)
     Workspace(cluster.members[2], service, start.keep(Receiver())).await_delivered("first")
     assert add_user_with_scrypt(Site(cluster.members[2], ADDRESS), "scrypt").status == 201
     assert let_in(cluster.members[2], ("scrypt", PASSWORD))
@@ -429,16 +443,20 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
 
 
 def request_collaboration_writes(school, service):
-    """Sends each write of user rooms, reactions, webhooks and push. Returns each request with its response."""
+    """Sends each write of user rooms, reactions, webhooks, push and files. Returns each request with its response."""
     ann, other = school["ann"].uuid, school["bo"].uuid
     message = path_of(ask_as(school, "ann", "POST", "/v1/activities?to=7b", {"text": "hello"}).json["name"])
     room = f"/v1/rooms/{uuid4()}"  # No room, reserved name or webhook can exist yet.
+    file = uuid4()
     of_user = [
+        ("POST", "/v1/files", {"name": "early", "size": 1}), ("PUT", f"/v1/files/{file}", b"x"),
+        ("DELETE", f"/v1/files/{file}", None), ("POST", f"/v1/activities?to=7b&files={file}", {"text": "early"}),
         ("PUT", f"{message}/reactions/{THUMB}", None), ("DELETE", f"{message}/reactions/{THUMB}", None),
         ("PUT", f"{message}/pin", None), ("DELETE", f"{message}/pin", None), ("POST", "/v1/typing?to=7b", None),
         ("PUT", "/v1/notify?to=7b", {"notify": "all"}), ("PUT", f"/v1/blocks/{other}", None),
         ("DELETE", f"/v1/blocks/{other}", None), ("POST", "/v1/rooms", {"name": "early"})]
     of_admin = [
+        ("DELETE", f"/v1/file-usage/{ann}", None),
         ("POST", "/v1/rooms", {"name": "early"}), ("PATCH", room, {"archived": True}), ("DELETE", room, None),
         ("PUT", f"{room}/members/{ann}", None), ("DELETE", f"{room}/members/{ann}", None),
         ("DELETE", "/v1/room-names/early", None),
@@ -480,6 +498,9 @@ def test_user_rooms_webhooks_and_push_wait_for_the_last_node_and_then_work_at_ev
     assert hook.status == 503 and "every node of the cluster is upgraded" in hook.json["detail"]
     for path in "/v1/rooms", "/v1/room-names", "/v1/blocks", "/v1/webhooks", "/v1/read", "/v1/messages?to=7b&pinned=true":
         assert ask_as(school, "bo" if "7b" in path else "chief", "GET", path).status == 200
+    school.set("herald.files.size", "1GiB")
+    assert features_of(school.server) == [] and Files(school.server, school["ann"]).page()["max"] == 0
+    school.ask("DELETE", "/v1/settings/herald.files.size")
     await_equal_tables(cluster)
 
     restart(cluster, 2)
