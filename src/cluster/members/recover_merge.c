@@ -55,6 +55,10 @@ static void tell(const struct merger *merger) {
         log_warn(L_MSG("some room messages that only this node accepted were dropped, because their room no "
                        "longer exists"),
                  L_UINT("messages", sum.messages_left));
+    if (sum.files_left > 0)
+        log_warn(L_MSG("some files that only this node accepted were not merged, because they are missing or "
+                       "damaged"),
+                 L_UINT("files", sum.files_left));
     if (sum.left > 0)
         log_warn(L_MSG("some changes that only this node accepted could not "
                        "be merged: run herald cluster conflicts"),

@@ -477,15 +477,15 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_EDIT:
     case CHANGE_ERASE:
     case CHANGE_IMPORT:
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE:
     // These kinds have no events either, and what they stored in the abandoned database is lost.
     case CHANGE_READ:
     case CHANGE_REACT:
     case CHANGE_UNREACT:
     case CHANGE_PIN:
     case CHANGE_UNPIN:
-    case CHANGE_FILE_ADD:
-    case CHANGE_FILE_WRITE:
-    case CHANGE_FILE_DELETE:
     case CHANGE_RESERVE:
     case CHANGE_PUSH_KEY:
     case CHANGE_PUSH_SUBSCRIBE:

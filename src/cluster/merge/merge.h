@@ -19,7 +19,7 @@
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
 // together with its verified flag.
 //
-// Push subscriptions (merge_push.h) and room messages (merge_messages.h) are merged last.
+// Push subscriptions (merge_push.h) and room messages with their files (merge_messages.h) are merged last.
 //
 // A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
 // (conflicts.h).
@@ -84,5 +84,6 @@ struct merger_sum {
     const char *before; // path of the abandoned database
     uint64_t done, left;
     uint64_t messages, messages_left; // room messages that were merged, and those whose room no longer exists
+    uint64_t files_left;              // files of those messages that were missing or damaged
 };
 struct merger_sum merger_sum(const struct merger *merger); // call when the merge is finished

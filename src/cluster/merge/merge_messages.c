@@ -2,6 +2,7 @@
 #include "cluster/merge/merge_messages.h"
 
 #include "base/clock.h"
+#include "cluster/merge/merge_files.h"
 #include "store/directory/directory.h"
 #include "store/messages/messages.h"
 
@@ -32,7 +33,7 @@ struct message_merge {
     struct store *had, *has;
     uint64_t shared;
     int64_t now_us;
-    enum { MERGE_STARTING, MERGE_SEARCHING, MERGE_ERASING, MERGE_IMPORTING } phase;
+    enum { MERGE_STARTING, MERGE_SEARCHING, MERGE_ERASING, MERGE_DELETING_FILES, MERGE_IMPORTING } phase;
     uint64_t default_age_ms;
     // The search examines windows of IDs, each twice as long as the previous one and just below it.
     uint64_t window_start, window_end;
@@ -40,6 +41,7 @@ struct message_merge {
     struct message_query query;
     size_t erased; // number of bulk deletions that have been emitted
     struct merged_group *groups;
+    struct file_merge files;
 };
 
 struct merge_step { // the context of the callbacks during one step
@@ -202,11 +204,17 @@ static int erase(struct merge_step *step) {
     struct message_merge *merge = step->merge;
     if (store_bulk_deletions(merge->had, merge->common, emit_bulk_deletion, step, step->err) < 0) return -1;
     if (step->full) return 1;
-    merge->phase = MERGE_IMPORTING;
+    merge->phase = merge->files.data != NULL ? MERGE_DELETING_FILES : MERGE_IMPORTING;
     merge->query = (struct message_query){.position = merge->common,
                                           .kinds = MESSAGES_LIVE | MESSAGE_TOMBSTONE | MESSAGE_IMPORTED,
                                           .scan_max = STEP_ROWS};
     return 1;
+}
+
+static int delete_files(struct merge_step *step) {
+    int more = file_merge_deletions(&step->merge->files, step->emit, step->context, step->err);
+    if (more == 0) step->merge->phase = MERGE_IMPORTING;
+    return more < 0 ? -1 : 1;
 }
 
 static bool ignore_row(const struct stored_message *message, void *context) {
@@ -245,7 +253,12 @@ static bool emit_row(const struct stored_message *row, void *context) {
     change.message.clock = translate_clock(step->merge, group, row->clock);
     change.message.edited_ms = row->kind == MESSAGE_EDIT_NOTICE ? row->at_ms : row->edited_ms;
     if (row->kind == MESSAGE_POSTED || row->kind == MESSAGE_EDIT_NOTICE) change.value = row->body;
-    return step->emit(&change, step->context);
+    struct file_merge *files = &step->merge->files;
+    int has_files = files->data != NULL && row->kind == MESSAGE_POSTED
+                        ? file_merge_begin(files, row, &change, step->err)
+                        : 0;
+    if (has_files < 0) step->rc = -1;
+    return has_files == 0 && step->emit(&change, step->context);
 }
 
 int message_merge_step(struct message_merge *merge, merge_emit *emit, void *context, struct err *err) {
@@ -254,18 +267,31 @@ int message_merge_step(struct message_merge *merge, merge_emit *emit, void *cont
     case MERGE_STARTING: return start(merge, err);
     case MERGE_SEARCHING: return search(&step);
     case MERGE_ERASING: return erase(&step);
+    case MERGE_DELETING_FILES: return delete_files(&step);
     case MERGE_IMPORTING: break;
     }
+    if (file_merge_is_busy(&merge->files))
+        return file_merge_step(&merge->files, emit, context, err) == 0 ? 1 : -1;
     if (store_messages_all(merge->had, &merge->query, emit_row, &step, err) < 0 || step.rc != 0) return -1;
-    return !merge->query.finished;
+    return !merge->query.finished || file_merge_is_busy(&merge->files);
+}
+
+void message_merge_repeat_upload(struct message_merge *merge) {
+    file_merge_repeat(&merge->files);
+}
+
+uint64_t message_merge_lost_files(const struct message_merge *merge) {
+    return merge->files.lost;
 }
 
 // --- opening and closing -----------------------------------------------------------------------------------
 
-struct message_merge *message_merge_open(struct store *had, struct store *has, uint64_t shared,
-                                         int64_t now_us) {
+struct message_merge *message_merge_open(struct store *had, struct store *has, const char *data,
+                                         uint64_t shared, int64_t now_us) {
     struct message_merge *merge = malloc(sizeof *merge);
-    if (merge) *merge = (struct message_merge){.had = had, .has = has, .shared = shared, .now_us = now_us};
+    if (merge == NULL) return NULL;
+    *merge = (struct message_merge){.had = had, .has = has, .shared = shared, .now_us = now_us};
+    merge->files = (struct file_merge){.had = had, .has = has, .data = data, .now_us = now_us};
     return merge;
 }
 
@@ -278,6 +304,7 @@ void message_merge_close(struct message_merge *merge) {
         buf_free(&group->newcomers);
         free(group);
     }
+    file_merge_fini(&merge->files);
     free(merge);
 }
 
@@ -288,7 +315,8 @@ static bool count_message(const struct change *change, void *count) {
 
 int message_merge_count(const char *abandoned, const char *data, uint64_t *count, struct err *err) {
     struct store *had = store_open_reader(abandoned, err), *has = had ? store_open_reader(data, err) : NULL;
-    struct message_merge *merge = has ? message_merge_open(had, has, UINT64_MAX, clock_wall_us()) : NULL;
+    struct message_merge *merge =
+        has ? message_merge_open(had, has, NULL, UINT64_MAX, clock_wall_us()) : NULL;
     int more = merge ? 1 : -1;
     if (has && !merge) (void)err_set(err, ERR_MEMORY, "out of memory");
     *count = 0;

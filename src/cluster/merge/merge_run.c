@@ -24,7 +24,8 @@ struct attempt { // a proposal in progress
 struct merger {
     struct merging merging;
     struct merge rolls;
-    struct attempt *attempts; // array of PAGE entries
+    char data[CONFLICTS_PATH]; // the data directory
+    struct attempt *attempts;  // array of PAGE entries
     size_t asked, open;
     struct proposal *wanted;
     uint64_t done, round; // changes merged in total, and in this pass over the changes
@@ -44,7 +45,10 @@ struct merger {
 static void take_message(struct merger *merger, const struct proposal *answered) {
     enum outcome outcome = answered->answer.outcome;
     bool is_message = answered->change.kind == CHANGE_IMPORT && answered->change.value.len > 0;
-    if (outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN)
+    bool is_upload = answered->change.kind == CHANGE_FILE_ADD || answered->change.kind == CHANGE_FILE_WRITE;
+    if (is_upload && outcome == OUTCOME_FAILED && answered->err.code == ERR_BUSY)
+        message_merge_repeat_upload(merger->messages);
+    else if (outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN)
         merger->message_failure = answered->err;
     else if (is_message && outcome == OUTCOME_DONE)
         merger->messages_done++;
@@ -181,7 +185,8 @@ static int merge_messages(struct merger *merger, struct err *err) {
 static int begin_messages(struct merger *merger, struct err *err) {
     if (merging_keep(&merger->merging, false, err) != 0) return -1;
     const struct merge *rolls = &merger->rolls;
-    merger->messages = message_merge_open(rolls->had, rolls->has, rolls->shared, clock_wall_us());
+    merger->messages =
+        message_merge_open(rolls->had, rolls->has, merger->data, rolls->shared, clock_wall_us());
     return merger->messages ? merge_messages(merger, err) : err_set(err, ERR_MEMORY, "out of memory");
 }
 
@@ -209,7 +214,9 @@ struct merger_sum merger_sum(const struct merger *merger) {
                                .done = merger->done,
                                .left = merger->merging.left_count,
                                .messages = merger->messages_done,
-                               .messages_left = merger->messages_refused};
+                               .messages_left = merger->messages_refused,
+                               .files_left =
+                                   merger->messages != NULL ? message_merge_lost_files(merger->messages) : 0};
 }
 
 // --- opening and closing -----------------------------------------------------------------------------------
@@ -238,6 +245,7 @@ static struct store *open_abandoned(const char *path, struct err *err) {
 }
 
 static int prepare(struct merger *merger, const char *data, struct err *err) {
+    (void)str_copy(str_of(data), merger->data, sizeof merger->data);
     merger->attempts = calloc(PAGE, sizeof *merger->attempts);
     if (!merger->attempts) return err_set(err, ERR_MEMORY, "out of memory");
     merger->rolls.had = open_abandoned(merger->merging.path, err);

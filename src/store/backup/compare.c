@@ -97,6 +97,10 @@ static const char *const queries[] = {
     "SELECT 1 FROM saved.purges s WHERE NOT EXISTS (SELECT 1 FROM main.purges c WHERE c.number = s.number "
     "AND c.author = s.author AND c.room IS s.room AND c.until = s.until)",
 
+    // The deletion of a single file is missing.
+    "SELECT 1 FROM main.files f JOIN main.messages c ON c.id = f.message JOIN saved.messages s "
+    "ON " SAME_MESSAGE "WHERE f.id NOT IN (SELECT id FROM saved.files)",
+
     // A message, or the notice of an edit or a deletion, is missing or differs.
     "SELECT 1 FROM saved.messages s LEFT JOIN main.messages c ON " SAME_MESSAGE "WHERE NOT coalesce(CASE "
     "WHEN c.id IS NULL THEN (" WAS_EVICTED ") OR " IS_OBSOLETE "WHEN s.kind = 1 AND c.kind = 2 THEN 1 "
