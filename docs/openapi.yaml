@@ -1297,8 +1297,8 @@ paths:
           description: "The login or UUID of the user for whom an admin token publishes."
         - name: files
           in: query
-          schema: {type: string}
-          description: "The IDs of up to 20 complete, unattached files of the author, separated by commas. The message must go to a room that keeps history. Needs the feature `files` in `GET /v1/features`."
+          schema: {type: boolean, default: true}
+          description: "`false` leaves out the uploaded files."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -2166,13 +2166,17 @@ paths:
       tags: [backup]
       summary: Download a backup
       description: >-
-        Returns a consistent snapshot of the database, including password hashes, TOTP seeds and room messages. `herald restore` creates a data directory from the file. The response starts only when the snapshot is complete, which can take some time.
+        Returns a consistent snapshot of the database, including password hashes, TOTP seeds and room messages, followed by the uploaded files. `herald restore` creates a data directory from the file. The response starts only when the snapshot is complete, which can take some time.
       security: [{account: []}, {session: []}, {admin: []}, {scopedToken: [backup]}]
       parameters:
         - name: with
           in: query
           schema: {enum: [key]}
           description: "`key` includes the TLS key and certificate that the server generated."
+        - name: files
+          in: query
+          schema: {type: boolean, default: true}
+          description: "`false` leaves out the uploaded files."
         - name: Herald-Clock
           in: header
           schema: {type: string}

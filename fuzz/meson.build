@@ -8,6 +8,7 @@
 fuzzers = [
   ['app_settings', wire],
   ['app_uri', wire],
+  ['backup', store],
   ['change', wire],
   ['client', client],
   ['configuration', daemon],

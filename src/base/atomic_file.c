@@ -76,14 +76,19 @@ int atomic_file_begin(struct atomic_file *whole, const char *path, const char *f
     return -1;
 }
 
-static void write_all(struct atomic_file *whole, struct str bytes) {
-    while (bytes.len > 0 && !whole->failure) {
-        ssize_t put = write(whole->fd, bytes.ptr, bytes.len);
-        if (put < 0 && errno != EINTR) whole->failure = errno;
+int atomic_file_write_all(int fd, struct str bytes) {
+    while (bytes.len > 0) {
+        ssize_t put = write(fd, bytes.ptr, bytes.len);
+        if (put < 0 && errno != EINTR) return -1;
         if (put <= 0) continue;
         bytes.ptr += put;
         bytes.len -= (size_t)put;
     }
+    return 0;
+}
+
+static void write_all(struct atomic_file *whole, struct str bytes) {
+    if (!whole->failure && atomic_file_write_all(whole->fd, bytes) != 0) whole->failure = errno;
 }
 
 static void write_pending(struct atomic_file *whole) {

@@ -45,6 +45,9 @@ int atomic_file_sync(struct atomic_file *whole, struct err *err);
 int atomic_file_commit(struct atomic_file *whole, struct err *err);
 void atomic_file_drop(struct atomic_file *whole);
 
+// Writes all bytes to any descriptor that blocks. Returns -1 and sets errno on failure.
+int atomic_file_write_all(int fd, struct str bytes);
+
 // Syncs the parent directory, so that the creation or removal of `path` is durable. Returns -1 and sets errno
 // on failure.
 int atomic_file_sync_name(const char *path);

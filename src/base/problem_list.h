@@ -35,7 +35,7 @@
     X(SETTINGS, "settings", "a setting has an invalid value")                                                \
     X(RELOAD, "reload", "the server rejected its changed configuration")                                     \
     X(RESTART, "restart", "changed options take effect only after a restart")                                \
-    X(BACKUP, "backup", "the scheduled backup has failed or is late")                                        \
+    X(BACKUP, "backup", "the scheduled backup has failed, is late or lacks the files")                       \
     X(OPEN, "open", "this server is open to anyone who can reach it")                                        \
     X(RECIPIENTS, "recipients", "no admin gets e-mails about problems")
 

@@ -35,8 +35,8 @@ enum default_token {
 struct args {
     enum cli_command command;
     const struct subcommand *subcommand; // NULL if the command has none
-    bool help, version, save, json, raw, forget, tls, with_key, yes, with_secrets, with_settings, once,
-        both_ways, dry_run, update, disable_missing;
+    bool help, version, save, json, raw, forget, tls, with_key, without_files, yes, with_secrets,
+        with_settings, once, both_ways, dry_run, update, disable_missing;
     bool replace_groups, enable_listed, reassign; // import options; each implies `update`
     bool allow_self_registered;
     bool discover;      // find the servers on the local network (discover.h)

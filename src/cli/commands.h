@@ -60,7 +60,7 @@
       "setting in DIR/settings. Files are replaced atomically after each change. After a restart, the\n"     \
       "mirror resumes from any of the servers. Press Ctrl-C to stop.")                                       \
     X(backup, backup_run, "backup", NULL, NULL, "FILE | -", 1, 1,                                            \
-      "back up the database while the server runs",                                                          \
+      "back up the database and the files while the server runs",                                            \
       "The command needs an admin token. FILE is created or replaced only when the backup is complete.\n"    \
       "It contains all stored messages, password hashes and TOTP seeds, so keep it private.\n"               \
       "With - (standard output), an incomplete backup exits nonzero. For scheduled backups, set the\n"       \

@@ -8,6 +8,7 @@
 #include "net/loop.h"
 #include "net/thread.h"
 #include "store/backup/backup_files.h"
+#include "store/files/file_unlink.h"
 #include "store/store.h"
 #include "stream/links/server_id.h"
 
@@ -35,8 +36,13 @@ struct backup_schedule {
     struct timer *timer;
     pthread_t thread;
     bool threaded;
+    unsigned seen_progress;
+    uint64_t seen_ms; // monotonic time at which `progress` last changed, or no backup held files
 
-    atomic_bool cancel; // The running backup is no longer wanted.
+    atomic_bool cancel;      // The running backup is no longer wanted.
+    atomic_bool stop;        // The running backup must end, because it is cancelled or has stalled.
+    atomic_bool holds_files; // The running backup holds back the unlinking of files.
+    atomic_uint progress;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     // Guarded by the mutex.
@@ -60,6 +66,7 @@ struct round {
     unsigned backoff_ms;
     bool failed;        // An attempt has failed in this round.
     bool empty;         // A backup is due, but the database has no accounts.
+    bool lacked_space;  // The last backup had to omit the files.
     const char *remedy; // NULL while all is well
     char text[BACKUP_REMEDY_SIZE];
     struct err err;
@@ -126,6 +133,25 @@ static bool is_empty(const char *data) {
     return empty;
 }
 
+// Lets deleted files be unlinked again. Both threads call it.
+static void release_files(struct backup_schedule *schedule) {
+    if (atomic_exchange(&schedule->holds_files, false)) file_unlink_release();
+}
+
+static int add_backup(struct backup_schedule *schedule, struct round *round, const struct backup_order *order,
+                      struct backup_added *added) {
+    atomic_fetch_add(&schedule->progress, 1);
+    if (order->files) {
+        file_unlink_hold();
+        atomic_store(&schedule->holds_files, true);
+    }
+    int rc = backup_files_add(&round->series, order, added, &round->err);
+    release_files(schedule);
+    if (rc != 0 && atomic_load(&schedule->stop))
+        (void)err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
+    return rc;
+}
+
 static int back_up(struct backup_schedule *schedule, struct round *round) {
     struct backup_added added;
     char path[CONFIG_PATH_MAX + 1 + BACKUP_NAME_SIZE];
@@ -134,17 +160,21 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .name = round->name,
                                        .at_ms = clock_wall_ms(),
                                        .keep = round->options.keep,
-                                       .stop = &schedule->cancel};
+                                       .files = round->options.files == BACKUP_FILES_YES,
+                                       .stop = &schedule->stop,
+                                       .progress = &schedule->progress};
     round->empty = is_empty(schedule->data);
     if (round->empty) return 0;
-    if (backup_files_add(&round->series, &order, &added, &round->err) != 0) return -1;
+    if (add_backup(schedule, round, &order, &added) != 0) return -1;
+    round->lacked_space = order.files && added.backup.omits_files;
+    backups_warn_of_missing(&added.backup.files);
     round->last_ms = order.at_ms / 1000 * 1000; // as in the file's name
     round->made_ms = began_ms;
     (void)snprintf(path, sizeof path, "%s/%s", round->options.directory, added.name);
     audit(AUDIT_backup_made,
           &(struct audit){.via = "schedule",
-                          .details = {L_UINT("bytes", added.bytes), L_STR("key", "no"), L_STR("file", path),
-                                      L_UINT("deleted", added.deleted)}});
+                          .details = {L_UINT("bytes", added.backup.bytes), L_STR("key", "no"),
+                                      L_STR("file", path), L_UINT("deleted", added.deleted)}});
     return 0;
 }
 
@@ -192,6 +222,11 @@ static void report(struct backup_schedule *schedule, const struct round *round) 
     schedule->progress_ms = clock_monotonic_ms();
     if (round->remedy)
         problem_list_set(LISTED_BACKUP, round->err.text, round->remedy);
+    else if (round->lacked_space && round->options.files == BACKUP_FILES_YES)
+        problem_list_set(
+            LISTED_BACKUP, "the last backup omits the uploaded files, because disk space is short",
+            "before the next backup, free some disk space, lower backup_keep or set backup_dir to another "
+            "disk; or set backup_files = no, and copy the folder files of the data directory yourself");
     else
         problem_list_clear(LISTED_BACKUP);
 }
@@ -209,6 +244,7 @@ static int64_t take_turn(struct backup_schedule *schedule, struct round *round) 
     uint64_t epoch = proposer_epoch(schedule->proposer);
     if (epoch != round->series.epoch) round->anchored = false;
     round->series.epoch = epoch;
+    atomic_store(&schedule->stop, false);
     pthread_mutex_unlock(&schedule->mutex);
     run_round(schedule, round);
     pthread_mutex_lock(&schedule->mutex);
@@ -231,10 +267,22 @@ static void *run(void *context) {
 
 // --- the main thread ---------------------------------------------------------------------------------------
 
+static void abort_if_stalled(struct backup_schedule *schedule) {
+    unsigned progress = atomic_load(&schedule->progress);
+    uint64_t now_ms = clock_monotonic_ms();
+    if (progress != schedule->seen_progress || !atomic_load(&schedule->holds_files))
+        schedule->seen_ms = now_ms;
+    schedule->seen_progress = progress;
+    if (now_ms - schedule->seen_ms < BACKUP_STALL_MS) return;
+    atomic_store(&schedule->stop, true);
+    release_files(schedule);
+}
+
 // A thread that waits for a disk cannot report that itself.
 static void check_progress(void *context) {
     struct backup_schedule *schedule = context;
     char cause[LISTED_TEXT_SIZE];
+    abort_if_stalled(schedule);
     pthread_mutex_lock(&schedule->mutex);
     uint64_t every_ms = schedule->options.every_ms, waited_ms = clock_monotonic_ms() - schedule->progress_ms;
     uint64_t most_ms = every_ms < LATE_LEAST_MS  ? LATE_LEAST_MS
@@ -288,6 +336,7 @@ void backup_schedule_configure(struct backup_schedule *schedule, const struct co
     pthread_mutex_lock(&schedule->mutex);
     if (strcmp(schedule->options.directory, config->backup.directory) != 0) {
         atomic_store(&schedule->cancel, true);
+        atomic_store(&schedule->stop, true);
         schedule->failing = false;
         schedule->progress_ms = clock_monotonic_ms();
         schedule->last_ms = 0;
@@ -310,6 +359,7 @@ void backup_schedule_stop(struct backup_schedule *schedule) {
     pthread_mutex_lock(&schedule->mutex);
     schedule->stopping = true;
     atomic_store(&schedule->cancel, true);
+    atomic_store(&schedule->stop, true);
     pthread_cond_signal(&schedule->changed);
     pthread_mutex_unlock(&schedule->mutex);
 }

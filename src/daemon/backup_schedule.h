@@ -1,6 +1,6 @@
-// Scheduled backups (`backup_dir`, `backup_every`, `backup_keep`), and the problem `backup`.
+// Scheduled backups (`backup_dir`, `backup_every`, `backup_files`, `backup_keep`), and the problem `backup`.
 //
-//   main thread     configure ──► options ──┐        timer: reports a backup thread that is stuck
+//   main thread     configure ──► options ──┐        timer: reports a backup thread that is stuck, and aborts its backup
 //   backup thread   every few seconds:  check the directory ──► is a backup due? ──► backup_files_add
 //
 // The thread takes the time of the last backup from the directory when it starts, when the directory changes or

@@ -134,7 +134,12 @@ static const char *const more[OPTION_COUNT] = {
         "The directory must exist. The first backup starts as soon as there is an account. If the directory "
         "is missing "
         "or not writable, the server runs and reports the problem `backup`, and `--check` prints a warning.",
-    [OPTION_backup_keep] = "Backups of other nodes and epochs are neither counted nor deleted.",
+    [OPTION_backup_keep] =
+        "Backups of other nodes and epochs are neither counted nor deleted. The newest backup that has all "
+        "uploaded files is always kept.",
+    [OPTION_backup_files] =
+        "With `no`, copy the folder `files` of the data directory yourself. With `yes`, a backup still omits "
+        "the files if disk space is short, and the server then reports the problem `backup`.",
     [OPTION_plaintext] = "On the command line, `--plaintext` without a value means yes.",
     [OPTION_announce_interval] =
         "A server that sends no announcement for three intervals is considered gone. Use the same interval "

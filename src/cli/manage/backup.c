@@ -1,5 +1,5 @@
-// `herald backup` downloads the database from one server to a file or to standard output. The file
-// appears only when it is complete.
+// `herald backup` downloads the database and the uploaded files from one server to a file or to standard output.
+// The file appears only when it is complete.
 //
 // If the connection is lost, the download restarts from the beginning, at the same server or another.
 #include "store/backup/backup.h"
@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,6 +30,7 @@ struct saving {
     struct ask ask;
     struct atomic_file out;
     struct progress progress;
+    struct backup_check check;
     uint64_t until_ms; // the deadline, or 0 for none
     const char *wrong; // why the backup cannot be written, or NULL
 };
@@ -38,6 +40,7 @@ struct saving {
 static bool begin_anew(struct saving *saving) {
     if (saving->progress.done == 0) return true;
     saving->progress.done = saving->progress.count = 0;
+    memset(&saving->check, 0, sizeof saving->check);
     if (!saving->out.path[0])
         saving->wrong = "the connection was lost during the download";
     else if (lseek(saving->out.fd, 0, SEEK_SET) != 0 || ftruncate(saving->out.fd, 0) != 0)
@@ -53,6 +56,7 @@ static bool take(struct ask *ask, struct str bytes) {
         saving->wrong = errno == ENOSPC || errno == EDQUOT ? "the disk is full" : strerror(errno);
         return false;
     }
+    backup_check_add(&saving->check, bytes);
     progress->total = ask->request.length;
     progress->done += bytes.len;
     progress->count = progress->done >> 20;
@@ -95,23 +99,46 @@ static enum exits fetch(struct saving *saving) {
 
 // --- herald backup ----------------------------------------------------------------------------------------
 
-static enum exits check(struct saving *saving) {
+static const char *plural(uint64_t count) {
+    return count == 1 ? "" : "s";
+}
+
+static enum exits check(struct saving *saving, struct backup_summary *files) {
     struct err err = {0};
-    uint64_t size;
-    if (!saving->out.path[0]) return EXIT_DONE;
-    int sealed = store_backup_check(saving->out.fd, &size, &err);
+    int sealed = backup_check_end(&saving->check, files, &err);
     if (sealed == 1) return EXIT_DONE;
     say("%s: %s", saving->api.args->words[0],
         sealed < 0 ? err.text : "the response is not a backup; check that this is a Herald server");
     return EXIT_REFUSED;
 }
 
-static enum exits save(struct saving *saving) {
+// A backup that lacks nothing prints only to a terminal, so that cron sends no mail.
+static void report_saved(const struct saving *saving, const struct backup_summary *files) {
+    const char *name = saving->api.args->words[0];
+    char count[48] = "";
+    if (files->saved > 0)
+        (void)snprintf(count, sizeof count, ", %" PRIu64 " file%s", files->saved, plural(files->saved));
+    if (saving->progress.visible || files->missing > 0)
+        say("%s: %" PRIu64 " MiB, database revision %s%s", name, saving->progress.count,
+            saving->ask.request.clock, count);
+    if (files->missing > 0)
+        say("warning: the backup lacks %" PRIu64
+            " missing or damaged file%s; keep your earlier backups, and see "
+            "herald status on the server",
+            files->missing, plural(files->missing));
+}
+
+static const char *path_for(const struct args *args) {
+    if (args->without_files)
+        return args->with_key ? "/v1/backup?with=key&files=false" : "/v1/backup?files=false";
+    return args->with_key ? "/v1/backup?with=key" : "/v1/backup";
+}
+
+static enum exits save(struct saving *saving, struct backup_summary *files) {
     struct api *api = &saving->api;
     const struct args *args = api->args;
     uint64_t now = clock_monotonic_ms();
-    api_fill(api, &saving->ask, "GET", args->with_key ? "/v1/backup?with=key" : "/v1/backup",
-             (struct str){0});
+    api_fill(api, &saving->ask, "GET", path_for(args), (struct str){0});
     saving->ask.timeout_ms = 0; // no time limit
     saving->ask.on_bytes = take;
     saving->ask.silence_s = SILENCE_S;
@@ -120,11 +147,12 @@ static enum exits save(struct saving *saving) {
     progress_begin(&saving->progress, "MiB", now);
     saving->progress.note = "the server is preparing the backup";
     enum exits outcome = fetch(saving);
-    return outcome == EXIT_DONE ? check(saving) : outcome;
+    return outcome == EXIT_DONE ? check(saving, files) : outcome;
 }
 
 enum exits backup_run(struct args *args) {
     static struct saving saving;
+    struct backup_summary files = {0};
     enum exits outcome;
     if (strcmp(args->words[0], "-") == 0 && isatty(STDOUT_FILENO)) {
         say("refusing to write a backup to a terminal; name a FILE, or redirect standard output");
@@ -133,10 +161,8 @@ enum exits backup_run(struct args *args) {
     if (!api_open(&saving.api, args, &outcome)) return outcome;
     outcome = api_identify(&saving.api, NULL, false) ? place_output(&saving.out, args->words[0]) : EXIT_USAGE;
     if (outcome == EXIT_DONE) {
-        outcome = place_deliver(&saving.out, true, save(&saving));
-        if (outcome == EXIT_DONE && saving.progress.visible)
-            say("%s: %" PRIu64 " MiB, database revision %s", args->words[0], saving.progress.count,
-                saving.ask.request.clock);
+        outcome = place_deliver(&saving.out, true, save(&saving, &files));
+        if (outcome == EXIT_DONE) report_saved(&saving, &files);
         ask_fini(&saving.ask);
     }
     api_close(&saving.api);
@@ -162,6 +188,16 @@ static bool go_on(void *context, uint64_t copied, const char *doing) {
     return signals_take(restoring->signals) == 0;
 }
 
+static void report_files(const char *directory, const struct store_restored *restored) {
+    if (restored->files > 0)
+        say("the data directory has %" PRIu64 " uploaded file%s", restored->files, plural(restored->files));
+    if (restored->missing_files > 0)
+        say("warning: %" PRIu64
+            " uploaded file%s missing; before you start the server, copy your folder files into "
+            "the data directory: rsync -a SOURCE/files/ %s/files/",
+            restored->missing_files, restored->missing_files == 1 ? " is" : "s are", directory);
+}
+
 static void report(const char *directory, const struct store_restored *restored) {
     char at[CLOCK_RFC3339_SIZE];
     struct buf messages = {0}, accounts = {0};
@@ -173,6 +209,7 @@ static void report(const char *directory, const struct store_restored *restored)
             restored->accounts == 1 ? "" : "s", at);
     buf_free(&messages);
     buf_free(&accounts);
+    report_files(directory, restored);
     say("later changes and messages are lost, and messages that were deleted later are back");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64

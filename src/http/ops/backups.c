@@ -8,15 +8,12 @@
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
-#include "store/backup/backup.h"
+#include "store/files/file_unlink.h"
 #include "wire/json_writer.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define PATH_MOST 4200
@@ -31,21 +28,10 @@ int backups_init(struct backups *backups, const char *directory, struct err *err
     if (!backups->directory) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < BACKUPS_MOST; i++) {
         backups->each[i].all = backups;
-        backups->each[i].file.fd = -1;
         path_of(backups, i, path);
         (void)unlink(path);
     }
     return 0;
-}
-
-static int open_made(struct backup *backup, const char *path) {
-    struct stat stat;
-    backup->file.fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (backup->file.fd >= 0 && fstat(backup->file.fd, &stat) == 0) {
-        backup->file.size = (uint64_t)stat.st_size;
-        return 0;
-    }
-    return err_system(&backup->err, errno, "cannot open %s", path);
 }
 
 static void *make(void *context) {
@@ -53,15 +39,19 @@ static void *make(void *context) {
     struct backups *all = backup->all;
     char path[PATH_MOST];
     path_of(all, (size_t)(backup - all->each), path);
-    backup->rc =
-        store_backup_make(all->directory, path, backup->papers, &all->stop, &backup->clock, &backup->err);
-    if (backup->rc == 0) backup->rc = open_made(backup, path);
-    (void)unlink(path); // The open descriptor keeps the data available.
+    const struct backup_request request = {.directory = all->directory,
+                                           .path = path,
+                                           .files = backup->files,
+                                           .papers = backup->papers,
+                                           .stop = &all->stop};
+    if (backup->files) file_unlink_hold();
+    backup->stream = store_backup_open(&request, &backup->made, &backup->err);
     call_again(backup->call);
     return NULL;
 }
 
-struct backup *backups_begin(struct backups *backups, struct call *call, bool papers, struct err *err) {
+struct backup *backups_begin(struct backups *backups, struct call *call, bool papers, bool files,
+                             struct err *err) {
     struct backup *backup = NULL;
     for (size_t i = 0; i < BACKUPS_MOST && !backup; i++)
         if (!atomic_exchange(&backups->each[i].taken, true)) backup = &backups->each[i];
@@ -70,9 +60,10 @@ struct backup *backups_begin(struct backups *backups, struct call *call, bool pa
                       BACKUPS_MOST);
         return NULL;
     }
-    backup->file = (struct body_file){.fd = -1};
+    backup->sent = 0;
     backup->call = call;
     backup->papers = papers;
+    backup->files = files;
     backup->err = (struct err){0};
     int errnum = pthread_create(&backup->thread, NULL, make, backup);
     if (errnum == 0) {
@@ -91,9 +82,17 @@ static void join(struct backup *backup) {
 
 void backups_end(struct backup *backup) {
     join(backup); // Does not block: the backup thread is about to exit.
-    if (backup->file.fd >= 0) close(backup->file.fd);
-    backup->file.fd = -1;
+    backup_stream_close(backup->stream);
+    backup->stream = NULL;
+    if (backup->files) file_unlink_release();
     atomic_store(&backup->taken, false);
+}
+
+void backups_warn_of_missing(const struct backup_summary *files) {
+    if (files->missing == 0) return;
+    log_warn(L_MSG("the backup lacks files that are missing or damaged on this server"),
+             L_UINT("files", files->missing),
+             L_STR("cure", "keep your earlier backups, and see herald status for how to repair the files"));
 }
 
 void backups_stop(struct backups *backups) {
@@ -149,8 +148,30 @@ int backups_write_metrics(const struct backups *backups, struct buf *out) {
 
 // --- the route --------------------------------------------------------------------------------------------
 
-static void on_sent(struct body_file *file) {
-    backups_end((struct backup *)file);
+static void release(struct conn_body *body) {
+    backups_end((struct backup *)body);
+}
+
+// Sends about one block in each iteration of the event loop, so that other connections are not starved.
+static void send_more(struct conn_body *body) {
+    struct backup *backup = (struct backup *)body;
+    struct conn *conn = backup->conn;
+    struct buf *out = connection_output(&conn->transport);
+    size_t start = out->len;
+    int more = 1;
+    while (more == 1 && out->len - start < BACKUP_BLOCK)
+        more = backup_stream_read(backup->stream, out, &backup->err);
+    backup->sent += out->len - start;
+    if (more < 0) log_error(L_MSG("backup failed"), L_STR("why", backup->err.text));
+    if (more < 0 || connection_flush(&conn->transport) != 0) {
+        conn->doomed = true;
+    } else if (backup->sent < backup->made.bytes) {
+        body->blocked = true; // Wait until the socket is writable, also if it has taken all of this block.
+    } else {
+        backups_warn_of_missing(&backup_stream_contents(backup->stream)->files);
+        conn_end_body(conn);
+        conn_finish(conn);
+    }
 }
 
 // Sets *papers if `with=key` requests the TLS key and certificate. Returns false after it has sent an error
@@ -163,15 +184,22 @@ static bool wants_papers(struct call *call, bool *papers) {
     return false;
 }
 
+static bool wants_files(struct call *call, bool *files) {
+    struct str value;
+    bool found;
+    *files = true;
+    return call_parameter(call, "files", &found, &value) && (!found || call_switch(call, "files", files));
+}
+
 static void begin(struct call *call) {
-    bool papers;
+    bool papers, files;
     struct err err;
-    if (!wants_papers(call, &papers)) return;
+    if (!wants_papers(call, &papers) || !wants_files(call, &files)) return;
     if (call->worker->draining) {
         call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
         return;
     }
-    call->backup = backups_begin(&call->worker->server->backups, call, papers, &err);
+    call->backup = backups_begin(&call->worker->server->backups, call, papers, files, &err);
     if (!call->backup) call_problem(call, PROBLEM_BUSY, err.text, NULL);
 }
 
@@ -190,22 +218,34 @@ static void give(struct call *call) {
     struct backup *backup = call->backup;
     struct buf *header = &call->worker->header;
     call_audit(call, AUDIT_backup_made,
-               (struct audit){.details = {L_UINT("bytes", backup->file.size),
+               (struct audit){.details = {L_UINT("bytes", backup->made.bytes),
                                           L_STR("key", backup->papers ? "yes" : "no")}});
     call->saw = true;
-    call->seen = backup->clock;
+    call->seen = backup->made.clock;
     call_fresh(call);
     call_put_clock(call);
     if (buf_append_text(header, "Cache-Control: no-store\r\n") != 0) call->conn->doomed = true;
-    backup->file.done = on_sent;
-    conn_reply_file(call->conn, "application/vnd.sqlite3", buf_str(header), &backup->file);
+    const struct http_reply reply = {.status = 200,
+                                     .type = "application/vnd.sqlite3",
+                                     .headers = buf_str(header),
+                                     .length = backup->made.bytes,
+                                     .close = true};
+    if (call->conn->http.request.method == METHOD_HEAD) {
+        backups_end(backup);
+        conn_reply(call->conn, &reply);
+        return;
+    }
+    backup->conn = call->conn;
+    backup->body =
+        (struct conn_body){.send_more = send_more, .release = release, .stall_ms = BACKUP_STALL_MS};
+    conn_reply_body(call->conn, &reply, &backup->body);
 }
 
 void backup_get(struct call *call) {
     struct backup *backup = call->backup;
     if (!backup) {
         begin(call);
-    } else if (backup->rc != 0) {
+    } else if (backup->stream == NULL) {
         struct err err = backup->err;
         backups_end(backup);
         refuse(call, &err);
@@ -216,27 +256,13 @@ void backup_get(struct call *call) {
     }
 }
 
-// --- sending a file in chunks -----------------------------------------------------------------------------
-
-int body_file_next(struct body_file *file, struct buf *out) {
-    uint64_t left = file->size - file->at;
-    size_t len = left < BODY_FILE_PIECE ? (size_t)left : BODY_FILE_PIECE;
-    ssize_t got;
-    if (buf_reserve(out, len) != 0) return -1;
-    do got = pread(file->fd, out->data + out->len, len, (off_t)file->at);
-    while (got < 0 && errno == EINTR);
-    if (got <= 0) return -1;
-    out->len += (size_t)got;
-    file->at += (uint64_t)got;
-    return 0;
-}
-
 static const struct route routes[] = {
     {METHOD_GET, "/v1/backup", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = backup_get,
-     .scopes = TOKEN_SCOPE_BACKUP, .query = "with", .operation = "getBackup", .tag = "backup",
+     .scopes = TOKEN_SCOPE_BACKUP, .query = "with files", .operation = "getBackup", .tag = "backup",
      .summary = "Download a backup",
      .about = "Returns a consistent snapshot of the database, including password hashes, TOTP seeds and room "
-              "messages. `herald restore` creates a data directory from the file. The response starts only "
+              "messages, followed by the uploaded files. `herald restore` creates a data directory from the "
+              "file. The response starts only "
               "when the snapshot is complete, which can take some time.",
      .gives = "200 Backup"},
 };
@@ -244,6 +270,7 @@ static const struct route routes[] = {
 static const struct openapi_parameter parameters[] = {
     {"with", "query", "{enum: [key]}",
      "`key` includes the TLS key and certificate that the server generated."},
+    {"files", "query", "{type: boolean, default: true}", "`false` leaves out the uploaded files."},
     {NULL, NULL, NULL, NULL},
 };
 

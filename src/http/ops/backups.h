@@ -1,49 +1,39 @@
 // Creates backups and sends them to clients. Only a few run at a time, each on its own thread, so that they
 // block neither the storage thread nor a worker.
 //
-//   backups_begin ──► new thread: store_backup_make ──► call_again ──► worker: conn_reply_file ──► backups_end
+//   backups_begin ──► new thread: store_backup_open ──► call_again ──► worker: conn_reply_body ──► backups_end
 //
-// The backup file has a name in the data directory only while it is being written. If the server is killed
-// during that time, the next start deletes the file.
+// The snapshot of the database has a name in the data directory only while it is being written. If the server is
+// killed during that time, the next start deletes the file. Uploaded files are sent from where they lie, and none is
+// unlinked meanwhile.
 #pragma once
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "http/proto/conn.h"
+#include "store/backup/backup.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-// --- sending a file, one chunk per loop iteration so that other connections are not starved ---------------
-
-#define BODY_FILE_PIECE (64u * 1024)
-
-struct body_file {
-    int fd;
-    uint64_t at, size;
-    void (*done)(struct body_file *file); // Called when the file has been sent or the client has gone.
-};
-
-// Appends the next chunk. Returns -1 if the file cannot be read or memory runs out.
-int body_file_next(struct body_file *file, struct buf *out);
-
-// --- backups ----------------------------------------------------------------------------------------------
-
 #define BACKUPS_MOST 2 // maximum number of concurrent backups
 
 struct call;
 
 struct backup {
-    struct body_file file; // the file to send; must be the first field
-    uint64_t clock;        // the database revision of the backup
-    int rc;                // the result of creating the backup; `err` describes a failure
+    struct conn_body body; // must be the first field
+    struct conn *conn;
+    struct backup_stream *stream; // It is NULL after a failure, which `err` describes.
+    struct store_backup made;
+    uint64_t sent; // bytes
     struct err err;
 
     // Private to backups.c.
     struct backups *all;
     struct call *call;
-    bool papers, threaded;
+    bool papers, files, threaded;
     atomic_bool taken;
     pthread_t thread;
 };
@@ -69,11 +59,16 @@ struct backups {
 int backups_init(struct backups *backups, const char *directory, struct err *err);
 
 // Starts a backup, and calls call_again(call) when it is complete. `papers` includes the TLS key and
-// certificate. Returns NULL and sets `err` on failure, with ERR_BUSY if BACKUPS_MOST are in progress. Any
+// certificate, and `files` the uploaded files.
+// Returns NULL and sets `err` on failure, with ERR_BUSY if BACKUPS_MOST are in progress. Any
 // worker thread may call it.
-struct backup *backups_begin(struct backups *backups, struct call *call, bool papers, struct err *err);
+struct backup *backups_begin(struct backups *backups, struct call *call, bool papers, bool files,
+                             struct err *err);
 // Releases a completed backup. Call it on the worker thread that started the backup.
 void backups_end(struct backup *backup);
+
+// Logs a warning if a backup lacks files.
+void backups_warn_of_missing(const struct backup_summary *files);
 
 // These two describe the scheduled backups, and write nothing while those are off.
 struct json_writer;

@@ -1,7 +1,6 @@
 // An HTTP connection. See conn.h. Every callback ends with conn_settle, which empties the shared output buffer.
 #include "http/proto/conn.h"
 
-#include "http/ops/backups.h"
 #include "http/proto/reverse_proxy.h"
 
 #include <stdatomic.h>
@@ -36,12 +35,6 @@ void conn_arrived(struct mail *mail, void *context) {
     conn_settle(conn);
 }
 
-static void conn_put_down(struct conn *conn) {
-    struct body_file *file = conn->file;
-    conn->file = NULL;
-    if (file != NULL) file->done(file);
-}
-
 static void release_body(struct conn *conn) {
     struct conn_body *body = conn->body;
     conn->body = NULL;
@@ -55,7 +48,6 @@ void conn_close(struct conn *conn) {
         return;
     }
     conn->ops->unfollow(conn);
-    conn_put_down(conn);
     release_body(conn);
     body_charge_release(&conn->charge);
     buf_free(&conn->refusal);
@@ -99,7 +91,7 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     if (!waits) conn->transport.progressed = true;
     conn->ops->answered(conn, reply->status);
     body_charge_release(&conn->charge);
-    if (waits || conn->file != NULL || conn->body != NULL) return;
+    if (waits || conn->body != NULL) return;
     if (conn->follow != NULL)
         http_release(&conn->http);
     else if (last.close || !request->keep_alive)
@@ -120,14 +112,6 @@ void conn_reply_stream(struct conn *conn, const char *type, struct str headers) 
 void conn_reply_upgrade(struct conn *conn, struct str headers) {
     conn->talks = true;
     conn_reply(conn, &(struct http_reply){.status = 101, .headers = headers});
-}
-
-void conn_reply_file(struct conn *conn, const char *type, struct str headers, struct body_file *file) {
-    struct http_reply reply = {
-        .status = 200, .type = type, .headers = headers, .length = file->size, .close = true};
-    conn->file = file;
-    if (conn->http.request.method == METHOD_HEAD) conn_put_down(conn);
-    conn_reply(conn, &reply);
 }
 
 void conn_reply_body(struct conn *conn, const struct http_reply *reply, struct conn_body *body) {
@@ -350,18 +334,6 @@ static void conn_flush(struct conn *conn) {
     if (connection_flush(&conn->transport) != 0) conn->doomed = true;
 }
 
-// The next piece of a file, when the last one is taken.
-static void conn_carry(struct conn *conn) {
-    struct body_file *file = conn->file;
-    if (file == NULL || conn->transport.out.len > 0 || conn->doomed) return;
-    if (body_file_next(file, conn_out(conn)) != 0) conn->doomed = true;
-    if (file->at == file->size) {
-        conn_put_down(conn);
-        conn_finish(conn);
-    }
-    conn_flush(conn);
-}
-
 static void continue_body(struct conn *conn) {
     struct conn_body *body = conn->body;
     if (body == NULL || body->busy || body->blocked || conn->transport.out.len > 0 || conn->doomed) return;
@@ -374,8 +346,9 @@ static int conn_arm(struct conn *conn) {
     struct connection_interest interest = {.wait = CONNECTION_WAIT_NONE,
                                            .request_timeout_ms = settings->request_timeout_ms,
                                            .idle_timeout_ms = settings->idle_timeout_ms,
-                                           .read = conn_may_read(conn),
-                                           .write = conn->file != NULL};
+                                           .read = conn_may_read(conn)};
+    if (conn->body != NULL && conn->body->stall_ms > 0 && conn->body->stall_ms < interest.idle_timeout_ms)
+        interest.idle_timeout_ms = conn->body->stall_ms;
     if (conn->http.phase == HTTP_ARRIVING) interest.wait = CONNECTION_WAIT_REQUEST;
     if (conn->http.phase == HTTP_IDLE) interest.wait = CONNECTION_WAIT_IDLE;
     if (conn->body != NULL && conn->body->blocked) {
@@ -387,7 +360,6 @@ static int conn_arm(struct conn *conn) {
 
 void conn_settle(struct conn *conn) {
     conn_flush(conn);
-    conn_carry(conn);
     continue_body(conn);
     while (conn->transport.held.len > 0 && conn_is_open(conn) && !conn->doomed &&
            conn->transport.out.len == 0 && !conn_must_wait(conn)) {

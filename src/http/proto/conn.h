@@ -12,8 +12,6 @@
 #include "http/worker.h"
 #include "serve/connection.h"
 
-struct body_file;
-
 // The body of a response that its owner sends piece by piece, with connection_send or straight to the socket.
 struct conn_body {
     // Called when all earlier output is sent. It sets one of the two flags, leaves output in the transport, dooms the
@@ -22,6 +20,7 @@ struct conn_body {
     void (*release)(struct conn_body *body); // Called at the end of the body or of the connection.
     bool busy;    // Another thread may use the socket, which stays open. Call conn_settle after clearing it.
     bool blocked; // The socket is full. The connection clears this flag, or closes after its idle timeout.
+    unsigned stall_ms; // If it is not 0, it is an upper bound for that timeout.
 };
 
 struct conn {
@@ -41,7 +40,6 @@ struct conn {
     const struct route *route;       // of the request that is arriving
     struct str params[ROUTE_PARAMS]; // of its path, still encoded; in the request's memory
     struct follow *follow;           // it is being sent what happens
-    struct body_file *file;          // it is being sent a file
     struct conn_body *body;          // the rest of the current response, or NULL
     struct uuid token;               // the admin token that was used on it last
     bool doomed;                     // conn_settle closes the connection without sending more
@@ -91,8 +89,6 @@ void conn_problem(struct conn *conn, enum problem problem, const char *detail, c
 void conn_reply_stream(struct conn *conn, const char *type, struct str headers);
 // Responds with 101. From then on the connection `talks` another protocol, whose output goes to conn_write.
 void conn_reply_upgrade(struct conn *conn, struct str headers);
-// Answers 200 with a file, whatever its length; file->done is called in any case.
-void conn_reply_file(struct conn *conn, const char *type, struct str headers, struct body_file *file);
 // Sends the head of a response whose reply->length bytes come from `body`. The request must not be a HEAD.
 void conn_reply_body(struct conn *conn, const struct http_reply *reply, struct conn_body *body);
 void conn_end_body(struct conn *conn); // Releases the body after its last byte, and allows the next request.

@@ -1,4 +1,4 @@
-// Creates backups and verifies their checksum trailer (the "seal"). See backup.h.
+// Creates backups. See backup.h.
 #include "store/backup/backup.h"
 
 #include "base/atomic_file.h"
@@ -15,88 +15,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MARK       "herald backup 1\n"
-#define MARK_SIZE  (sizeof MARK - 1)
-#define SEAL_SIZE  (MARK_SIZE + SECRET_DIGEST_SIZE)
-#define NO_BACKUP  "the file is damaged, truncated, or not a Herald backup"
-#define PAGE_LEAST 512u // SQLite's smallest page size; a database consists of whole pages
-// Bytes hashed at a time. Each block's digest is keyed with the digest of the blocks before it.
-#define BLOCK 65536u
+#define SPACE_CHECK_BYTES (1u << 20) // The free space is checked after each such part of a backup.
 
 const char *const store_papers[STORE_PAPERS] = {"tls_key.pem", "tls_certificate.pem"};
-
-// --- the checksum trailer ----------------------------------------------------------------------------------
-
-static ssize_t read_at(int fd, char *bytes, size_t len, uint64_t at) {
-    size_t got = 0;
-    while (got < len) {
-        ssize_t more = pread(fd, bytes + got, len - got, (off_t)(at + got));
-        if (more < 0 && errno == EINTR) continue;
-        if (more < 0) return -1;
-        if (more == 0) break;
-        got += (size_t)more;
-    }
-    return (ssize_t)got;
-}
-
-// Computes the digest of the file's first `size` bytes. `stop` may be NULL.
-static int digest_file(int fd, uint64_t size, const atomic_bool *stop, struct secret_digest *digest,
-                       struct err *err) {
-    struct secret_key before = {0};
-    char *block = malloc(BLOCK);
-    int rc = block ? 0 : err_set(err, ERR_MEMORY, "out of memory");
-    *digest = (struct secret_digest){0};
-    for (uint64_t at = 0; at < size && rc == 0; at += BLOCK) {
-        size_t len = size - at < BLOCK ? (size_t)(size - at) : BLOCK;
-        ssize_t got = read_at(fd, block, len, at);
-        if (got < 0) rc = err_system(err, errno, "the backup cannot be read");
-        if (got >= 0 && (size_t)got < len) rc = err_set(err, ERR_INVALID, NO_BACKUP);
-        secret_digest(&before, (struct str){block, len}, digest);
-        memcpy(before.bytes, digest->bytes, sizeof before.bytes);
-        if (stop && atomic_load(stop)) rc = err_set(err, ERR_BUSY, "the backup was cancelled");
-    }
-    free(block);
-    return rc;
-}
-
-static int seal(const char *path, const atomic_bool *stop, struct err *err) {
-    struct secret_digest digest;
-    char text[SEAL_SIZE];
-    int fd = open(path, O_RDWR | O_CLOEXEC);
-    off_t end = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
-    int rc = end >= 0 ? digest_file(fd, (uint64_t)end, stop, &digest, err)
-                      : err_system(err, errno, "cannot open %s", path);
-    if (rc == 0) {
-        memcpy(text, MARK, MARK_SIZE);
-        memcpy(text + MARK_SIZE, digest.bytes, sizeof digest.bytes);
-        ssize_t put = write(fd, text, sizeof text);
-        if (put >= 0 && (size_t)put < sizeof text) errno = ENOSPC;
-        if (put != (ssize_t)sizeof text) rc = err_system(err, errno, "cannot write %s", path);
-    }
-    if (fd >= 0) close(fd);
-    return rc;
-}
-
-static int check_seal(int fd, const atomic_bool *stop, uint64_t *size, struct err *err) {
-    struct secret_digest digest;
-    char text[SEAL_SIZE];
-    off_t end = lseek(fd, 0, SEEK_END);
-    if (end < 0) return err_system(err, errno, "the backup cannot be read");
-    *size = (uint64_t)end;
-    if (*size < SEAL_SIZE) return err_set(err, ERR_INVALID, NO_BACKUP);
-    ssize_t got = read_at(fd, text, sizeof text, *size - SEAL_SIZE);
-    if (got < 0) return err_system(err, errno, "the backup cannot be read");
-    if ((size_t)got < sizeof text || memcmp(text, MARK, MARK_SIZE) != 0)
-        return *size % PAGE_LEAST == 0 ? 0 : err_set(err, ERR_INVALID, NO_BACKUP);
-    *size -= SEAL_SIZE;
-    if (digest_file(fd, *size, stop, &digest, err) != 0) return -1;
-    if (memcmp(text + MARK_SIZE, digest.bytes, sizeof digest.bytes) == 0) return 1;
-    return err_set(err, ERR_INVALID, NO_BACKUP);
-}
-
-int store_backup_check(int fd, uint64_t *size, struct err *err) {
-    return check_seal(fd, NULL, size, err);
-}
 
 // --- creating a backup -------------------------------------------------------------------------------------
 
@@ -139,10 +60,11 @@ static int add_time(struct store *image, int64_t at_ms, struct err *err) {
 
 // Adds the time, and the TLS key and certificate if requested, to the database snapshot, and reads its revision.
 // It first drops any old table backup_papers, which exists if a backup was copied into place by hand.
-static int finish(const char *directory, const char *path, bool papers, int64_t at_ms,
-                  struct store_backup *made, struct err *err) {
+static int finish(const struct backup_request *request, int64_t at_ms, struct store_backup *made,
+                  struct err *err) {
+    const char *path = request->path;
     struct store image = {.directory = (char *)path, .lock = -1};
-    int64_t epoch = 0, clock = 0;
+    int64_t epoch = 0, clock = 0, files = 0;
     int rc = sqlite3_open_v2(path, &image.db,
                              SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
     if (rc != SQLITE_OK) rc = store_refused(&image, rc, err);
@@ -155,44 +77,115 @@ static int finish(const char *directory, const char *path, bool papers, int64_t 
                         err);
     if (rc == 0)
         rc = store_exec(&image, "DELETE FROM keys", err); // A backup must not be able to issue tokens.
-    if (rc == 0 && papers) rc = add_papers(&image, directory, err);
+    if (rc == 0 && request->papers) rc = add_papers(&image, request->directory, err);
     if (rc == 0) rc = add_time(&image, at_ms, err);
     if (rc == 0) rc = store_ask(&image, "SELECT epoch FROM meta", &epoch, err);
     if (rc == 0) rc = store_ask(&image, "SELECT clock FROM meta", &clock, err);
-    *made = (struct store_backup){.epoch = (uint64_t)epoch, .clock = (uint64_t)clock};
+    if (rc == 0) rc = store_ask(&image, "SELECT files FROM history", &files, err);
+    *made =
+        (struct store_backup){.epoch = (uint64_t)epoch, .clock = (uint64_t)clock, .omits_files = files > 0};
     (void)sqlite3_close(image.db);
     return rc;
 }
 
-int store_backup_make(const char *directory, const char *path, bool papers, const atomic_bool *stop,
-                      uint64_t *clock, struct err *err) {
-    struct store_backup made;
+struct backup_stream *store_backup_open(const struct backup_request *request, struct store_backup *made,
+                                        struct err *err) {
+    struct backup_stream *stream = NULL;
     int64_t at_ms = clock_wall_ms();
-    if (store_image_make(directory, path, stop, err) != 0) return -1;
-    if (finish(directory, path, papers, at_ms, &made, err) != 0 || seal(path, stop, err) != 0) {
-        (void)unlink(path);
-        return -1;
-    }
-    *clock = made.clock;
-    return 0;
+    if (store_image_make(request->directory, request->path, request->stop, err) != 0) return NULL;
+    if (finish(request, at_ms, made, err) == 0)
+        stream =
+            backup_stream_open(request->path, request->files ? request->directory : NULL, request->stop, err);
+    if (stream != NULL) made->bytes = backup_stream_contents(stream)->size;
+    (void)unlink(request->path);
+    return stream;
 }
 
 // --- creating a verified backup ----------------------------------------------------------------------------
 
-static int read_back(const char *path, const atomic_bool *stop, uint64_t *bytes, struct err *err) {
-    int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0) return err_system(err, errno, "cannot open %s", path);
-    int sealed = fsync(fd) == 0 ? 0 : err_system(err, errno, "cannot sync %s", path);
-    if (sealed == 0) {
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); // Read from the disk instead of the page cache.
-        sealed = check_seal(fd, stop, bytes, err);
-        if (sealed == 0 || (sealed < 0 && err->code == ERR_INVALID))
-            (void)err_set(err, ERR_INVALID, "the new backup has a wrong checksum when it is read back");
+static int note_progress(const struct backup_request *request, struct err *err) {
+    if (request->progress != NULL) atomic_fetch_add(request->progress, 1);
+    if (request->stop == NULL || !atomic_load(request->stop)) return 0;
+    return err_set(err, ERR_BUSY, "the backup was cancelled");
+}
+
+static int report_no_space(struct err *err) {
+    return err_set(err, ERR_LIMIT, "disk space ran short while the backup was being written");
+}
+
+// Writes the part of the stream that follows the database to `fd`, which is the snapshot itself.
+static int append_stream(const struct backup_request *request, struct backup_stream *stream, int fd,
+                         struct err *err) {
+    const struct backup_contents *contents = backup_stream_contents(stream);
+    struct buf piece = {0};
+    uint64_t at = 0, check_at = contents->files.saved > 0 ? 0 : UINT64_MAX;
+    int rc = 0;
+    for (; rc == 0 && at < contents->size; at += piece.len) {
+        buf_truncate(&piece, 0);
+        if (note_progress(request, err) != 0 || backup_stream_read(stream, &piece, err) != 1) rc = -1;
+        if (rc != 0 || at < contents->database) continue;
+        if (at >= check_at) {
+            check_at = at + SPACE_CHECK_BYTES;
+            if (!store_image_can_grow(request->directory, request->path, contents->size - at))
+                rc = report_no_space(err);
+        }
+        if (rc == 0 && atomic_file_write_all(fd, buf_str(&piece)) != 0)
+            rc = errno == ENOSPC || errno == EDQUOT || errno == EFBIG
+                     ? report_no_space(err)
+                     : err_system(err, errno, "cannot write %s", request->path);
     }
+    buf_free(&piece);
+    return rc;
+}
+
+// Turns the snapshot into a backup. After ERR_LIMIT, the file is the snapshot again.
+static int complete(const struct backup_request *request, bool with_files, int fd, struct store_backup *made,
+                    struct err *err) {
+    struct backup_stream *stream =
+        backup_stream_open(request->path, with_files ? request->directory : NULL, request->stop, err);
+    if (stream == NULL) return -1;
+    const struct backup_contents *contents = backup_stream_contents(stream);
+    int rc = append_stream(request, stream, fd, err);
+    if (rc != 0 && err->code == ERR_LIMIT && ftruncate(fd, (off_t)contents->database) != 0)
+        (void)err_system(err, errno, "cannot write %s", request->path);
+    made->bytes = contents->size;
+    made->files = contents->files;
+    if (rc == 0 && with_files) made->omits_files = false;
+    backup_stream_close(stream);
+    return rc;
+}
+
+static int read_back(const struct backup_request *request, int fd, struct err *err) {
+    struct backup_summary summary;
+    if (fsync(fd) != 0) return err_system(err, errno, "cannot sync %s", request->path);
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); // Read from the disk instead of the page cache.
+    struct {
+        struct backup_check check;
+        char block[BACKUP_BLOCK];
+    } *reading = calloc(1, sizeof *reading);
+    if (reading == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    int rc;
+    while ((rc = note_progress(request, err)) == 0) {
+        ssize_t got = pread(fd, reading->block, BACKUP_BLOCK, (off_t)reading->check.size);
+        if (got < 0 && errno == EINTR) continue;
+        if (got < 0) rc = err_system(err, errno, "the backup cannot be read");
+        if (got <= 0) break;
+        backup_check_add(&reading->check, (struct str){reading->block, (size_t)got});
+    }
+    if (rc == 0 && backup_check_end(&reading->check, &summary, err) != 1)
+        rc = err_set(err, ERR_INVALID, "the new backup has a wrong checksum when it is read back");
+    free(reading);
+    return rc;
+}
+
+static int write_rest(const struct backup_request *request, struct store_backup *made, struct err *err) {
+    int fd = open(request->path, O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) return err_system(err, errno, "cannot open %s", request->path);
+    int rc = complete(request, request->files, fd, made, err);
+    if (rc != 0 && request->files && err->code == ERR_LIMIT) rc = complete(request, false, fd, made, err);
+    if (rc == 0) rc = read_back(request, fd, err);
     close(fd);
-    if (sealed != 1) return -1;
-    *bytes += SEAL_SIZE;
-    return 0;
+    return rc;
 }
 
 // SQLite copies indexes without comparing them with their tables, so a snapshot can inherit damage.
@@ -208,13 +201,12 @@ static int check_integrity(const char *path, const atomic_bool *stop, struct err
     return rc;
 }
 
-int store_backup_verified(const char *directory, const char *path, const atomic_bool *stop,
-                          struct store_backup *made, struct err *err) {
+int store_backup_verified(const struct backup_request *request, struct store_backup *made, struct err *err) {
     int64_t at_ms = clock_wall_ms();
-    if (store_image_make_lasting(directory, path, stop, err) != 0) return -1;
-    if (finish(directory, path, false, at_ms, made, err) == 0 && seal(path, stop, err) == 0 &&
-        read_back(path, stop, &made->bytes, err) == 0 && check_integrity(path, stop, err) == 0)
+    if (store_image_make_lasting(request->directory, request->path, request->stop, err) != 0) return -1;
+    if (finish(request, at_ms, made, err) == 0 && write_rest(request, made, err) == 0 &&
+        check_integrity(request->path, request->stop, err) == 0)
         return 0;
-    (void)unlink(path);
+    (void)unlink(request->path);
     return -1;
 }

@@ -1,17 +1,16 @@
-// Backup and restore. A backup is one file that holds a server's database.
+// Backup and restore. A backup is one file that holds a server's database and its uploaded files (backup_format.h).
 //
-//   store_backup_make     database ──store_image_make──► FILE, with a checksum trailer
-//   store_restore         FILE ──► DIRECTORY/restoring ──verify, new epoch──► DIRECTORY/state.db
-//
-//   FILE:  an SQLite database │ "herald backup 1\n" │ a digest of all preceding bytes
+//   store_backup_open     database ──store_image_make──► snapshot ──► stream, which adds the files and the checksum
+//   store_restore         FILE ──► DIRECTORY/restoring ──verify, new epoch──► DIRECTORY/files, DIRECTORY/state.db
 //
 // The table backup_made has the time of the backup, unless an earlier release created the file.
 //
-// The code calls the trailer the seal. Any SQLite tool can read a backup. A database without a trailer, such
-// as a copy of state.db, can also be restored, but then only damage that SQLite itself detects is noticed.
+// A database without a trailer, such as a copy of state.db, can also be restored, but then only damage that SQLite
+// itself detects is noticed.
 #pragma once
 
 #include "base/err.h"
+#include "store/backup/backup_stream.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -22,26 +21,37 @@
 #define STORE_PAPERS 2
 extern const char *const store_papers[STORE_PAPERS];
 
-// Writes a backup of the database in `directory` to `path`, under the same conditions as store_image_make. If
-// `papers` is set, the backup includes the TLS key and certificate, and the call fails with ERR_ABSENT if
-// they do not exist. Sets *clock to the database revision of the backup.
-int store_backup_make(const char *directory, const char *path, bool papers, const atomic_bool *stop,
-                      uint64_t *clock, struct err *err);
+// A backup that makes no progress for this long is aborted, because it holds back the unlinking of deleted files.
+#define BACKUP_STALL_MS (10 * 60 * 1000u)
 
-// Like store_backup_make without the TLS key, but under the conditions of store_image_make_lasting. It then syncs
-// the file, reads it back, and checks its checksum and the integrity of its database. A failure removes the file.
-//   ERR_LIMIT    there is too little disk space
-//   ERR_INVALID  the database or its copy is damaged
-//   ERR_BUSY     *stop became true
+// The caller of the next two functions must hold back unlinking (file_unlink.h) while a backup with files is made or read.
+struct backup_request {
+    const char *directory;   // the data directory
+    const char *path;        // for the snapshot; it must not exist
+    bool files;              // Include the uploaded files.
+    bool papers;             // Include the TLS key and certificate. ERR_ABSENT: they do not exist.
+    const atomic_bool *stop; // may be NULL
+    atomic_uint
+        *progress; // It advances while store_backup_verified copies and verifies files. It may be NULL.
+};
 struct store_backup {
     uint64_t epoch, clock, bytes;
+    // Only store_backup_verified sets the rest.
+    struct backup_summary files;
+    bool omits_files; // The server has files, but they were not requested, or the disk has no space for them.
 };
-int store_backup_verified(const char *directory, const char *path, const atomic_bool *stop,
-                          struct store_backup *made, struct err *err);
 
-// Verifies a backup's checksum. Returns 1 if it matches, 0 if the file has no checksum trailer, and -1 if the
-// file cannot be read or is damaged or truncated (ERR_INVALID). Sets *size to the size without the trailer.
-int store_backup_check(int fd, uint64_t *size, struct err *err);
+// Takes a snapshot under the conditions of store_image_make, and returns the stream of a backup, or NULL. The snapshot
+// has no name any more when the call returns.
+struct backup_stream *store_backup_open(const struct backup_request *request, struct store_backup *made,
+                                        struct err *err);
+
+// Writes a backup to request->path under the conditions of store_image_make_lasting. It then syncs the file, reads it
+// back, and checks its checksum and the integrity of its database. A failure removes the file.
+//   ERR_LIMIT    there is too little disk space even for the database
+//   ERR_INVALID  the database or its copy is damaged
+//   ERR_BUSY     *stop became true
+int store_backup_verified(const struct backup_request *request, struct store_backup *made, struct err *err);
 
 // --- restoring --------------------------------------------------------------------------------------------
 struct store_restore {
@@ -63,12 +73,14 @@ struct store_restored {
     int64_t messages; // room messages and direct messages, without those that only await their removal
     int64_t apps, credentials; // numbers of applications, and of second factors and app passwords
     int64_t incoming_webhooks, paused_webhooks; // The restore has paused this many outgoing webhooks.
-    bool papers;                                // the backup contained a TLS key and certificate
+    uint64_t files, missing_files; // uploaded files that the data directory now has, and that it lacks
+    bool papers;                   // the backup contained a TLS key and certificate
     // The data directory already had a TLS key and certificate, which were kept.
     bool stay;
 };
 // Restores a backup as the database of a standalone server. The restored database belongs to no cluster and
-// starts a new epoch, so that clients do not wait for revisions that were created after the backup.
+// starts a new epoch, so that clients do not wait for revisions that were created after the backup. Files of the
+// data directory that the restored database does not name are kept for 30 days.
 //
 // Returns -1 on failure. The directory then still has no database, unless only the final sync failed.
 //   ERR_EXISTS   the directory already has a database

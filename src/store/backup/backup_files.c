@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
-#include "store/backup/backup.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -21,7 +20,6 @@
 
 #define NODE_FILE  "node.id" // in the data directory
 #define PREFIX     "herald-"
-#define SUFFIX     ".backup"
 #define UNFINISHED ".herald-%s-unfinished-" // SQLite's journal starts with the same words
 #define STAMP_SIZE 17                       // "20270131T031500Z" and the terminator
 #define LABEL_SIZE 65
@@ -95,34 +93,47 @@ const char *backup_files_check(const char *directory, const char *data, char tex
 
 // --- names -------------------------------------------------------------------------------------------------
 
+enum completeness { WITHOUT_FILES, INCOMPLETE, COMPLETE };
+static const char *const suffixes[] = {
+    [WITHOUT_FILES] = ".nofiles.backup", [INCOMPLETE] = ".incomplete.backup", [COMPLETE] = ".backup"};
+
+static enum completeness completeness_of(const struct store_backup *backup) {
+    if (backup->omits_files || (backup->files.missing > 0 && backup->files.saved == 0)) return WITHOUT_FILES;
+    return backup->files.missing > 0 ? INCOMPLETE : COMPLETE;
+}
+
 struct file {
     char name[BACKUP_NAME_SIZE];
     int64_t at_ms;
     uint64_t number;
+    enum completeness completeness;
 };
 
 static void format_name(const struct backup_series *series, const struct backup_order *order, uint64_t number,
-                        char name[BACKUP_NAME_SIZE]) {
+                        struct backup_added *added) {
     char at[CLOCK_RFC3339_SIZE], label[LABEL_SIZE];
     clock_rfc3339(order->at_ms, at);
     (void)snprintf(label, sizeof label, "%s", order->name);
     for (char *c = label; *c; c++)
         if (!isalnum((unsigned char)*c) && *c != '.' && *c != '-') *c = '_';
-    (void)snprintf(name, BACKUP_NAME_SIZE, PREFIX "%.4s%.2s%.5s%.2s%.2sZ-%s-%s-%" PRIu64 "-%" PRIu64 SUFFIX,
-                   at, at + 5, at + 8, at + 14, at + 17, label, series->node, series->epoch, number);
+    (void)snprintf(added->name, BACKUP_NAME_SIZE,
+                   PREFIX "%.4s%.2s%.5s%.2s%.2sZ-%s-%s-%" PRIu64 "-%" PRIu64 "%s", at, at + 5, at + 8,
+                   at + 14, at + 17, label, series->node, series->epoch, number,
+                   suffixes[completeness_of(&added->backup)]);
 }
 
 // Returns true if `name` is the name of a backup of this series.
 static bool parse_name(const struct backup_series *series, const char *name, struct file *file) {
     const size_t len = strlen(name), head = strlen(PREFIX) + STAMP_SIZE;
     char at[CLOCK_RFC3339_SIZE], owner[BACKUP_NODE_SIZE + 24];
-    if (len <= head + strlen(SUFFIX) || len >= sizeof file->name ||
-        strncmp(name, PREFIX, strlen(PREFIX)) != 0)
-        return false;
+    if (len <= head || len >= sizeof file->name || strncmp(name, PREFIX, strlen(PREFIX)) != 0) return false;
     const char *stamp = name + strlen(PREFIX), *number = strrchr(name, '-') + 1;
-    const char *suffix = name + len - strlen(SUFFIX);
+    const char *suffix = number + strcspn(number, ".");
+    file->completeness = WITHOUT_FILES;
+    while (file->completeness < COMPLETE && strcmp(suffix, suffixes[file->completeness]) != 0)
+        file->completeness++;
     int owner_len = snprintf(owner, sizeof owner, "-%s-%" PRIu64 "-", series->node, series->epoch);
-    if (strcmp(suffix, SUFFIX) != 0 || number - (name + head) < owner_len ||
+    if (strcmp(suffix, suffixes[file->completeness]) != 0 || number - (name + head) < owner_len ||
         memcmp(number - owner_len, owner, (size_t)owner_len) != 0)
         return false;
     (void)snprintf(at, sizeof at, "%.4s-%.2s-%.5s:%.2s:%.2s.000%.1s", stamp, stamp + 4, stamp + 6, stamp + 11,
@@ -197,11 +208,15 @@ int backup_files_latest(const struct backup_series *series, int64_t until_ms, in
 
 // --- adding and rotating -----------------------------------------------------------------------------------
 
-// `older` does not contain the backup that was just added.
-static unsigned rotate(const char *directory, const struct listing *older, unsigned keep) {
+// `older` does not contain the backup that was just added, whose completeness is `best`.
+static unsigned rotate(const char *directory, const struct listing *older, unsigned keep,
+                       enum completeness best) {
     unsigned deleted = 0;
-    for (size_t i = 0; i + keep <= older->count; i++) {
+    for (size_t i = older->count; i-- > 0;) {
         char path[PATH_SIZE];
+        bool is_best = older->files[i].completeness > best;
+        if (is_best) best = older->files[i].completeness;
+        if (is_best || i + keep > older->count) continue;
         (void)snprintf(path, sizeof path, "%s/%s", directory, older->files[i].name);
         if (unlink(path) == 0)
             deleted++;
@@ -225,22 +240,25 @@ static int publish(const char *unfinished, const char *directory, const char *na
 int backup_files_add(struct backup_series *series, const struct backup_order *order,
                      struct backup_added *added, struct err *err) {
     char unfinished[PATH_SIZE];
-    struct store_backup made;
+    const struct store_backup *made = &added->backup;
+    const struct backup_request request = {.directory = order->data,
+                                           .path = unfinished,
+                                           .files = order->files,
+                                           .stop = order->stop,
+                                           .progress = order->progress};
     struct listing older;
     (void)snprintf(unfinished, sizeof unfinished, "%s/" UNFINISHED "%016" PRIx64, series->directory,
                    series->node, secret_random_u64());
     int rc = list(series, &older, err);
-    if (rc == 0) rc = store_backup_verified(order->data, unfinished, order->stop, &made, err);
+    if (rc == 0) rc = store_backup_verified(&request, &added->backup, err);
     if (rc == 0) {
-        if (made.epoch != series->epoch) older.count = 0;
-        series->epoch = made.epoch;
-        added->bytes = made.bytes;
-        format_name(series, order, older.count > 0 ? older.files[older.count - 1].number + 1 : 1,
-                    added->name);
+        if (made->epoch != series->epoch) older.count = 0;
+        series->epoch = made->epoch;
+        format_name(series, order, older.count > 0 ? older.files[older.count - 1].number + 1 : 1, added);
         rc = publish(unfinished, series->directory, added->name, err);
     }
     if (rc == 0)
-        added->deleted = rotate(series->directory, &older, order->keep);
+        added->deleted = rotate(series->directory, &older, order->keep, completeness_of(made));
     else
         (void)unlink(unfinished);
     free(older.files);

@@ -6,16 +6,19 @@
 // A server owns only the regular files that have its node and its epoch, and never touches another file. The
 // server name is for humans and decides nothing, because a container may get a new host name at each start.
 // The number orders a server's backups, because the times are wrong if the clock was.
+//
+// The name ends with ".incomplete.backup" if some uploaded files were missing, and with ".nofiles.backup" if all were
+// left out. Rotation spares a backup until a newer one is at least as complete.
 #pragma once
 
-#include "base/err.h"
+#include "store/backup/backup.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #define BACKUP_NODE_SIZE 9 // 8 hex digits and the terminator
-#define BACKUP_NAME_SIZE 160
+#define BACKUP_NAME_SIZE 176
 
 struct backup_series { // the backups of one node in one epoch
     const char *directory;
@@ -44,11 +47,13 @@ struct backup_order {
     const char *name; // the server's name
     int64_t at_ms;
     unsigned keep; // at least 1
+    bool files;    // These three fields are as in struct backup_request.
     const atomic_bool *stop;
+    atomic_uint *progress;
 };
 struct backup_added {
     char name[BACKUP_NAME_SIZE];
-    uint64_t bytes;
+    struct store_backup backup;
     unsigned deleted; // the number of old backups that were deleted
 };
 // Writes a backup under a temporary name, verifies it, and gives it its name durably. Only then does it delete

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "store/damage.h"
+#include "store/files/file_space.h"
 #include "store/internal.h"
 #include "store/messages/message_index.h"
 
@@ -170,6 +171,15 @@ static int plan_space(struct making *making, uint64_t bytes, struct err *err) {
                    " MiB%s, but %" PRIu64 " MiB are free",
                    (bytes + MIB - 1) / MIB, (reserve + MIB - 1) / MIB,
                    shared ? " for the database on the same disk" : "", target.free / MIB);
+}
+
+bool store_image_can_grow(const char *directory, const char *path, uint64_t growth) {
+    struct store_room data, target;
+    if (!store_room(path, &target)) return true;
+    if (target.free < growth + reserve_of(&target)) return false;
+    if (!store_room(directory, &data) || !share_space(directory, &data, path, &target)) return true;
+    const struct file_space space = file_space_measure(directory);
+    return file_space_spare(&space) >= (int64_t)growth;
 }
 
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,

@@ -1,6 +1,6 @@
 // Restores a backup into a data directory. The work is done in a subdirectory. At the end its files are moved
 // into place, the database last.
-#include "store/backup/backup.h"
+#include "store/backup/restore_private.h"
 
 #include "base/atomic_file.h"
 #include "store/backup/image.h"
@@ -20,25 +20,18 @@
 
 #define HOME      "restoring"
 #define PATH_MOST 4200
-#define PIECE     (1u << 20)
 
 struct restoring {
     const struct store_restore *how;
     struct store_restored *restored;
     int directory, lock;
+    struct restore_files files;
     // When restoring a copy of state.db: `log` is its write-ahead log, and `quiet` is its lock file, held so
     // that no server writes to the copy.
     int log, quiet;
     bool sealed;                                // The file has a checksum trailer.
     char home[PATH_MOST], roll[PATH_MOST + 16]; // DIRECTORY/restoring, and the database in it
 };
-
-static bool go_on(const struct restoring *restoring, uint64_t copied, const char *doing, struct err *err) {
-    const struct store_restore *how = restoring->how;
-    if (!how->on || how->on(how->context, copied, doing)) return true;
-    (void)err_set(err, ERR_BUSY, "the restore was cancelled");
-    return false;
-}
 
 // --- the data directory ------------------------------------------------------------------------------------
 
@@ -59,7 +52,7 @@ static int check_empty(const struct restoring *restoring, struct err *err) {
 }
 
 // Removes the working subdirectory, including anything left by an earlier restore that was killed.
-static void clear(const struct restoring *restoring) {
+static void clear(struct restoring *restoring) {
     static const char *const files[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm",
                                         STORE_FILE "-journal", "lock"};
     char path[64];
@@ -72,6 +65,7 @@ static void clear(const struct restoring *restoring) {
         (void)unlinkat(restoring->directory, path, 0);
     }
     (void)unlinkat(restoring->directory, HOME, AT_REMOVEDIR);
+    restore_files_clear(&restoring->files);
 }
 
 static int enter(struct restoring *restoring, struct err *err) {
@@ -83,6 +77,8 @@ static int enter(struct restoring *restoring, struct err *err) {
     if (atomic_file_directory(directory, err) != 0) return -1;
     restoring->directory = store_enter(directory, &restoring->lock, err);
     if (restoring->directory < 0 || check_empty(restoring, err) != 0) return -1;
+    restoring->files = (struct restore_files){
+        .how = restoring->how, .directory = restoring->directory, .folder = -1, .staged = -1};
     clear(restoring);
     return atomic_file_directory(restoring->home, err);
 }
@@ -116,60 +112,72 @@ static int find_log(struct restoring *restoring, struct err *err) {
 
 // --- the backup file ---------------------------------------------------------------------------------------
 
-static int write_all(int fd, const char *bytes, size_t len) {
-    while (len > 0) {
-        ssize_t put = write(fd, bytes, len);
-        if (put < 0 && errno == EINTR) continue;
-        if (put < 0) return -1;
-        bytes += put;
-        len -= (size_t)put;
+// Copies the input to `fd` until `end` bytes of it have been read, or until it ends.
+static int copy_until(struct restore_input *input, uint64_t end, int fd, struct err *err) {
+    struct str bytes;
+    while (input->check.size < end) {
+        if (restore_read(input, end - input->check.size, &bytes, err) != 0) return -1;
+        if (bytes.len == 0) break;
+        if (atomic_file_write_all(fd, bytes) != 0) return restore_write_failed(input->how, errno, err);
     }
     return 0;
 }
 
-static int copy_pieces(const struct restoring *restoring, int from, int to, char *piece, struct err *err) {
-    for (uint64_t copied = 0;;) {
-        if (!go_on(restoring, copied, NULL, err)) return -1;
-        ssize_t got = read(from, piece, PIECE);
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return err_system(err, errno, "the backup cannot be read");
-        if (got == 0) return 0;
-        if (write_all(to, piece, (size_t)got) != 0)
-            return errno == ENOSPC || errno == EDQUOT
-                       ? err_set(err, ERR_STORAGE, "the disk is full: free some space (%s)",
-                                 restoring->how->directory)
-                       : err_system(err, errno, "cannot write %s", restoring->roll);
-        copied += (uint64_t)got;
-    }
-}
-
-static int take_log(const struct restoring *restoring, char *piece, struct err *err) {
+static int take_log(const struct restoring *restoring, struct restore_input *input, struct err *err) {
     char path[PATH_MOST + 32];
     (void)snprintf(path, sizeof path, "%s-wal", restoring->roll);
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) return err_system(err, errno, "cannot write %s", path);
-    int rc = copy_pieces(restoring, restoring->log, fd, piece, err);
+    input->fd = restoring->log;
+    int rc = copy_until(input, UINT64_MAX, fd, err);
     close(fd);
     return rc;
 }
 
-// Copies the backup and then verifies the copy, which no other process can change.
+// Copies the database and the trailer to `fd`, and unpacks the uploaded files between them. Returns 1 if there are such
+// files, 0 if not, or -1.
+static int split_input(struct restoring *restoring, struct restore_input *input, int fd, struct err *err) {
+    char head[BACKUP_HEAD_SIZE] = {0};
+    struct str bytes;
+    if (restore_read(input, sizeof head, &bytes, err) != 0) return -1;
+    memcpy(head, bytes.ptr, bytes.len);
+    if (atomic_file_write_all(fd, bytes) != 0) return restore_write_failed(input->how, errno, err);
+    if (copy_until(input, backup_database_size(head), fd, err) != 0 ||
+        restore_read(input, BACKUP_MARK_SIZE, &bytes, err) != 0)
+        return -1;
+    bool has_files = str_equal_text(bytes, BACKUP_FILES_MARK);
+    if (has_files && restore_files_unpack(&restoring->files, input, err) != 0) return -1;
+    if (!has_files && atomic_file_write_all(fd, bytes) != 0)
+        return restore_write_failed(input->how, errno, err);
+    return copy_until(input, UINT64_MAX, fd, err) == 0 ? has_files : -1;
+}
+
+// Verifies the bytes that it copies, so that another process cannot change the backup in between.
+static int copy_backup(struct restoring *restoring, struct restore_input *input, int fd, struct err *err) {
+    struct backup_summary summary;
+    int has_files = split_input(restoring, input, fd, err);
+    int sealed = has_files < 0 ? -1 : backup_check_end(&input->check, &summary, err);
+    if (sealed < 0) return -1;
+    if (sealed == 0 && has_files == 1) return err_set(err, ERR_INVALID, BACKUP_INVALID);
+    if (sealed == 0) return restoring->log >= 0 ? take_log(restoring, input, err) : 0;
+    restoring->sealed = true;
+    off_t end = lseek(fd, 0, SEEK_END);
+    if (end >= 0 && end < (off_t)BACKUP_SEAL_SIZE) return err_set(err, ERR_INVALID, BACKUP_INVALID);
+    if (end < 0 || ftruncate(fd, end - (off_t)BACKUP_SEAL_SIZE) != 0)
+        return restore_write_failed(restoring->how, errno, err);
+    return 0;
+}
+
 static int take_file(struct restoring *restoring, struct err *err) {
-    uint64_t size;
-    char *piece = malloc(PIECE);
+    struct restore_input *input = calloc(1, sizeof *input);
+    if (input == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    input->how = restoring->how;
+    input->fd = restoring->how->from;
     int fd = open(restoring->roll, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    int rc = !piece   ? err_set(err, ERR_MEMORY, "out of memory")
-             : fd < 0 ? err_system(err, errno, "cannot write %s", restoring->roll)
-                      : copy_pieces(restoring, restoring->how->from, fd, piece, err);
-    if (rc == 0 && !go_on(restoring, 0, "checking the database's integrity", err)) rc = -1;
-    int sealed = rc == 0 ? store_backup_check(fd, &size, err) : -1;
-    if (sealed < 0) rc = -1;
-    restoring->sealed = sealed == 1;
-    if (rc == 0 && ftruncate(fd, (off_t)size) != 0)
-        rc = err_system(err, errno, "cannot write %s", restoring->roll);
-    if (sealed == 0 && rc == 0 && restoring->log >= 0) rc = take_log(restoring, piece, err);
+    int rc = fd >= 0 ? copy_backup(restoring, input, fd, err)
+                     : err_system(err, errno, "cannot write %s", restoring->roll);
     if (fd >= 0) close(fd);
-    free(piece);
+    free(input);
     return rc;
 }
 
@@ -184,7 +192,7 @@ static int check_image(const struct restoring *restoring, struct err *err) {
         return err_set(err, ERR_VERSION,
                        "the backup was created by a newer Herald: restore it with that version");
     if (why.code == ERR_MEMORY) return err_set(err, ERR_MEMORY, "out of memory");
-    return err_set(err, ERR_INVALID, "the file is damaged, truncated, or not a Herald backup");
+    return err_set(err, ERR_INVALID, BACKUP_INVALID);
 }
 
 // --- the TLS key and certificate ---------------------------------------------------------------------------
@@ -240,7 +248,8 @@ static int take_time(const struct restoring *restoring, struct store *store, str
 // Gives the restored database a new history number (epoch), even if the same backup was restored before. Also
 // deletes all sessions, because the backup may contain sessions that were ended after it was taken. For the same
 // reason it deletes the signing and encryption keys, which a plain copy of state.db contains. It pauses the
-// outgoing webhooks, so that a trial restore does not call the receivers of the original server.
+// outgoing webhooks, so that a trial restore does not call the receivers of the original server. It forgets the
+// files that the original server had yet to unlink, because another backup may need them.
 static int begin_anew(const struct restoring *restoring, struct store *store, struct err *err) {
     const struct store_journal none = {0};
     if (store_begin(store, err) != 0) return -1;
@@ -248,7 +257,8 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     store->changed = true;
     restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
-        store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys", err) == 0 &&
+        store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==
+            0 &&
         store_journal_begin(store, &none, err) == 0 && store_commit(store, err) == 0)
         return 0;
     store_rollback(store);
@@ -276,7 +286,7 @@ static int tell(const struct restoring *restoring, struct store *store, struct e
     return store_ask(store, "SELECT count(*) FROM credentials", &restored->credentials, err);
 }
 
-static int make_roll(const struct restoring *restoring, struct err *err) {
+static int make_roll(struct restoring *restoring, struct err *err) {
     struct stat log;
     char path[PATH_MOST + 32];
     struct store *store = store_open_writer(restoring->home, err); // migrates an older schema
@@ -285,6 +295,8 @@ static int make_roll(const struct restoring *restoring, struct err *err) {
                      take_time(restoring, store, err) == 0 && begin_anew(restoring, store, err) == 0
                  ? tell(restoring, store, err)
                  : -1;
+    // The files come last, so that few failures can leave them behind.
+    if (rc == 0) rc = restore_files_place(&restoring->files, store, restoring->restored, err);
     store_close(store);
     (void)snprintf(path, sizeof path, "%s-wal", restoring->roll);
     // No other process has the database open, so closing it removes the write-ahead log unless the disk
@@ -336,8 +348,9 @@ int store_restore(const struct store_restore *how, struct store_restored *restor
     bool entered = rc == 0;
     if (rc == 0) rc = find_log(&restoring, err);
     if (rc == 0) rc = take_file(&restoring, err);
+    if (rc == 0) rc = restore_report(how, 0, "checking the database's integrity", err);
     if (rc == 0) rc = check_image(&restoring, err);
-    if (rc == 0 && !go_on(&restoring, 0, "starting a new epoch", err)) rc = -1;
+    if (rc == 0) rc = restore_report(how, 0, "starting a new epoch", err);
     if (rc == 0) rc = make_roll(&restoring, err);
     if (rc == 0) rc = settle(&restoring, err);
     if (entered) clear(&restoring);

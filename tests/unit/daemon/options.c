@@ -79,12 +79,31 @@ static enum option_id id_of(const char *key) {
 
 static void every_option_is_promised_or_told_by_hand(void **state) {
     (void)state;
-    static const char *const by_hand[] = {
-        "data",     "name",       "secret",    "secret_file",  "tls_certificate",
-        "tls_key",  "backup_dir", "plaintext", "allow_origin", "address",
-        "speakers", "cluster",    "join",      "join_file",    "etcd",
-        "discover", "web",        "ldap_base", "smtp",         "smtp_password_file",
-        "smtp_ca",  "mail_from",  "private",   "push_origins"}; // config.c, load.c, membership.c
+    static const char *const by_hand[] = {"data",
+                                          "name",
+                                          "secret",
+                                          "secret_file",
+                                          "tls_certificate",
+                                          "tls_key",
+                                          "backup_dir",
+                                          "plaintext",
+                                          "allow_origin",
+                                          "address",
+                                          "speakers",
+                                          "cluster",
+                                          "join",
+                                          "join_file",
+                                          "etcd",
+                                          "discover",
+                                          "web",
+                                          "ldap_base",
+                                          "smtp",
+                                          "smtp_password_file",
+                                          "smtp_ca",
+                                          "mail_from",
+                                          "private",
+                                          "push_origins",
+                                          "backup_files"}; // config.c, load.c, membership.c
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         const char *key = option_of((enum option_id)i)->key;
         unsigned found = 0;

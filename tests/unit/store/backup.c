@@ -1,6 +1,7 @@
 // Backups: what is in one is restored, and nothing else is; a directory that has a roll is left alone.
 #include "store/backup/backup.h"
 
+#include "backup_file.h"
 #include "base/atomic_file.h"
 #include "place.h"
 #include "store/journal.h"
@@ -36,7 +37,7 @@ static void back_up(const struct place *place, bool papers, char path[128]) {
     uint64_t clock = 0;
     snprintf(path, 128, "%s/backup", place->scratch.root);
     (void)unlink(path);
-    if (store_backup_make(place->scratch.directory, path, papers, NULL, &clock, &err) != 0)
+    if (save_backup(place->scratch.directory, path, papers, NULL, &clock, &err) != 0)
         fail_msg("%s", err.text);
     assert_int_equal(clock, clock_of(place->store));
 }
@@ -211,7 +212,7 @@ static void a_newer_one_is_refused_and_a_copy_of_the_database_taken(void **state
     assert_int_equal(scratch_make(&other), 0);
     assert_int_equal(store_exec(place->store, "PRAGMA user_version = 99", NULL), 0);
     snprintf(path, sizeof path, "%s/backup", place->scratch.root);
-    assert_int_equal(store_backup_make(place->scratch.directory, path, false, NULL, &(uint64_t){0}, NULL), 0);
+    assert_int_equal(save_backup(place->scratch.directory, path, false, NULL, &(uint64_t){0}, NULL), 0);
     assert_int_equal(refused(path, other.directory), ERR_VERSION);
     char version[64];
     snprintf(version, sizeof version, "PRAGMA user_version = %d", STORE_SCHEMA_VERSION);
@@ -241,7 +242,7 @@ static void papers_travel_when_asked_and_never_replace_others(void **state) {
     char path[128];
     const char *home = place->scratch.directory;
     snprintf(path, sizeof path, "%s/backup", place->scratch.root);
-    assert_int_equal(store_backup_make(home, path, true, NULL, &(uint64_t){0}, &err), -1);
+    assert_int_equal(save_backup(home, path, true, NULL, &(uint64_t){0}, &err), -1);
     assert_int_equal(err.code, ERR_ABSENT);
     assert_false(is_there(place->scratch.root, "backup"));
     write_file(home, "tls_key.pem", STR("the key of this server"));
@@ -297,8 +298,7 @@ static void what_is_stopped_leaves_nothing(void **state) {
     }
     assert_int_equal(rc, 0);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(store_backup_make(place->scratch.directory, path, false, &stop, &(uint64_t){0}, &err),
-                     -1);
+    assert_int_equal(save_backup(place->scratch.directory, path, false, &stop, &(uint64_t){0}, &err), -1);
     assert_int_equal(err.code, ERR_BUSY);
     assert_false(is_there(place->scratch.root, "backup"));
     scratch_remove(&other);

@@ -2,10 +2,10 @@
 // the signatures of the current texts.
 #include "store/messages/message_index.h"
 
+#include "backup_file.h"
 #include "base/dice.h"
 #include "base/glyph.h"
 #include "chat.h"
-#include "store/backup/backup.h"
 #include "store/backup/image.h"
 #include "store/messages/message_search.h"
 #include "wire/value.h"
@@ -210,7 +210,7 @@ static void move_to_copy(struct place *place, bool restores) {
     char path[128];
     snprintf(path, sizeof path, "%s/copy", place->scratch.root);
     if (restores) {
-        assert_int_equal(store_backup_make(place->scratch.directory, path, false, NULL, &clock, NULL), 0);
+        assert_int_equal(save_backup(place->scratch.directory, path, false, NULL, &clock, NULL), 0);
         assert_int_equal(scratch_make(&copy.scratch), 0);
         struct store_restore how = {.from = open(path, O_RDONLY), .directory = copy.scratch.directory};
         assert_int_equal(store_restore(&how, &restored, NULL), 0);
