@@ -2,7 +2,7 @@
 // current view, such as #people?begins=car.
 import { account } from "./account/account.js";
 import { forgetLink, pendingLink } from "./account/detours.js";
-import { box, byId, closer, explainImport, fill, form, icon, loadFailure, make, pause, siteName, toast } from "./dom.js";
+import { box, byId, closer, explainImport, fill, form, icon, loadFailure, logoOf, make, pause, siteName, toast } from "./dom.js";
 import { admitsGuests, gate, signInAgain } from "./account/signin.js";
 import { keptStorage, SessionClient } from "./session.js";
 import { ownStamp, reloadOnce, serverStamp } from "./version.js";
@@ -20,6 +20,7 @@ const TABS = [
   { id: "webhooks", title: "Webhooks", under: "apps", load: () => import("./admin/webhooks.js") },
   { id: "settings", title: "Settings", load: () => import("./admin/site.js") },
   { id: "texts", title: "Key-value settings", under: "settings", load: () => import("./admin/settings.js") },
+  { id: "files", title: "File usage", under: "settings", load: () => import("./admin/file_usage.js") },
   { id: "setup", title: "Setup", under: "settings", load: () => import("./admin/setup.js") },
   { id: "servers", title: "Servers", load: () => import("./admin/servers.js") },
   { id: "health", title: "Health", load: () => import("./admin/health.js") },
@@ -75,7 +76,7 @@ function showSession(page, left) {
   let asking = new AbortController();
   const draw = () => {
     const { state, me, fullName } = herald,
-      user = JSON.stringify([me?.login, fullName]);
+      user = JSON.stringify([me?.login, fullName, herald.avatar]);
     if (user !== shownUser)
       fill(byId("me"), ...(me ? account(page) : [make("button", { className: "main", onclick: page.signIn }, "Sign in")]));
     shownUser = user;
@@ -108,6 +109,18 @@ async function watchServers(page, left) {
       import("./admin/server_status.js").then(({ glance }) => glance()),
     ]);
   }
+}
+
+// Shows the site's current logo in the header.
+function watchLogo() {
+  /** @type {number | undefined} */
+  let shown;
+  herald.on("change", () => {
+    if (shown === herald.about.logo) return;
+    shown = herald.about.logo;
+    document.querySelector(".place .logo")?.remove();
+    document.querySelector(".place")?.prepend(logoOf(herald.about));
+  });
 }
 
 // Keeps `about` current. A guest, who gets no events about settings, returns to the sign-in page once there is nothing to read.
@@ -350,6 +363,7 @@ const isRestored = () =>
 async function start() {
   // Pasting a link into an open page changes only the fragment, which does not load the page again.
   addEventListener("hashchange", () => (linkInAddress() || linkInAddress("verify")) && location.reload());
+  watchLogo();
   await finishSignOut();
   const secret = pendingLink("link");
   let verification = pendingLink("verify");

@@ -1,4 +1,4 @@
-// Avatars and names. An avatar shows a user's initials on a colour that is derived from the username.
+// Avatars and names. An avatar shows the user's picture, or else initials on a colour that is derived from the username.
 import { draw, make, name } from "./dom.js";
 
 // FNV-1a, the hash that the `herald` command uses to colour names.
@@ -21,7 +21,7 @@ function initials(text) {
   return letters.join("").toUpperCase();
 }
 
-// Returns a user's avatar. A guest's avatar is grey.
+// Returns an avatar that shows initials. A guest's avatar is grey.
 /** @param {string} login @param {string} [fullName] */
 export function shield(login, fullName) {
   const guest = login === "anonymous";
@@ -30,6 +30,28 @@ export function shield(login, fullName) {
     { class: guest ? "shield nobody" : `shield c${hash(login) % 6}`, viewBox: "0 0 20 20", "aria-hidden": "true" },
     draw("text", { x: "10", y: "13" }, guest ? "?" : initials(fullName || login)),
   );
+}
+
+// The pictures that failed within the last minute. Without this list, each message would request its author's picture again.
+const failed = new Set();
+
+// Returns a user's avatar. The picture covers the initials once it has loaded, so nothing moves.
+/** @param {{uuid: string, login: string, name?: string, avatar?: number}} user */
+export function avatarOf({ uuid, login, name, avatar }) {
+  const whole = shield(login, name),
+    href = `v1/identities/${uuid}/avatar?v=${avatar}`;
+  if (avatar && !failed.has(href)) {
+    const picture = draw("image", { href, width: "20", height: "20", preserveAspectRatio: "xMidYMid slice" });
+    // Initials would show through a transparent picture.
+    picture.onload = () => whole.querySelector("text")?.remove();
+    picture.onerror = () => {
+      picture.remove();
+      failed.add(href);
+      setTimeout(() => failed.delete(href), 60_000);
+    };
+    whole.append(picture);
+  }
+  return whole;
 }
 
 // Renders a username, with a warning if it mixes Latin letters with Cyrillic or Greek ones, which can look

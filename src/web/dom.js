@@ -48,6 +48,14 @@ export const name = (text) => make("bdi", { translate: false }, text);
 /** @param {About} about */
 export const siteName = (about) => about.site_name || "Herald";
 
+// Returns the site's logo, or an empty string. A logo hides the flag that follows it, unless it fails to load.
+/** @param {About} about */
+export function logoOf({ logo }) {
+  const image = logo ? make("img", { className: "logo", alt: "", src: `v1/logo?v=${logo}` }) : "";
+  if (image) image.onerror = () => image.remove();
+  return image;
+}
+
 /** @param {string} id @returns {HTMLElement} */
 export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 

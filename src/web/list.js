@@ -36,19 +36,24 @@ export const byLogin = (a, b) => byName(a.login, b.login);
 
 /**
  * Creates the button of a row in a dialog. An error appears in that row, because the dialog would cover a toast.
- * @param {string} text @param {string} subject Tells screen readers which row it is. @param {() => Promise<unknown>} act
+ * @param {string} text @param {string} subject Tells screen readers which row it is.
+ * @param {() => Promise<unknown>} act Resolves to false if the user cancels.
  */
 export function rowButton(text, subject, act) {
   const wrong = make("p", { className: "wrong small", role: "alert" });
+  // Disabling the button has taken the focus from it.
+  const refocus = () => {
+    one.disabled = false;
+    one.focus();
+  };
   /** @param {Error} why */
   const report = (why) => {
     wrong.textContent = why.message;
     one.after(wrong);
-    // Disabling the button has taken the focus from it.
-    one.disabled = false;
-    one.focus();
+    refocus();
   };
-  const one = button(text, () => (wrong.remove(), act().catch(report)), { "aria-label": `${text}: ${subject}` });
+  const run = () => act().then((result) => result === false && refocus(), report);
+  const one = button(text, () => (wrong.remove(), run()), { "aria-label": `${text}: ${subject}` });
   return one;
 }
 

@@ -34,6 +34,8 @@ export class SessionClient extends Herald {
   // Whether the user chose "Keep me signed in".
   kept = false;
   fullName = "";
+  // The version of the user's avatar, or 0.
+  avatar = 0;
   // The server's description. loadAbout() updates this object in place, so every page sees the same values.
   about = /** @type {About} */ ({});
   /** @type {boolean | undefined} Whether the user may open any application. It is undefined until loadApps() has ended once. */
@@ -299,7 +301,7 @@ export class SessionClient extends Herald {
     if (owner.admin !== this.#wasAdmin) return this.reload();
     const user = await this.persist(() => this.attempt("GET", `/v1/identities/${me.uuid}`)).catch(() => null);
     if (!this.me || user?.uuid !== this.me.uuid) return;
-    [this.me.login, this.fullName] = [user.login, user.name];
+    [this.me.login, this.fullName, this.avatar] = [user.login, user.name, user.avatar ?? 0];
     this.#emit("change");
   }
 
@@ -394,7 +396,7 @@ export class SessionClient extends Herald {
   }
 
   #forget() {
-    Object.assign(this, { me: null, kept: false, offline: false, fullName: "", hasApps: undefined, unsent: 0 });
+    Object.assign(this, { me: null, kept: false, offline: false, fullName: "", avatar: 0, hasApps: undefined, unsent: 0 });
     this.#earlyRooms = null;
     sessionStorage.clear();
     history.replaceState(null, "", location.pathname);

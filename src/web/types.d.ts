@@ -11,6 +11,7 @@ interface Page {
   about: {
     name: string;
     site_name?: string;
+    logo?: number;
     address?: string;
     mail?: true;
     private?: true;
@@ -81,6 +82,7 @@ interface Person {
   login: string;
   name: string;
   email?: string;
+  avatar?: number;
   admin?: true;
   bot?: true;
   disabled?: true;

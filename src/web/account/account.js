@@ -1,6 +1,6 @@
 // The account menu, which opens from the user's avatar: name, password, sessions, theme and sign-out.
-import { box, button, closer, day, explainImport, form, hour, inRow, make, name, toast } from "../dom.js";
-import { called, shield } from "../avatar.js";
+import { box, closer, explainImport, form, make, toast } from "../dom.js";
+import { avatarOf, called } from "../avatar.js";
 import { mayEditProfile } from "./signin.js";
 
 /** @param {AppPage} page */
@@ -60,80 +60,6 @@ async function newPassword(page) {
   );
 }
 
-// Returns the list of a user's sessions and sign-ins to applications, and a button that revokes all of them except
-// the current session.
-/** @param {Herald} herald @param {string} uuid @returns {Promise<[HTMLUListElement, HTMLButtonElement]>} */
-export async function signedIn(herald, uuid) {
-  const path = `/v1/identities/${uuid}/sessions`,
-    grantsPath = `/v1/identities/${uuid}/grants`;
-  const list = make("ul", "form");
-  /** @param {string} title @param {Session | Grant} one @param {string} collection */
-  const row = (title, one, collection) => {
-    const since = Date.parse(one.since);
-    const end = async () => {
-      await herald.request("DELETE", `${collection}/${one.id}`);
-      await draw();
-    };
-    return make(
-      "li",
-      "row",
-      make(
-        "div",
-        "grow",
-        make("div", "names", title),
-        make("div", "soft small", `since ${day(since)}, ${hour(since)}${one.address && `, from ${one.address}`}`),
-      ),
-      "self" in one && one.self
-        ? make("span", "soft", "This session")
-        : button("Revoke", end, { "aria-label": `Revoke: ${title}` }),
-    );
-  };
-  const draw = async () => {
-    /** @type {[{sessions: Session[]}, {grants: Grant[]}]} */
-    const [{ sessions }, { grants }] = await Promise.all([herald.request("GET", path), herald.request("GET", grantsPath)]);
-    list.replaceChildren(
-      ...sessions.map((one) => row(one.client || "API client", one, path)),
-      ...grants.map((one) => row(`Application ${one.display_name ?? one.app}`, one, grantsPath)),
-    );
-    if (!list.children.length) list.append(make("li", "soft", "No active sessions"));
-    others.hidden = !grants.length && sessions.every(({ self }) => self);
-  };
-  const own = uuid === herald.me?.uuid;
-  const revokeAll = () => {
-    const cancel = closer("Cancel");
-    const dialog = box(
-      own ? "Revoke all other sessions?" : "Revoke all sessions?",
-      make(
-        "p",
-        {},
-        own
-          ? "You are signed out on all other devices, and your sign-ins to applications are revoked."
-          : "The user is signed out on all devices, and their sign-ins to applications are revoked.",
-      ),
-      form(
-        [],
-        "Revoke sessions",
-        async () => {
-          await herald.request("DELETE", path);
-          await draw();
-          dialog.close();
-        },
-        cancel,
-      ),
-    );
-    cancel.focus();
-  };
-  const others = make("button", { onclick: revokeAll }, own ? "Revoke all others…" : "Revoke all…");
-  await draw();
-  return [list, others];
-}
-
-/** @param {Page} page */
-async function whereSignedIn({ herald }) {
-  const [list, others] = await signedIn(herald, herald.me?.uuid || "");
-  box("Sessions", list, inRow(others, closer("Close")));
-}
-
 function appearance() {
   const choices = { "": "System", light: "Light", dark: "Dark" };
   const chosen = localStorage.getItem("theme") || "";
@@ -157,7 +83,7 @@ function appearance() {
 // Returns the avatar button and the menu that it opens.
 /** @param {AppPage} page */
 export function account(page) {
-  const login = page.herald.me?.login || "";
+  const { uuid, login } = /** @type {Me} */ (page.herald.me);
   /** @param {string} text @param {(page: AppPage) => Promise<void>} open */
   const entry = (text, open) =>
     make(
@@ -186,9 +112,9 @@ export function account(page) {
     myApps,
     fullName,
     entry("Change password…", newPassword),
-    entry("Sessions…", whereSignedIn),
+    entry("Sessions…", async () => (await import("./session_list.js").catch(explainImport)).whereSignedIn(page)),
     blocked,
-    entry("Account security", async () => void (location.hash = "account")),
+    entry("Account settings", async () => void (location.hash = "account")),
     appearance(),
     entry("Sign out", page.signOut),
   );
@@ -196,7 +122,7 @@ export function account(page) {
     make(
       "button",
       { type: "button", className: "bare", popovertarget: "account" },
-      shield(login, page.herald.fullName),
+      avatarOf({ uuid, login, name: page.herald.fullName, avatar: page.herald.avatar }),
       make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(page.herald.fullName || login)),
       make("span", "unseen", `${login}: your account`),
     ),

@@ -1,6 +1,9 @@
-// The account page (#account), on which users manage how they sign in. Each section has its own function.
+// The account page (#account), on which users manage their avatar, how they sign in, and their files.
+// Each section has its own function.
+import { ownAvatar } from "./account_avatar.js";
 import { emailAddress } from "./account_email.js";
 import { adminNotice, appPasswords, authenticatorApp, passkeys } from "./account_factors.js";
+import { ownFiles } from "./account_files.js";
 import "../admin_styles.js";
 import { waitingApplication } from "./detours.js";
 import { fill, loadFailure, make, name, reopen } from "../dom.js";
@@ -22,7 +25,7 @@ function applicationNotice({ credentials }) {
 }
 
 /** @type {((state: AccountState) => HTMLElement | null | Promise<HTMLElement | null>)[]} */
-const SECTIONS = [applicationNotice, adminNotice, emailAddress, authenticatorApp, passkeys, appPasswords];
+const SECTIONS = [applicationNotice, adminNotice, ownAvatar, emailAddress, authenticatorApp, passkeys, appPasswords, ownFiles];
 
 /** @type {Tab} */
 export const open = (root, page) => {

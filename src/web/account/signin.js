@@ -8,6 +8,7 @@ import {
   explainImport,
   form,
   icon,
+  logoOf,
   make,
   name,
   preventEscape,
@@ -156,7 +157,7 @@ export function gate(page, secret, owner, app) {
     const show = (title, words, content) => {
       const flag = icon("flag");
       flag.classList.add("flag");
-      content.prepend(flag, make("div", {}, make("h1", {}, title), make("p", "soft", words), app?.destination));
+      content.prepend(logoOf(about), flag, make("div", {}, make("h1", {}, title), make("p", "soft", words), app?.destination));
       if (!about.has_admin && !secret && !app) {
         content.append(
           make(

@@ -6,7 +6,7 @@ import { confirmRemoval, historyForm, pastChoice } from "./room_options.js";
 import { readText } from "./settings.js";
 import { allGroups, marks } from "./users.js";
 import { handOut } from "./handout.js";
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 import { isMember, memberPage } from "../chat/chat_people.js";
 
 // Maximum number of suggestions in the "Add member" search.
@@ -17,11 +17,11 @@ const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const NO_GROUP = "00000000-0000-0000-0000-000000000001";
 
 /** @param {Person} one @param {Node} called @param {Node[]} tools */
-const line = ({ login, name: real, muted, moderator, disabled }, called, ...tools) =>
+const line = ({ uuid, login, name: real, avatar, muted, moderator, disabled }, called, ...tools) =>
   make(
     "li",
     "row",
-    shield(login, real),
+    avatarOf({ uuid, login, name: real, avatar }),
     make("span", "grow", called, ...marks({ muted, moderator, disabled }), make("span", "soft small line", name(real))),
     ...tools,
   );

@@ -115,7 +115,7 @@ async function loadSteps(page, next) {
       "Set up a second factor",
       credentials.some(({ kind }) => kind !== "app_password"),
       "Your account can change every other account. Protect it with an authenticator app or a passkey.",
-      go("#account", "Go to Account security"),
+      go("#account", "Go to Account settings"),
     ),
   ];
 }

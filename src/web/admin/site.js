@@ -1,10 +1,11 @@
-// The Settings admin page: access, the site's name, the chat's rooms and retention. Each control edits one
-// `herald.*` setting. settings.js edits all settings as keys and values.
+// The Settings admin page: access, the site's name and logo, the chat's rooms and retention. Each control but the
+// logo's edits one `herald.*` setting. settings.js edits all settings as keys and values.
 import { section } from "../account/account_section.js";
-import { byteSize } from "../byte_size.js";
 import { button, fill, form, inRow, loadFailure, make, reopen, toast, when } from "../dom.js";
 import { checkbox } from "../panel.js";
+import { usageMeter } from "../usage.js";
 import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
+import { logoEditor } from "./logo_editor.js";
 import { privacySection } from "./privacy.js";
 import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.js";
 import { perhaps } from "./server_status.js";
@@ -124,21 +125,19 @@ export function siteNameField(value) {
 
 /** @param {ServerStatus["history"]} history */
 const usage = ({ bytes, limit, expired }) =>
-  make(
-    "label",
-    "usage",
-    `${byteSize(bytes)} of ${byteSize(limit)} used (${Math.floor((100 * bytes) / limit)}%)`,
-    make("meter", { max: limit, high: limit * 0.8, optimum: 0, value: bytes }),
+  usageMeter(
+    bytes,
+    limit,
     expired
       ? make("small", {}, `Expired messages are hidden and are being removed. Remaining: ${expired.toLocaleString()}`)
       : null,
   );
 
 /**
- * @param {Values} saved @param {ServerStatus | null} status
+ * @param {Values} saved @param {ServerStatus | null} status @param {HTMLElement} logo
  * @param {(changes: Partial<Values>) => Promise<void>} save
  */
-function settingsForm(saved, status, save) {
+function settingsForm(saved, status, logo, save) {
   const title = siteNameField(saved.name);
   const general = checkbox("General", "A room for all users. While registration is open, anyone can join and read it.", {
     name: "general",
@@ -197,7 +196,7 @@ function settingsForm(saved, status, save) {
   return when(
     form(
       [
-        section("Site", title.whole),
+        section("Site", title.whole, logo),
         section("Chat", general.whole, stream.whole, direct.whole, rooms.whole),
         section("Message history", age.whole, size.whole, status && usage(status.history)),
         files.whole,
@@ -231,6 +230,7 @@ export const open = (root, page) => {
         "div",
         "head",
         make("div", "grow", heading, make("p", "soft", "These apply to all users, on every node of a cluster.")),
+        make("a", { href: "#files" }, "File usage"),
         make("a", { href: "#setup" }, "Setup guide"),
         make("a", { href: "#texts" }, "Key-value settings"),
       ),
@@ -280,7 +280,7 @@ export const open = (root, page) => {
           button("Keep them off", () => save({ general: "off", direct: "off" })),
         ),
       );
-    fill(body, offer, access, settingsForm(saved, status, save), options);
+    fill(body, offer, access, settingsForm(saved, status, logoEditor(page), save), options);
   };
   return {
     shown: () => {

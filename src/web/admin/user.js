@@ -1,10 +1,11 @@
 // The detail panel of a user: profile, permissions, groups and sessions.
-import { signedIn } from "../account/account.js";
+import { signedIn } from "../account/session_list.js";
 import { box, button, closer, form, inRow, make, name, toast, when } from "../dom.js";
+import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
 import { confirmRemoval } from "./room_options.js";
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 
 // A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
 // src/cli/import/passwords.c builds the same form and explains it.
@@ -171,7 +172,13 @@ export async function person({ herald, about }, uuid, groups, on) {
     entry.read(),
   ]);
   const whole = panel(on.close);
-  const draw = () => whole.querySelector("h2")?.replaceChildren(shield(entry.now.login, entry.now.name), called(entry.now.login));
+  const record = () => /** @type {Person} */ (entry.now);
+  const draw = () => whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
+  // Only the avatar is taken over, because the form must notice other changes of the record when it is saved.
+  const picture = await avatarEditor(herald, record(), ({ avatar }) => {
+    entry.now.avatar = avatar;
+    changed();
+  });
   const changed = () => {
     admin.input.checked = !!entry.now.admin;
     disabled.input.checked = !!entry.now.disabled;
@@ -333,6 +340,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   draw();
   whole.append(
     fields,
+    picture ? make("div", {}, make("h3", {}, "Avatar"), picture) : "",
     make(
       "fieldset",
       {},

@@ -4,7 +4,7 @@ import { address, byLogin, byName, list, search, sheet } from "../list.js";
 import { columns } from "../panel.js";
 import { Selection } from "./selection.js";
 import { NAME_PARTS, newPassword, once, person, VERIFIED } from "./user.js";
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 import { memberPage } from "../chat/chat_people.js";
 
 // Splits text into words as the server's search does, ignoring case and accents.
@@ -146,7 +146,7 @@ export const open = (root, page) => {
     const link = make(
       "a",
       { href: here({ open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
-      shield(one.login, one.name),
+      avatarOf(one),
       make("span", {}, called(one.login), ...marks(one), make("span", "narrow soft small", name(one.name))),
     );
     link.dataset.uuid = one.uuid;

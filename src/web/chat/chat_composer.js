@@ -1,5 +1,5 @@
 // The message field of one room, with its draft, replies, edits and the completion of @mentions.
-import { shield } from "../avatar.js";
+import { avatarOf } from "../avatar.js";
 import { EVERYONE, excerpt, mentionedLogins, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
@@ -101,7 +101,7 @@ export class Suggestions {
 
 /** @param {ChatUser} user @returns {Content} */
 export const userChoice = (user) => [
-  shield(user.login, user.name),
+  avatarOf(user),
   make("b", "cut-short", name(displayName(user))),
   make("span", "soft cut-short", name(`@${user.login}`)),
 ];

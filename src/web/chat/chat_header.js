@@ -92,7 +92,16 @@ export class RoomHeader {
       isOff = room.isPublic && !publicStream;
     const details = isOff ? "" : detailsOf(room, herald.about, presence).filter(Boolean).join(" · "),
       notice = room.isPublic && !isOff ? publicGap : audienceOf(room, herald.about);
-    const look = JSON.stringify([key, title, info?.private, info?.topic, details, notice, offered.map(({ item }) => item.label)]);
+    const look = JSON.stringify([
+      key,
+      title,
+      info?.private,
+      info?.avatar,
+      info?.topic,
+      details,
+      notice,
+      offered.map(({ item }) => item.label),
+    ]);
     if (look === this.#look) return;
     this.#look = look;
     for (const entry of this.#items) for (const control of entry.controls) control.hidden = !offered.includes(entry);

@@ -1,5 +1,5 @@
 // A room's member list with presence.
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 import { displayName, memberPage } from "./chat_people.js";
 import { GENERAL } from "./chat_room.js";
 import { button, fill, make, name, pause } from "../dom.js";
@@ -234,7 +234,7 @@ export class MemberList {
       make(
         "button",
         { className: "member", "data-control": `user ${user.login}`, onclick: () => this.#actions.showProfile(user) },
-        make("span", section === "Online" ? "presence online" : "presence", shield(user.login, user.name)),
+        make("span", section === "Online" ? "presence online" : "presence", avatarOf(user)),
         make("span", "cut-short", called(displayName(user))),
         this.#state.people.hasNamesake(user) && make("span", "soft small cut-short", name(`@${user.login}`)),
         user.moderator && make("span", "role", "Moderator"),

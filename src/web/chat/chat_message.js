@@ -1,5 +1,5 @@
 // Renders one message, and the separators between messages.
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 import { EVERYONE, excerpt, format } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
@@ -156,7 +156,7 @@ function toolbar(message, { state, room, actions }) {
 function sender(user, { state, actions }, ...details) {
   const onclick = () => actions.showProfile(user);
   return [
-    make("span", { className: "message-avatar", onclick }, shield(user.login, user.name)),
+    make("span", { className: "message-avatar", onclick }, avatarOf(user)),
     make(
       "div",
       "message-heading",

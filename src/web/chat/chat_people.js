@@ -98,10 +98,10 @@ export class People {
 
   // A bot stays a bot, although member lists omit the flag.
   /** @param {ChatUser} user */
-  learn({ uuid, login, name = "", bot }) {
+  learn({ uuid, login, name = "", bot, avatar }) {
     const before = this.#byUuid.get(uuid),
-      user = { uuid, login, name, bot: bot ?? before?.bot };
-    if (before?.login === login && before.name === name && before.bot === user.bot) return;
+      user = { uuid, login, name, avatar, bot: bot ?? before?.bot };
+    if (before?.login === login && before.name === name && before.bot === user.bot && before.avatar === avatar) return;
     if (before) {
       this.#byLogin.delete(before.login.toLowerCase());
       this.#byName.get(fold(before.name))?.delete(uuid);

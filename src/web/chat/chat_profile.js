@@ -1,5 +1,5 @@
 // The profile of a user, with the actions that the viewer may take: writing, blocking and moderating.
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 import { displayName, isMember } from "./chat_people.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
 import { box, button, closer, inRow, make, name, toast } from "../dom.js";
@@ -96,7 +96,7 @@ export function showProfile(state, room, members, user) {
   };
   const dialog = box(
     displayName(user),
-    shield(user.login, user.name),
+    avatarOf(user),
     make(
       "p",
       "profile-details",

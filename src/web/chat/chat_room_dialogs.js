@@ -1,6 +1,6 @@
 // The dialogs that show and change one room. The room menu and the admin page for user rooms share them.
 // Each takes the room as it was last read, and a function to call after a change. Requests name the room by its UUID.
-import { called, shield } from "../avatar.js";
+import { avatarOf, called } from "../avatar.js";
 import { displayName, matchesUser } from "./chat_people.js";
 import { box, closer, form, inRow, make, name, toast } from "../dom.js";
 import { list, rowButton, search } from "../list.js";
@@ -143,7 +143,7 @@ export async function addPeople(herald, room, changed) {
     const item = make(
       "li",
       {},
-      shield(user.login, user.name),
+      avatarOf(user),
       make("div", "grow", called(displayName(user)), make("span", "soft small line", called(`@${user.login}`))),
       members.has(user.uuid) ? make("span", "soft", "Member") : rowButton("Add", user.login, add),
     );

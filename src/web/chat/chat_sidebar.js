@@ -1,5 +1,5 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
-import { shield } from "../avatar.js";
+import { avatarOf } from "../avatar.js";
 import { draftOf, Suggestions, userChoice } from "./chat_composer.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
@@ -26,7 +26,7 @@ export function statusSymbol(room) {
 /** @param {Room} room */
 export function roomSymbol({ isPublic, isDirect, info }) {
   if (!isDirect) return isPublic ? icon("globe") : statusSymbol(info);
-  return shield(info?.name ? (info.with ?? "") : "anonymous", info?.name);
+  return avatarOf({ ...info, uuid: info?.peer ?? "", login: info?.name ? (info.with ?? "") : "anonymous" });
 }
 
 // Marks a room whose notification level is not the default.
@@ -160,6 +160,7 @@ export class Sidebar {
         title,
         room.info?.private,
         room.info?.archived,
+        room.info?.avatar,
         unread,
         mentions,
         hasActivity,

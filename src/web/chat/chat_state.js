@@ -286,7 +286,12 @@ export class ChatState {
     room.info = info;
     room.read = Math.max(room.read, info.read);
     if (info.peer && info.with && info.name)
-      this.people.learn({ uuid: info.peer, login: info.with, name: info.name === info.with ? "" : info.name });
+      this.people.learn({
+        uuid: info.peer,
+        login: info.with,
+        name: info.name === info.with ? "" : info.name,
+        avatar: info.avatar,
+      });
     return room;
   }
 

@@ -428,6 +428,7 @@ export class Timeline {
           user.login,
           user.name,
           user.bot,
+          user.avatar,
           people.hasNamesake(user),
           names,
           info?.can_post,

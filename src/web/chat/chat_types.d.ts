@@ -6,6 +6,7 @@ interface ChatUser {
   login: string;
   name: string;
   bot?: true;
+  avatar?: number;
 }
 interface ChatMember extends ChatUser {
   muted?: boolean;
@@ -29,6 +30,7 @@ interface RoomFields {
 // An entry of GET /v1/read.
 interface RoomInfo extends RoomFields {
   name: string;
+  avatar?: number;
   read: number;
   last: number;
   unread: number;

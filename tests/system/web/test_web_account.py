@@ -75,7 +75,7 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     enter_password(window, user)
     window.wait(SIGNED_IN)
     assert not window.run("return performance.getEntriesByType('resource').some(({name}) => /account_|passkey/.test(name))")
-    choose(window, "Account security")
+    choose(window, "Account settings")
     window.look(390, dark=True)
     app = set_up_app(window, tmp_path / "screen.png")
     window.look(390)
@@ -148,7 +148,7 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
 def test_a_user_reactivates_a_passkey_after_a_reset_by_mail(site, smtp, window, place):
     user = add_user(site)
     enter_password(window, user)
-    choose(window, "Account security")
+    choose(window, "Account settings")
     window.press("Add passkey")
     window.press("Continue")
     window.reads("Passkey added.")
@@ -162,7 +162,7 @@ def test_a_user_reactivates_a_passkey_after_a_reset_by_mail(site, smtp, window, 
     check_screen(window, "reactivate")
     window.press("Use passkey" if place == "reset" else "Not now")
     if place == "account":
-        choose(window, "Account security")
+        choose(window, "Account settings")
         window.reads("A password reset has suspended your passkeys")
         check_screen(window, "suspended")
         window.press("Reactivate a passkey")

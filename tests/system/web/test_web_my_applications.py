@@ -66,7 +66,7 @@ def publish(provider):
 def menu_entry(window):
     """Opens the account menu, and returns whether it offers the page."""
     window.click("#me [popovertarget]")
-    window.reads("Account security")
+    window.reads("Account settings")
     return "My applications" in window.run("return document.getElementById('account').innerText")
 
 
@@ -173,7 +173,7 @@ def test_the_page_replaces_a_chat_that_is_off(window, provider):
     sign_in(window, there=".launcher a")
     shows(window, TABS, [])
     assert menu_entry(window)
-    window.press("Account security")
+    window.press("Account settings")
     window.press("Back to my applications")
     window.find(".launcher a")
     provider.add_group(provider.user)

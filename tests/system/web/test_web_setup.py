@@ -105,7 +105,7 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.press("Done")
     window.press("Continue the setup")
     steps(window, "open done done skipped open")
-    window.press("Go to Account security")
+    window.press("Go to Account settings")
     window.press("Set up authenticator app")
     secret = window.wait("document.querySelector('dialog code')?.textContent").replace(" ", "")
     window.type("dialog [name=code]", Authenticator(secret).code())

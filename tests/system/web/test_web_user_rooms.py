@@ -85,7 +85,7 @@ def test_a_server_without_the_feature_offers_no_user_rooms(team, chat):
     chat.offers({"View members"}, {"Room details", "Edit topic…"})
     assert chat.run("return document.querySelector(arguments[0]).hidden", ADD_MENU)
     chat.click("#me button")
-    chat.reads("Account security")
+    chat.reads("Account settings")
     assert "Blocked users" not in chat.text()
 
 

@@ -1,0 +1,64 @@
+// The section of the account page that lists the files that the user has uploaded, largest first.
+import { byteSize } from "../byte_size.js";
+import { fill, make, name, toast } from "../dom.js";
+import { date, list, rowButton } from "../list.js";
+import { confirmAction } from "../panel.js";
+import { usageMeter } from "../usage.js";
+import { section } from "./account_section.js";
+
+/** @typedef {{id: string, name: string, size: number, received: number, created_at: number, message?: number}} OwnFile */
+
+/** @param {OwnFile} file */
+const stateOf = ({ size, received, message }) => (received < size ? "Upload not finished" : message ? "" : "Not sent");
+
+/** @param {OwnFile} file */
+const confirmDeletion = (file) =>
+  confirmAction(
+    "Delete this file?",
+    [
+      name(file.name),
+      file.message ? " will be removed from its message for everyone." : " will be deleted.",
+      " This cannot be undone.",
+    ],
+    "Delete file",
+  );
+
+// The section stays hidden while uploads are off, unless the user still has files.
+/** @param {import("./account_section.js").AccountState} state */
+export async function ownFiles({ page: { herald } }) {
+  const meter = make("div", { tabIndex: -1, className: "usage-total" }),
+    rows = make("ul", "choices");
+  /** @param {string} after */
+  const page = async (after) => {
+    const { files, used, quota, next } = await herald.request("GET", `/v1/files?limit=100${after}`);
+    fill(meter, quota > 0 ? usageMeter(used, quota) : `${byteSize(used)} used`);
+    whole.hidden &&= files.length === 0;
+    return { rows: files, next };
+  };
+  /** @param {OwnFile} file */
+  const row = (file) =>
+    make(
+      "li",
+      {},
+      make(
+        "div",
+        "grow",
+        file.received < file.size
+          ? name(file.name)
+          : make("a", { href: herald.fileUrl(file.id), download: file.name }, name(file.name)),
+        make("span", "soft small line", [byteSize(file.size), date(file.created_at), stateOf(file)].filter(Boolean).join(" · ")),
+      ),
+      rowButton("Delete", file.name, async () => {
+        if (!(await confirmDeletion(file))) return false;
+        await herald.deleteFile(file.id);
+        meter.focus({ preventScroll: true });
+        await files.load();
+        toast("File deleted.");
+      }),
+    );
+  const files = list(rows, page, row, (count) => [!count && "You have not uploaded any files."]);
+  const whole = section("Your files", meter, make("div", "usage-list", rows, files.foot));
+  whole.hidden = !(await herald.supports("files"));
+  files.load();
+  return whole;
+}
