@@ -1,5 +1,6 @@
 """Uploads during crashes, closed connections, full disks and replication lag."""
 
+import resource
 import shutil
 import socket
 import struct
@@ -91,6 +92,19 @@ def test_a_full_disk_refuses_uploads_with_the_reason_and_loses_nothing(start, tm
     disk.empty(server)
     assert x.write(partial, CHUNK, data[CHUNK:]) == len(data)
     assert x.download(complete).body == x.download(partial).body == data
+
+
+@pytest.mark.long
+def test_a_write_that_fails_halfway_is_not_acknowledged_and_can_be_repeated(start):
+    x, data = uploader(start()), contents(4 * PUT_MAX)
+    file, last = x.begin(len(data)), 3 * PUT_MAX
+    for offset in range(0, last, PUT_MAX):
+        x.write(file, offset, data[offset:offset + PUT_MAX])
+    resource.prlimit(x.server.process.pid, resource.RLIMIT_FSIZE, (last + CHUNK + 100, resource.RLIM_INFINITY))
+    refusal = x.put(file, last, data[last:])
+    assert (refusal.status, refusal.header("retry-after")) == (503, "1") and x.write(file, 0, b"") == last + CHUNK
+    resource.prlimit(x.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+    assert x.write(file, last, data[last:]) == len(data) and x.download(file).body == data
 
 
 @needs_etcd
