@@ -43,9 +43,9 @@ def test_an_admin_deletes_all_files_of_one_uploader_and_is_audited(school):
     for _ in range(13):  # One write deletes 256 files.
         x.attach("with=y", *(x.request("POST", "/v1/files", {"name": "a", "size": 0}, check=False).json["id"] for _ in range(20)))
     for _ in range(2):
-        assert chief.request("DELETE", f"/v1/file-usage/{school['x'].uuid}").status == 204
+        assert chief.request("DELETE", f"/v1/file-usage/{school['x'].uuid}").status == 204 and x.ids() == []
     messages = y.request("GET", "/v1/messages?with=x").json["messages"]
-    assert (x.ids(), y.ids(), ["files" in message for message in messages]) == ([], [kept], [False] * 13)
+    assert (y.ids(), ["files" in message for message in messages]) == ([kept], [False] * 13)
     for count in 256, 4:
         line = school.server.wait_log(rf"files_deleted .*files={count}\b").text
         assert "login=x" in line and "by=chief" in line, line
