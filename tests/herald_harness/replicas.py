@@ -11,8 +11,8 @@ from .clock import Deadline, eventually
 from .cluster import Cluster
 from .server import Server
 
-# A node's position in the replicated log, and the internal tables of SQLite and of the search indexes.
-LOCAL_TABLES = re.compile(r"journal|slots|sqlite_.*|found.*|signatures.*")
+# A node's position in the replicated log, the files that it has yet to unlink, and the tables of SQLite and the search indexes.
+LOCAL_TABLES = re.compile(r"journal|slots|deleted_files|sqlite_.*|found.*|signatures.*")
 # The coordinator advances the elapsed time continuously. The start of a generation is part of the position in the log.
 LOCAL_COLUMNS = {("meta", "elapsed_ms"), ("history", "generation_began")}
 
