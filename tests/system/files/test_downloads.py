@@ -175,6 +175,11 @@ def test_ranges_and_conditions(school):
     assert (cached.status, cached.header("etag"), cached.header("cache-control")) == (304, tag, "private, no-cache")
 
 
+def test_a_short_range_at_the_end_waits_for_the_checksum(school):
+    (x,), data = users(school, "x"), contents(STEP + 10)
+    assert x.download(x.upload(data), Range="bytes=-100").body == data[-100:]
+
+
 # --- streaming ------------------------------------------------------------------------------------------------------
 
 def test_the_connection_serves_further_requests_after_a_download(start, school):
