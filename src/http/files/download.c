@@ -329,7 +329,7 @@ static bool start(struct call *call, struct download *download) {
         return false;
     }
     if (call->request->method == METHOD_GET) reader->range = download->range;
-    bool is_small = reader->range.end - reader->range.start <= DOWNLOAD_PIECE;
+    bool is_small = file_reader_needs_one_step(reader);
     reader->task = is_small ? READ_INTO_PIECE : READ_ONLY_CHECK;
     if (!is_small && !admit(call, download)) return false;
     if (start_step(download, on_first_step)) return true;

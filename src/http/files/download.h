@@ -11,7 +11,7 @@
 #include "http/files/download_headers.h"
 #include "store/files/files.h"
 
-// Only downloads of more than DOWNLOAD_PIECE bytes count. A smaller download is sent like any other response.
+// A download that needs only one step does not count, and is sent like any other response.
 #define DOWNLOADS_MAX      512
 #define USER_DOWNLOADS_MAX 64
 

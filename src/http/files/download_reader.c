@@ -60,13 +60,16 @@ static enum read_result read_exactly(struct file_reader *reader, int fd, char *b
     return READ_OK;
 }
 
-static enum read_result begin(struct file_reader *reader, int fd) {
+static bool needs_verification(const struct file_reader *reader) {
     const struct byte_range *range = &reader->range;
+    return range->end == reader->file.size && range->start <= VERIFIED_PREFIX_MAX;
+}
+
+static enum read_result begin(struct file_reader *reader, int fd) {
     uint64_t size = reader->file.size;
     char start[IMAGE_SIGNATURE_SIZE];
     size_t len = (size_t)lesser(sizeof start, size);
-    bool has_last_byte = range->start < range->end && range->end == size;
-    if (!has_last_byte || range->start > VERIFIED_PREFIX_MAX || was_verified(reader)) reader->checked = size;
+    if (!needs_verification(reader) || was_verified(reader)) reader->checked = size;
     enum read_result result = read_exactly(reader, fd, start, len, 0);
     if (result == READ_OK) reader->image_type = image_type_of((struct str){start, len});
     return result;
@@ -134,6 +137,11 @@ static enum read_result write_to_socket(struct file_reader *reader, int fd) {
     if (sent == 0) return READ_ABSENT;
     reader->range.start += (uint64_t)sent;
     return (size_t)sent < len ? READ_SOCKET_FULL : READ_OK;
+}
+
+bool file_reader_needs_one_step(const struct file_reader *reader) {
+    return reader->range.end - reader->range.start <= DOWNLOAD_PIECE &&
+           (reader->file.size <= DOWNLOAD_STEP || !needs_verification(reader));
 }
 
 enum read_result file_reader_step(struct file_reader *reader) {

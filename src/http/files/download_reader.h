@@ -74,5 +74,7 @@ struct file_reader {
     uint32_t crc;     // of the bytes before `checked`
 };
 
+// Before the first step, returns whether that step is certain to put the whole range into `piece`.
+bool file_reader_needs_one_step(const struct file_reader *reader);
 // Performs `task` and advances range.start. After a result other than the first two, the reader cannot continue.
 enum read_result file_reader_step(struct file_reader *reader);

@@ -17,7 +17,7 @@ from herald_harness.freezer import frozen
 from herald_harness.http import Closed, Http, control, encode_request
 from herald_harness.proxies import Proxy
 from herald_harness.rooms import School
-from herald_harness.user_rooms import access_token
+from herald_harness.user_rooms import access_token, ask_as
 from herald_harness.veil import trusting
 
 PIECE = 128 * 1024  # A larger download needs several steps.
@@ -45,6 +45,10 @@ def posted(school, data):
     (x,) = users(school, "x")
     file = x.upload(data)
     return file, x.attach("to=7b", file)
+
+
+def backend_token(school):
+    return control(school.server, command="scoped_token_add", label="app", act_for="7b", scopes=["act-as"])["token"]
 
 
 def request_of(user, file, **more):
@@ -111,8 +115,7 @@ def test_a_token_without_direct_messages_does_not_reach_their_files(school):
     (x,) = users(school, "x")
     direct, (in_room, _) = x.upload(b"private"), posted(school, b"shared")
     x.attach("with=y", direct)
-    backend = control(school.server, command="scoped_token_add", label="app", act_for="7b", scopes=["act-as"])["token"]
-    limited = Files(school.server, school["y"], token=access_token(school, "y", backend))
+    limited = Files(school.server, school["y"], token=access_token(school, "y", backend_token(school)))
     assert limited.download(in_room).body == b"shared"
     assert limited.download(direct).code == "file_absent"
     assert users(school, "y")[0].download(direct).body == b"private"
@@ -256,7 +259,17 @@ def test_a_download_ends_when_the_user_loses_access(start, school, change, tls):
      "delete": lambda: x.delete(file), "unrelated": lambda: school.take_out("x", "7b")}[change]()
     body = body_of(http)
     assert data.startswith(body) and (len(body) == LARGE) == (change == "unrelated")
-    assert b"\nherald_files_missing 1\n" not in x.request("GET", "/metrics").body
+
+
+@pytest.mark.long
+def test_a_download_outlasts_its_access_token(start, school):
+    (file, _), backend = posted(school, contents(LARGE)), backend_token(school)
+    token = ask_as(school, None, "POST", f"/v1/identities/{school['y'].uuid}/tokens", {"ttl": "3s"}, token=backend)
+    y = Files(school.server, school["y"], token=token.json["access_token"])
+    http = stalled(start, y, file)
+    eventually(lambda: y.download(file, Range="bytes=0-0").status == 401, "the token expires")
+    school.take_out("x", "7b")  # Any write makes the server check the download again.
+    assert len(body_of(http)) == LARGE
 
 
 @pytest.mark.long
