@@ -8,7 +8,6 @@
 #include "net/loop.h"
 #include "net/thread.h"
 #include "store/backup/backup_files.h"
-#include "store/files/file_unlink.h"
 #include "store/store.h"
 #include "stream/links/server_id.h"
 
@@ -37,12 +36,11 @@ struct backup_schedule {
     pthread_t thread;
     bool threaded;
     unsigned seen_progress;
-    uint64_t seen_ms; // monotonic time at which `progress` last changed, or no backup held files
+    uint64_t seen_ms; // monotonic time at which the progress last changed, or no backup held files
 
-    atomic_bool cancel;      // The running backup is no longer wanted.
-    atomic_bool stop;        // The running backup must end, because it is cancelled or has stalled.
-    atomic_bool holds_files; // The running backup holds back the unlinking of files.
-    atomic_uint progress;
+    atomic_bool cancel; // The running backup is no longer wanted.
+    atomic_bool stop;   // The running backup must end, because it is cancelled or has stalled.
+    struct backup_watch watch;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     // Guarded by the mutex.
@@ -133,25 +131,6 @@ static bool is_empty(const char *data) {
     return empty;
 }
 
-// Lets deleted files be unlinked again. Both threads call it.
-static void release_files(struct backup_schedule *schedule) {
-    if (atomic_exchange(&schedule->holds_files, false)) file_unlink_release();
-}
-
-static int add_backup(struct backup_schedule *schedule, struct round *round, const struct backup_order *order,
-                      struct backup_added *added) {
-    atomic_fetch_add(&schedule->progress, 1);
-    if (order->files) {
-        file_unlink_hold();
-        atomic_store(&schedule->holds_files, true);
-    }
-    int rc = backup_files_add(&round->series, order, added, &round->err);
-    release_files(schedule);
-    if (rc != 0 && atomic_load(&schedule->stop))
-        (void)err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
-    return rc;
-}
-
 static int back_up(struct backup_schedule *schedule, struct round *round) {
     struct backup_added added;
     char path[CONFIG_PATH_MAX + 1 + BACKUP_NAME_SIZE];
@@ -162,10 +141,13 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .keep = round->options.keep,
                                        .files = round->options.files == BACKUP_FILES_YES,
                                        .stop = &schedule->stop,
-                                       .progress = &schedule->progress};
+                                       .watch = &schedule->watch};
     round->empty = is_empty(schedule->data);
     if (round->empty) return 0;
-    if (add_backup(schedule, round, &order, &added) != 0) return -1;
+    if (backup_files_add(&round->series, &order, &added, &round->err) != 0) {
+        if (!atomic_load(&schedule->stop)) return -1;
+        return err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
+    }
     round->lacked_space = order.files && added.backup.omits_files;
     backups_warn_of_missing(&added.backup.files);
     round->last_ms = order.at_ms / 1000 * 1000; // as in the file's name
@@ -268,14 +250,14 @@ static void *run(void *context) {
 // --- the main thread ---------------------------------------------------------------------------------------
 
 static void abort_if_stalled(struct backup_schedule *schedule) {
-    unsigned progress = atomic_load(&schedule->progress);
+    unsigned progress = atomic_load(&schedule->watch.progress);
     uint64_t now_ms = clock_monotonic_ms();
-    if (progress != schedule->seen_progress || !atomic_load(&schedule->holds_files))
+    if (progress != schedule->seen_progress || !atomic_load(&schedule->watch.holds_files))
         schedule->seen_ms = now_ms;
     schedule->seen_progress = progress;
     if (now_ms - schedule->seen_ms < BACKUP_STALL_MS) return;
     atomic_store(&schedule->stop, true);
-    release_files(schedule);
+    backup_watch_release(&schedule->watch);
 }
 
 // A thread that waits for a disk cannot report that itself.

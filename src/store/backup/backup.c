@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "store/backup/image.h"
 #include "store/damage.h"
+#include "store/files/file_unlink.h"
 #include "store/internal.h"
 
 #include <errno.h>
@@ -103,8 +104,12 @@ struct backup_stream *store_backup_open(const struct backup_request *request, st
 
 // --- creating a verified backup ----------------------------------------------------------------------------
 
+void backup_watch_release(struct backup_watch *watch) {
+    if (atomic_exchange(&watch->holds_files, false)) file_unlink_release();
+}
+
 static int note_progress(const struct backup_request *request, struct err *err) {
-    if (request->progress != NULL) atomic_fetch_add(request->progress, 1);
+    atomic_fetch_add(&request->watch->progress, 1);
     if (request->stop == NULL || !atomic_load(request->stop)) return 0;
     return err_set(err, ERR_BUSY, "the backup was cancelled");
 }
@@ -183,6 +188,7 @@ static int write_rest(const struct backup_request *request, struct store_backup 
     if (fd < 0) return err_system(err, errno, "cannot open %s", request->path);
     int rc = complete(request, request->files, fd, made, err);
     if (rc != 0 && request->files && err->code == ERR_LIMIT) rc = complete(request, false, fd, made, err);
+    backup_watch_release(request->watch);
     if (rc == 0) rc = read_back(request, fd, err);
     close(fd);
     return rc;
@@ -203,10 +209,17 @@ static int check_integrity(const char *path, const atomic_bool *stop, struct err
 
 int store_backup_verified(const struct backup_request *request, struct store_backup *made, struct err *err) {
     int64_t at_ms = clock_wall_ms();
-    if (store_image_make_lasting(request->directory, request->path, request->stop, err) != 0) return -1;
-    if (finish(request, at_ms, made, err) == 0 && write_rest(request, made, err) == 0 &&
-        check_integrity(request->path, request->stop, err) == 0)
-        return 0;
-    (void)unlink(request->path);
-    return -1;
+    if (request->files) {
+        file_unlink_hold();
+        atomic_store(&request->watch->holds_files, true);
+    }
+    int rc = store_image_make_lasting(request->directory, request->path, request->stop,
+                                      &request->watch->progress, err);
+    if (rc == 0 && (finish(request, at_ms, made, err) != 0 || write_rest(request, made, err) != 0 ||
+                    check_integrity(request->path, request->stop, err) != 0)) {
+        (void)unlink(request->path);
+        rc = -1;
+    }
+    backup_watch_release(request->watch);
+    return rc;
 }

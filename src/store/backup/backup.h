@@ -24,15 +24,21 @@ extern const char *const store_papers[STORE_PAPERS];
 // A backup that makes no progress for this long is aborted, because it holds back the unlinking of deleted files.
 #define BACKUP_STALL_MS (10 * 60 * 1000u)
 
-// The caller of the next two functions must hold back unlinking (file_unlink.h) while a backup with files is made or read.
+// Lets another thread notice that store_backup_verified has stalled. Zero it before its first use.
+struct backup_watch {
+    atomic_bool holds_files; // The backup is being copied, and holds back unlinking (file_unlink.h).
+    atomic_uint progress;    // It keeps changing meanwhile, unless a disk hangs.
+};
+// Ends the hold, if there is one. Any thread may call it after it has set the backup's `stop`.
+void backup_watch_release(struct backup_watch *watch);
+
 struct backup_request {
-    const char *directory;   // the data directory
-    const char *path;        // for the snapshot; it must not exist
-    bool files;              // Include the uploaded files.
-    bool papers;             // Include the TLS key and certificate. ERR_ABSENT: they do not exist.
-    const atomic_bool *stop; // may be NULL
-    atomic_uint
-        *progress; // It advances while store_backup_verified copies and verifies files. It may be NULL.
+    const char *directory;      // the data directory
+    const char *path;           // for the snapshot; it must not exist
+    bool files;                 // Include the uploaded files.
+    bool papers;                // Include the TLS key and certificate. ERR_ABSENT: they do not exist.
+    const atomic_bool *stop;    // may be NULL
+    struct backup_watch *watch; // only for store_backup_verified
 };
 struct store_backup {
     uint64_t epoch, clock, bytes;
@@ -42,7 +48,8 @@ struct store_backup {
 };
 
 // Takes a snapshot under the conditions of store_image_make, and returns the stream of a backup, or NULL. The snapshot
-// has no name any more when the call returns.
+// has no name any more when the call returns. For a backup with files, the caller must hold back unlinking from
+// before the call until it closes the stream.
 struct backup_stream *store_backup_open(const struct backup_request *request, struct store_backup *made,
                                         struct err *err);
 

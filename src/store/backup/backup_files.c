@@ -245,7 +245,7 @@ int backup_files_add(struct backup_series *series, const struct backup_order *or
                                            .path = unfinished,
                                            .files = order->files,
                                            .stop = order->stop,
-                                           .progress = order->progress};
+                                           .watch = order->watch};
     struct listing older;
     (void)snprintf(unfinished, sizeof unfinished, "%s/" UNFINISHED "%016" PRIx64, series->directory,
                    series->node, secret_random_u64());

@@ -49,7 +49,7 @@ struct backup_order {
     unsigned keep; // at least 1
     bool files;    // These three fields are as in struct backup_request.
     const atomic_bool *stop;
-    atomic_uint *progress;
+    struct backup_watch *watch;
 };
 struct backup_added {
     char name[BACKUP_NAME_SIZE];

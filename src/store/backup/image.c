@@ -41,7 +41,8 @@ struct making {
     const char *directory, *path;
     const atomic_bool *stop;
     bool lasting;
-    uint64_t leaves; // the free space that the disk of `directory` must keep
+    atomic_uint *progress; // of a lasting snapshot
+    uint64_t leaves;       // the free space that the disk of `directory` must keep
     uint64_t look_ms;
     // The snapshot is using up the disk space reserved for other writers.
     bool crowds;
@@ -91,6 +92,7 @@ static int look_around(void *context) {
     struct making *making = context;
     struct store_room room;
     if (making->lasting) {
+        atomic_fetch_add(making->progress, 1);
         if (clock_monotonic_ms() < making->look_ms) return 0;
         making->look_ms = clock_monotonic_ms() + LASTING_LOOK_MS;
     }
@@ -183,8 +185,9 @@ bool store_image_can_grow(const char *directory, const char *path, uint64_t grow
 }
 
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,
-                             struct err *err) {
-    struct making making = {.directory = directory, .path = path, .stop = stop, .lasting = true};
+                             atomic_uint *progress, struct err *err) {
+    struct making making = {
+        .directory = directory, .path = path, .stop = stop, .lasting = true, .progress = progress};
     uint64_t bytes;
     struct store *reader = store_open_reader(directory, err);
     if (!reader) return -1;

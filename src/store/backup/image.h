@@ -19,9 +19,10 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
 
 // Like store_image_make, for a snapshot that stays on its disk. It also leaves the disk of `directory` the space
 // that store_image_fits demands, and some for growth. It checks the space before and while it writes, and fails
-// with ERR_LIMIT if there is too little, or with ERR_INVALID if the database is damaged.
+// with ERR_LIMIT if there is too little, or with ERR_INVALID if the database is damaged. It keeps advancing
+// *progress while it copies.
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,
-                             struct err *err);
+                             atomic_uint *progress, struct err *err);
 
 // Returns false if the lasting snapshot at `path` cannot grow by `growth` bytes. On the disk of `directory`,
 // it must leave the space that uploads need. Returns true if the free space is unknown.

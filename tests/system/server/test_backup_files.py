@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 from herald_harness import Http, admin, control, eventually
+from herald_harness.avatars import avatar_path, png
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.earlier import LEVEL_6, earlier
@@ -52,16 +53,18 @@ def backup_problem(server):
     return next((one for one in control(server, command="status")["status"]["problems"] if one["name"] == "backup"), None)
 
 
-def test_a_restored_server_serves_its_files_and_resumes_uploads(start, home, tmp_path):
+def test_a_restored_server_serves_its_files_and_avatars_and_resumes_uploads(start, home, tmp_path):
     ann = uploader(start())
     picture, unfinished = share(ann), ann.begin(8)
     ann.write(unfinished, 0, b"half")
+    assert ann.request("PUT", avatar_path(ann.person.uuid), png()).status == 204
     assert back_up(home, ann.server, tmp_path / "all.backup").stderr == ""
     printed = restore(home, tmp_path / "all.backup", tmp_path / "restored")
-    assert "the data directory has 2 uploaded files" in printed and "missing" not in printed
+    assert "the data directory has 3 uploaded files" in printed and "missing" not in printed
     ann = ann.at(start(data=tmp_path / "restored"))
     assert ann.write(unfinished, 4, b"more") == 8
     assert (ann.download(picture).body, ann.download(unfinished).body) == (PICTURE, b"halfmore")
+    assert ann.request("GET", avatar_path(ann.person.uuid)).body == png()
 
 
 def test_a_backup_without_files_needs_a_copy_of_the_folder(start, home, tmp_path):

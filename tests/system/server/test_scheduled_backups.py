@@ -14,6 +14,7 @@ import pytest
 from herald_harness import Http, admin, control, eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run
+from herald_harness.files import Files, bytes_on_disk
 from herald_harness.places import Tmpfs, WallClock, need_root
 from herald_harness.room_requests import publish, texts
 from herald_harness.rooms import School
@@ -25,6 +26,7 @@ DAY, YEAR = 86400, 365 * 86400
 
 # While the file $FAULT exists, its first letter decides what happens to an unfinished backup: with s its writes stall,
 # with h its sync hangs, and with c its sync corrupts it. With m, the directory `backups` hangs like a dead network mount.
+# With l, its writes stall and the monotonic clock skips eleven minutes.
 FAULTY_DISK = r"""
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -33,6 +35,7 @@ FAULTY_DISK = r"""
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 static char fault(void) {
@@ -49,8 +52,19 @@ static int is_unfinished(int fd) {
     return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "-unfinished-");
 }
 
+static _Atomic int skipped_s;
+
+int clock_gettime(clockid_t id, struct timespec *now) {
+    int status = (int)syscall(SYS_clock_gettime, id, now);
+    if (id == CLOCK_MONOTONIC || id == CLOCK_MONOTONIC_COARSE) now->tv_sec += skipped_s;
+    return status;
+}
+
 ssize_t pwrite64(int fd, const void *bytes, size_t len, off64_t at) {
-    while (is_unfinished(fd) && fault() == 's') poll(NULL, 0, 10);
+    while (is_unfinished(fd) && (fault() == 's' || fault() == 'l')) {
+        if (fault() == 'l') skipped_s = 660;
+        poll(NULL, 0, 10);
+    }
     return syscall(SYS_pwrite64, fd, bytes, len, at);
 }
 
@@ -402,6 +416,25 @@ def test_a_disk_that_hangs_is_reported_and_leaves_no_partial_backup(start, folde
     eventually(lambda: not problem(server), "the problem clears")
     server.stop()
     assert names(folder) and all(NAME.fullmatch(name) for name in names(folder))
+
+
+@pytest.mark.long
+def test_a_backup_that_stalls_for_ten_minutes_is_aborted_and_no_longer_keeps_deleted_files(start, folder, fault):
+    file, env = fault
+    file.write_text("s")
+    server = start(backup_dir=folder, backup_every="1s", env=env)
+    ann = Files(server, School(server, {"team": ["ann"]})["ann"])
+    eventually(lambda: names(folder), "the backup begins")
+    upload = ann.upload(b"contents")
+    assert ann.delete(upload).status == 204
+    assert "has not finished" in str(await_problem(server)) and bytes_on_disk(server, upload) == b"contents"
+    with file.open("r+") as letter:  # Truncating the file would end the stall.
+        letter.write("l")
+    # The clock's jump also delays the storage thread's timer, so each write wakes that thread.
+    eventually(lambda: ann.delete(ann.begin(0)) and bytes_on_disk(server, upload) is None, server.log_text)
+    file.write_text("")
+    eventually(lambda: "stalled for ten minutes" in str(problem(server)), "the backup is aborted")
+    assert not names(folder)
 
 
 @pytest.mark.long

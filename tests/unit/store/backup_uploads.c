@@ -3,6 +3,7 @@
 #include "file_changes.h"
 #include "store/backup/backup_files.h"
 #include "store/files/file_bytes.h"
+#include "store/files/file_unlink.h"
 #include "store/files/missing_files.h"
 
 #include <dirent.h>
@@ -271,6 +272,7 @@ static void a_killed_restore_leaves_no_database_and_can_be_repeated(void **state
 // Adds a backup to a series that keeps one, and checks the end of its name and the number of backups that remain.
 static void add(const struct place *place, bool files, const char *suffix, unsigned count) {
     char folder[140];
+    static struct backup_watch watch;
     struct backup_added added;
     struct store_meta meta;
     struct err err = {0};
@@ -278,10 +280,11 @@ static void add(const struct place *place, bool files, const char *suffix, unsig
     assert_int_equal(atomic_file_directory(folder, NULL) | store_meta(place->store, &meta, NULL), 0);
     struct backup_series series = {.directory = folder, .node = "0123abcd", .epoch = meta.epoch};
     const struct backup_order order = {
-        .data = place->scratch.directory, .name = "a", .keep = 1, .files = files};
+        .data = place->scratch.directory, .name = "a", .keep = 1, .files = files, .watch = &watch};
     if (backup_files_add(&series, &order, &added, &err) != 0) fail_msg("%s", err.text);
     assert_string_equal(strrchr(added.name, '-'), suffix);
     assert_int_equal(count_entries(folder, "."), count);
+    assert_false(file_unlink_is_held());
 }
 
 static void rotation_spares_a_backup_until_a_newer_one_is_as_complete(void **state) {
