@@ -310,6 +310,13 @@ export function toast(...content) {
   return one;
 }
 
+// Adds a style sheet that the first load leaves out, and resolves when it applies.
+/** @param {string} file A path such as "./users.css", which pack.py gives its version. */
+export const loadStyles = (file) =>
+  new Promise((onload, onerror) =>
+    document.head.append(make("link", { rel: "stylesheet", href: new URL(file, import.meta.url).href, onload, onerror })),
+  );
+
 // Replaces the error of a failed import(). The browser remembers the failure, and an upgraded server no longer has the file.
 /** @returns {never} */
 export function explainImport() {

@@ -47,10 +47,12 @@ def has_ipv6() -> bool:
 class Proxy:
     """A proxy that listens on loopback and forwards `url` to a server's HTTP port. `prefix` is "" or SUB_PATH.
 
-    `sites` is further configuration for nginx or Caddy. `tls` is a certificate, which Caddy also trusts, and its key."""
+    `sites` is further configuration for nginx or Caddy. `tls` is a certificate, which Caddy also trusts, and its key.
+    `default_limits` leaves out the line that raises nginx's limit for a request body."""
 
     def __init__(self, name: str, prefix: str, backend_port: int, folder: Path, port: int | None = None, sites: str = "",
-                 tls: tuple[Path, Path] | None = None) -> None:
+                 tls: tuple[Path, Path] | None = None, default_limits: bool = False) -> None:
+        self.default_limits = default_limits
         self.name, self.prefix, self.backend_port, self.folder, self.sites = name, prefix, backend_port, folder, sites
         self.port, self.plain_port = port or reserve_port(), reserve_port()
         self.url = f"https://{HOST}:{self.port}{prefix}"
@@ -109,11 +111,12 @@ class Proxy:
 
     def _nginx(self) -> list[str]:
         kinds = "client_body", "proxy", "fastcgi", "uwsgi", "scgi"
+        site = replaced(self._block("nginx"), {"client_max_body_size 64m;": ""} if self.default_limits else {})
         main = replaced(Path("/etc/nginx/nginx.conf").read_text(), {
             "user www-data;": "user root;" if os.geteuid() == 0 else "",
             "/run/nginx.pid": f"{self.folder}/pid",
             "/var/log/nginx/": f"{self.folder}/",
-            "/etc/nginx/conf.d/*.conf": self._write("site.conf", self._block("nginx") + self.sites),
+            "/etc/nginx/conf.d/*.conf": self._write("site.conf", site + self.sites),
             "include /etc/nginx/sites-enabled/*;": "".join(f"{kind}_temp_path {self.folder}/{kind};" for kind in kinds)})
         return [program("nginx"), "-e", "stderr", "-g", "daemon off; master_process off;", "-c", self._write("nginx.conf", main)]
 

@@ -218,6 +218,7 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_SETTING:
         if (str_equal_text(logged->name, "herald.general") || str_equal_text(logged->name, "herald.direct") ||
             str_equal_text(logged->name, "herald.public_stream") ||
+            str_equal_text(logged->name, "herald.files.size") ||
             str_equal_text(logged->name, ROOM_CREATORS_SETTING) ||
             str_equal_text(logged->name, PRIVATE_SETTING))
             seats->changed = seats->all_changed = logged->clock;

@@ -245,6 +245,14 @@ function wordsOf(activity, note) {
   return words && words + choicesOf(note) + (activity.target ? ` to ${describe(activity.target)}` : "");
 }
 
+// Returns whether an activity is a note without a text of its own, or has nothing but a type.
+/** @param {Value} activity */
+export function isWordless(activity) {
+  const note = noteOf(activity);
+  if (note) return !nameOf(note) && !contentOf(note);
+  return Object.keys(activity).every((field) => ["authenticated_user", "type", "@context"].includes(field));
+}
+
 /** @param {Value} activity */
 function partsOf(activity) {
   const target = isA(activity, "remove", "delete") ? "from" : "to";

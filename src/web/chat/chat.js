@@ -14,7 +14,6 @@ import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
-import { Search } from "./chat_search.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
@@ -77,6 +76,7 @@ class ChatView {
   #notifier;
   #sidebar;
   #header;
+  /** @type {import("./chat_search.js").Search | undefined} The first search loads it. */
   #search;
 
   #menuCount = make("span", { className: "badge", hidden: true });
@@ -123,7 +123,7 @@ class ChatView {
       },
       deleted: (key) => {
         this.#open?.timeline.delete(key);
-        this.#search.delete(key);
+        this.#search?.delete(key);
         this.#pins?.invalidate(key);
         this.#notifier.withdraw(key);
       },
@@ -145,7 +145,6 @@ class ChatView {
     this.#notifier = new Notifier(this.#state, this.#closed.signal);
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
-    this.#search = new Search(this.#state);
     this.#header = new RoomHeader(this.#state, this.#menu, this.#searchForm, this.#pause, this.#membersButton);
     this.#header.add({
       label: "View members",
@@ -191,18 +190,44 @@ class ChatView {
     this.#searchForm.onsubmit = (event) => {
       event.preventDefault();
       const text = this.#searchField.value.trim();
-      if (!text || !this.#open || this.#open.room.isPublic) return;
-      this.#search.start(text, this.#open.room);
-      this.#showPanel("search", !wide.matches);
+      if (text && this.#open && !this.#open.room.isPublic)
+        this.#startSearch(text, this.#open.room).catch((why) => toast(why.message));
     };
     // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
     this.#root.onclick = ({ target }) => {
       const link = /** @type {Element} */ (target).closest("a");
       if (link?.href === location.href) this.shown(new URLSearchParams(link.hash.split("?")[1]));
     };
-    // By default, a dropped file would replace the page.
-    this.#main.ondragover = (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault();
-    this.#main.ondrop = (event) => this.#open?.composer?.refuseFiles(event, event.dataTransfer);
+    addEventListener("dragover", (event) => this.#dragged(event), { signal });
+    addEventListener("drop", (event) => this.#dragged(event), { signal });
+    document.addEventListener("paste", (event) => this.#pasted(event), { signal });
+  }
+
+  // A file that is dropped on the conversation is attached. Anywhere but on a file field, it would otherwise replace the page.
+  /** @param {DragEvent} event */
+  #dragged(event) {
+    const { dataTransfer: data, type } = event,
+      target = /** @type {Element} */ (event.target),
+      composer = this.#main.contains(target) && this.#open?.composer;
+    if (!data?.types.includes("Files") || target.matches?.("[type=file]")) return;
+    event.preventDefault();
+    if (!composer) return void (data.dropEffect = "none");
+    if (type === "drop")
+      composer.addFiles(
+        [...data.files],
+        [...data.items].some((item) => item.webkitGetAsEntry()?.isDirectory),
+      );
+    this.#state.loadAttachments();
+    this.#state.attachments?.showDropTarget(event, this.#main, this.#open?.room);
+  }
+
+  // A spreadsheet copies its cells both as text and as an image, and users expect the text.
+  /** @param {ClipboardEvent} event */
+  #pasted(event) {
+    const data = event.clipboardData;
+    if (!data?.files.length || data.getData("text/plain") || this.#root.hidden || document.querySelector("dialog[open]")) return;
+    event.preventDefault();
+    this.#open?.composer?.addFiles([...data.files]);
   }
 
   close() {
@@ -242,7 +267,7 @@ class ChatView {
       state.refresh();
       this.#open.members.load();
     }
-    const result = this.#search.returnedFrom;
+    const result = this.#search?.returnedFrom;
     if (result || !wide.matches) this.#showPanel(result ? "search" : "");
     if (room.isDirect && !room.info) state.lookUp(room);
     if (this.#open?.available) this.#open.timeline.open(id);
@@ -333,6 +358,17 @@ class ChatView {
     this.#showPanel(show ? "members" : "", true);
   }
 
+  /** @param {string} text @param {Room} room */
+  async #startSearch(text, room) {
+    if (!this.#search) {
+      const { Search } = await import("./chat_search.js").catch(explainImport);
+      this.#search ??= new Search(this.#state);
+    }
+    if (room !== this.#open?.room) return;
+    this.#search.start(text, room);
+    this.#showPanel("search", !wide.matches);
+  }
+
   /** @param {Room} room */
   async #showPins(room) {
     const { PinList } = await import("./chat_pins.js").catch(explainImport);
@@ -353,7 +389,7 @@ class ChatView {
       return this.#header.focus();
     }
     this.#searchField.value = "";
-    this.#search.stop();
+    this.#search?.stop();
     this.#showPanel(this.#defaultPanel());
     this.#searchField.focus();
   }
@@ -362,7 +398,7 @@ class ChatView {
   #showPanel(panel, moveFocus = false) {
     const title = panel === "members" && this.#open?.room.isPublic ? "Senders" : PANEL_TITLES[panel];
     const close = iconButton("close", `Close ${title.toLowerCase()}`, () => this.#closePanel());
-    if (panel !== "search") this.#search.hide();
+    if (panel !== "search") this.#search?.hide();
     if (panel !== "pins") this.#pins = undefined;
     this.#panel = panel;
     this.#aside.hidden = !panel;
@@ -435,6 +471,7 @@ class ChatView {
     const { room, activity } = pending;
     // The message may have been delivered since it was drawn.
     if (!this.#state.outbox.of(room).includes(pending)) return;
+    this.#state.attachments?.uploads.takeBack(pending);
     this.#state.cancel(activity.id);
     this.#open?.composer?.restore(activity.object.content);
   }
@@ -502,6 +539,7 @@ class ChatView {
       this.#pins?.render();
       this.#sidebar.render(open.room);
     }
+    state.attachments?.render();
     this.#renderCounts();
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));
   }

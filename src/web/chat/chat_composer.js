@@ -1,4 +1,4 @@
-// The message field of one room, with its draft, replies, edits and the completion of @mentions.
+// The message field of one room, with its draft, files, replies, edits and the completion of @mentions.
 import { avatarOf } from "../avatar.js";
 import { EVERYONE, excerpt, mentionedLogins, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
@@ -114,6 +114,8 @@ export class Composer {
   #saving = false;
   // Counts the changes of the field and the presses of Save. Each of them ends the retries of an earlier edit.
   #version = 0;
+  /** @type {Promise<unknown> | null} It is set while added files wait for the code that uploads them. */
+  #adding = null;
   #state;
   #room;
   #storage;
@@ -128,7 +130,17 @@ export class Composer {
   // This is not a live region, so that screen readers do not announce each change.
   #typists = make("p", "typists cut-short");
   #submit = make("button", "main");
-  #form = make("form", {}, this.#suggestions.element, this.#banner, make("div", "composer-field", this.#field, this.#submit));
+  #picker = make("input", { type: "file", multiple: true, hidden: true });
+  #attach = iconButton("clip", "Attach files", () => this.#picker.click());
+  #tray = make("div");
+  #form = make(
+    "form",
+    {},
+    this.#suggestions.element,
+    this.#banner,
+    this.#tray,
+    make("div", "composer-field", this.#field, this.#picker, this.#attach, this.#submit),
+  );
   element = make(
     "div",
     "composer",
@@ -158,7 +170,10 @@ export class Composer {
     this.#field.onclick = () => this.#suggest();
     this.#field.onblur = () => this.#suggestions.show([]);
     this.#field.onkeydown = (event) => this.#pressed(event);
-    this.#field.onpaste = (event) => this.refuseFiles(event, event.clipboardData);
+    this.#picker.onchange = () => {
+      this.addFiles([...(this.#picker.files ?? [])]);
+      this.#picker.value = "";
+    };
     this.#form.onsubmit = (event) => {
       event.preventDefault();
       this.#send();
@@ -192,7 +207,10 @@ export class Composer {
     if (this.#restriction.textContent !== reason) this.#restriction.textContent = reason;
     this.#restriction.hidden = allowed;
     this.#typists.textContent = this.#state.typing.describe(this.#room);
-    this.#form.hidden = !allowed && !this.#field.value;
+    this.#attach.hidden = !(allowed && info?.history && this.#state.features.has("files")) || this.#editing !== null;
+    this.#tray.hidden = this.#editing !== null;
+    this.#state.attachments?.drawTray(this.#tray, this.#room);
+    this.#form.hidden = !allowed && !this.#field.value && !this.#tray.firstChild;
     this.#field.placeholder = this.#field.ariaLabel = isPublic ? "Message the public stream" : `Message ${title}`;
   }
 
@@ -212,7 +230,7 @@ export class Composer {
   /** @param {ChatMessage} message */
   edit(message) {
     this.#editing = message;
-    this.#show(message.text);
+    this.#show(message.caption);
     this.focus();
   }
 
@@ -222,16 +240,18 @@ export class Composer {
     this.#draft.text = [text, this.#draft.text].filter(Boolean).join("\n");
     this.#show(this.#editing ? this.#field.value : this.#draft.text);
     if (this.#editing) toast("The message returns to the field when you finish editing.");
-    this.render();
     this.focus();
   }
 
-  // Explains that files cannot be sent, if a paste or a drop holds nothing else.
-  /** @param {Event} event @param {DataTransfer | null} data */
-  refuseFiles(event, data) {
-    if (!data?.files.length || data.getData("text/plain")) return;
-    event.preventDefault();
-    this.#problem.textContent = "Images and files cannot be sent. Share a link instead.";
+  // Starts to upload files for the next message, or explains why it cannot.
+  /** @param {File[]} files @param {boolean} [hasFolder] */
+  addFiles(files, hasFolder = false) {
+    this.#adding = this.#state.loadAttachments().then(() => {
+      this.#adding = null;
+      this.#problem.textContent =
+        this.#state.attachments?.add(this.#room, files, hasFolder, this.#editing !== null) ?? "Reload the page to attach files.";
+      if (!hasTouchKeyboard()) this.focus();
+    });
   }
 
   /** @param {string} text */
@@ -256,6 +276,7 @@ export class Composer {
     );
     this.#submit.textContent = editing ? "Save" : "Send";
     this.#typed();
+    this.render();
   }
 
   #cancel() {
@@ -377,11 +398,14 @@ export class Composer {
         : `${names} are not in this conversation and cannot see your message.`;
   }
 
+  /** @returns {void} */
   #send() {
+    if (this.#adding) return void this.#adding.then(() => this.#send());
     // The indentation of the first line is kept, because the text may be code.
     const text = this.#field.value.replace(/^\s*\n/, "").trimEnd(),
-      { herald, outbox } = this.#state;
-    if (!text) {
+      { herald, outbox, marks, attachments } = this.#state;
+    const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#room.key))?.length;
+    if (!text && !fileCount) {
       if (this.#editing) this.#problem.textContent = "A message cannot be empty. Delete it instead, or press Esc to cancel.";
       return;
     }
@@ -395,7 +419,8 @@ export class Composer {
     }
     this.#reportUnreached(text);
     if (this.#editing) return void this.#save(this.#editing, text);
-    outbox.send(this.#room.key, activity);
+    if (fileCount) attachments?.uploads.send(this.#room.key, activity);
+    else outbox.send(this.#room.key, activity);
     this.#draft = { text: "" };
     this.#show("");
     this.#field.focus();
@@ -406,7 +431,7 @@ export class Composer {
   /** @param {ChatMessage} message @param {string} text */
   async #save(message, text) {
     if (this.#saving) return;
-    if (text === message.text) return this.#cancel();
+    if (text === message.caption) return this.#cancel();
     const { herald } = this.#state,
       { activity } = message,
       content = { mediaType: "text/plain", content: text, contentMap: undefined };
@@ -438,9 +463,9 @@ export class Composer {
 
   // Returns whether the server has a text that is neither the original nor this edit.
   /** @param {ChatMessage} message @param {string} text */
-  async #wasEditedElsewhere({ id, text: original }, text) {
+  async #wasEditedElsewhere({ id, caption: original }, text) {
     const { messages } = await this.#state.page(this.#room, "after", id - 1, 1);
-    return messages.some((stored) => stored.id === id && ![original, text].includes(stored.text));
+    return messages.some((stored) => stored.id === id && ![original, text].includes(stored.caption));
   }
 
   // Screen readers would announce the same text again at each retry.

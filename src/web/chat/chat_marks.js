@@ -1,6 +1,6 @@
-// The marks on stored messages: their reactions and their pin. They are kept apart from the messages, because they change on
-// their own and come from two sources. A page of history may be older than an `updated` event that arrived before it, so the
-// event wins until the subscription has a gap.
+// The marks on stored messages: their reactions, their pin and their files. They are kept apart from the messages, because they
+// change on their own and come from two sources. A page of history may be older than an `updated` event that arrived before it,
+// so the event wins until the subscription has a gap.
 
 // Beyond this number of messages, the marks that were used least recently are forgotten.
 const MESSAGES_MAX = 5000;
@@ -9,6 +9,7 @@ const MESSAGES_MAX = 5000;
  * @typedef {object} Entry
  * @property {Reaction[]} reactions
  * @property {boolean} pinned
+ * @property {StoredFile[]} files
  * @property {boolean} isLive Whether it comes from an event.
  * @property {Set<string>} own The emoji with which the user is known to have reacted.
  */
@@ -38,6 +39,11 @@ export class Marks {
     return Boolean(this.#use(id)?.pinned);
   }
 
+  /** @param {number} id */
+  files(id) {
+    return this.#use(id)?.files ?? [];
+  }
+
   // An event lists only some of the users of a popular reaction. Whether the user is among the others is known from the history
   // and from the user's own requests.
   /** @param {number} id @returns {Reaction[]} */
@@ -49,21 +55,21 @@ export class Marks {
     }));
   }
 
-  // Takes the marks from a message of the history.
+  // Takes the marks from a message of the history, or from a new message with files.
   /** @param {WireMessage} message */
-  learn({ id = 0, reactions = [], pinned = false }) {
+  learn({ id = 0, reactions = [], pinned = false, files = [] }) {
     const entry = this.#entries.get(id),
       own = new Set(reactions.filter(({ me }) => me).map(({ emoji }) => emoji));
     if (entry?.isLive) entry.own = own;
-    else if (pinned || reactions.length > 0) this.#use(id, { reactions, pinned, own, isLive: false });
+    else if (pinned || reactions.length > 0 || files.length > 0) this.#use(id, { reactions, pinned, files, own, isLive: false });
     else this.#entries.delete(id);
   }
 
   /** @param {MarksEvent} event */
-  update({ id, reactions, pinned }) {
+  update({ id, reactions, pinned, files = [] }) {
     const before = this.#entries.get(id);
     if (pinned !== Boolean(before?.pinned)) this.pinVersion++;
-    this.#use(id, { reactions, pinned, own: before?.own ?? new Set(), isLive: true });
+    this.#use(id, { reactions, pinned, files, own: before?.own ?? new Set(), isLive: true });
   }
 
   // Notes that the server has accepted a change of the user's reaction.

@@ -45,7 +45,7 @@ export const repliedId = ({ activity }) => Number(/^log\.rooms\/(\d{1,16})$/.exe
 
 /** @param {ChatMessage} message @param {MessageContext} context */
 function body(message, { state, room, actions, expanded }) {
-  const { text, kind, key } = message,
+  const { caption: text, kind, key } = message,
     content = make("div", "message-text");
   /** @param {string} login */
   const mention = (login) => {
@@ -89,6 +89,15 @@ function body(message, { state, room, actions, expanded }) {
   };
   draw();
   return [content, short !== text && toggle];
+}
+
+// Returns the files of a message. Their names stand in until the code that shows them has loaded.
+/** @param {ChatMessage} message @param {MessageContext} context */
+function files(message, { state }) {
+  const stored = state.marks.files(message.id);
+  if (stored.length === 0) return message.caption !== message.text && make("p", "soft", "The files were deleted.");
+  state.loadAttachments();
+  return state.attachments?.gallery(message, stored) ?? make("p", "names", ...stored.map((file) => name(`${file.name} `)));
 }
 
 /** @param {ChatMessage | null | undefined} original Null if it is unavailable, and undefined while it loads. @param {MessageContext} context */
@@ -209,6 +218,7 @@ export function messageRow(message, context, { first, original, earlier }) {
       state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), "Pinned"),
       repliedId(message) > 0 && quote(original, context),
       ...body(message, context),
+      files(message, context),
       earlier.length > 0 && more,
       make("div", "reactions"),
     ),
@@ -233,7 +243,7 @@ export function pendingRow(pending, context, first) {
           make("span", {}, pending.error ? `Not sent: ${pending.error}` : "Not confirmed. Others may have received it."),
           link("Retry", () => state.outbox.retry(pending)),
           link("Edit", () => actions.takeBack(pending)),
-          link("Discard", () => state.cancel(pending.activity.id)),
+          link("Discard", () => (state.attachments?.uploads.discard(pending), state.cancel(pending.activity.id))),
         )
       : pending.state !== "sent" &&
         make(
@@ -242,11 +252,18 @@ export function pendingRow(pending, context, first) {
           "Sending…",
           link("Cancel", () => actions.takeBack(pending)),
         );
+  if (pending.files) state.loadAttachments();
   return make(
     "li",
     first ? "message pending first" : "message pending",
     ...(first ? sender(state.people.authorOf({ author: uuid, login }), context) : []),
-    make("div", "message-body", make("div", "message-text", ...format(pending.activity.object.content, () => null)), status),
+    make(
+      "div",
+      "message-body",
+      make("div", "message-text", ...format(pending.activity.object.content, () => null)),
+      pending.files && state.attachments?.pendingTray(pending),
+      status,
+    ),
   );
 }
 

@@ -8,6 +8,9 @@
 // Each tab sends a room's messages in order, but does not wait for other tabs. The activity's ID is also the idempotency key, so a
 // stored message is posted once, even if it is retried or if two tabs send it. Live-only rooms ignore the key and the public stream
 // forgets it, so their messages are restored as failed, and the user decides whether to send them again.
+//
+// A message whose files are still uploading lets later messages pass, and stays in its tab. chat_uploads.js queues it again when
+// the files are complete.
 import { roomQuery } from "./chat_room.js";
 import { keptStorage, tabStorage } from "../session.js";
 
@@ -18,6 +21,9 @@ const LATE_MS = 120_000;
 
 /** @param {PendingMessage[]} messages */
 const byId = (messages) => new Map(messages.map((pending) => [pending.activity.id, pending]));
+
+/** @param {PendingMessage} pending */
+export const isUploading = ({ files }) => files?.length === 0;
 
 /**
  * @typedef {object} OutboxHost
@@ -82,9 +88,9 @@ export class Outbox {
     return this.#pending.filter(({ state, key }) => state === "cancelled" && !key);
   }
 
-  /** @param {string} room @param {Activity} activity */
-  send(room, activity) {
-    this.#pending.push({ room, activity, state: "queued", liveOnly: !this.#host.hasHistory(room) });
+  /** @param {string} room @param {Activity} activity @param {PendingMessage["files"]} [files] */
+  send(room, activity, files) {
+    this.#pending.push({ room, activity, files, state: "queued", liveOnly: !this.#host.hasHistory(room) });
     this.#save();
     this.#sendQueue(room);
   }
@@ -92,7 +98,7 @@ export class Outbox {
   /** @param {PendingMessage} pending */
   retry(pending) {
     this.remove(pending.activity.id);
-    this.send(pending.room, pending.activity);
+    this.send(pending.room, pending.activity, pending.files);
   }
 
   /** @param {unknown} id The activity's ID. */
@@ -148,7 +154,8 @@ export class Outbox {
     if (this.#closed.aborted) return;
     for (const { activity } of this.#pending) this.#held.add(activity.id);
     const own = this.#pending.filter(({ state }) => state !== "sent");
-    const [inTab, shared] = this.#herald.kept ? [[], own] : [own, []];
+    const shared = own.filter((pending) => this.#herald.kept && !isUploading(pending)),
+      inTab = own.filter((pending) => !shared.includes(pending));
     // Each kept message stays in its place, because the next tab that opens sends them in this order.
     const kept = byId(this.#kept.get() ?? []),
       current = byId(shared);
@@ -164,9 +171,9 @@ export class Outbox {
   async #sendQueue(room) {
     if (this.#sending.has(room)) return;
     this.#sending.add(room);
-    for (let next; (next = this.of(room).find(({ state }) => state === "queued"));) {
+    for (let next; (next = this.of(room).find((one) => one.state === "queued" && !isUploading(one)));) {
       const pending = next;
-      const posted = this.#herald.persist(() => this.#post(pending), this.#closed).catch((why) => this.#fail(pending, why));
+      const posted = this.#herald.persist(() => this.#post(pending), this.#closed).catch((why) => this.fail(pending, why));
       await Promise.race([posted, new Promise((release) => this.#release.set(pending, release))]);
     }
     this.#sending.delete(room);
@@ -174,9 +181,9 @@ export class Outbox {
 
   /** @param {PendingMessage} pending */
   async #post(pending) {
-    const { room, activity } = pending,
+    const { room, activity, files } = pending,
       { clock } = this.#herald,
-      query = roomQuery(room);
+      query = roomQuery(room) + (files ? `&files=${files.flatMap(({ ids }) => ids)}` : "");
     if (!this.of(room).includes(pending)) return;
     pending.after ??= this.#host.lastId(room);
     this.#save();
@@ -204,8 +211,8 @@ export class Outbox {
     this.#host.overdue();
   }
 
-  /** @param {PendingMessage} pending @param {Refused} why */
-  #fail(pending, why) {
+  /** @param {PendingMessage} pending @param {{message: string, code?: string}} why */
+  fail(pending, why) {
     if (!this.of(pending.room).includes(pending)) return;
     // The server's text advises checking the spelling of a name, which the user has not typed.
     const error =

@@ -1,6 +1,6 @@
 // One conversation: General, a group's room, a user room, a direct conversation or the public stream. It knows its unread count
 // and its newest messages, but nothing about the DOM.
-import { read } from "./activity.js";
+import { isWordless, read } from "./activity.js";
 
 export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 export const PUBLIC = "room=public";
@@ -21,11 +21,17 @@ export const roomKey = ({ group, peer }) => (group ? `room=${group}` : peer ? `w
 export const roomQuery = (key) => (key === PUBLIC ? "" : key.replace(/^room/, "to"));
 
 /** @param {WireMessage} wire @returns {ChatMessage} */
-export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0 }) {
+export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0, files }) {
   const login = String(activity.authenticated_user ?? "");
   // A room shows only the server's time. The claimed time would be appended to the text if the sender's clock is wrong.
   const { kind, text, as: actor } = read(author ? { ...activity, published: undefined } : activity, login, at);
-  return { key: name.join("/"), id, order: id || at * 1000, at, editedAt, author, login, activity, text, kind, actor };
+  const key = name.join("/"),
+    order = id || at * 1000;
+  const message = { key, id, order, at, editedAt, author, login, activity, text, caption: text, kind, actor };
+  // The description of the files outlasts the files.
+  const described = activity.object?.attachment?.[0]?.url?.startsWith?.("/v1/files/");
+  if (!(files || described) || !isWordless(activity)) return message;
+  return { ...message, text: described ? text : (files ?? []).map((file) => file.name).join(", "), caption: "", kind: "" };
 }
 
 // Merges lists of messages into one sorted list. Of two messages with the same key, the one with the later edit wins.

@@ -7,7 +7,8 @@ import { Outbox } from "./chat_outbox.js";
 import { fold, People } from "./chat_people.js";
 import { merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
 import { Typing } from "./chat_typing.js";
-import { pause } from "../dom.js";
+import { explainImport, loadStyles, pause, toast } from "../dom.js";
+import { tabStorage } from "../session.js";
 
 // The number of message keys that are remembered to drop duplicates and deleted messages.
 const KEYS_MAX = 5000;
@@ -15,6 +16,8 @@ const KEYS_MAX = 5000;
 const REFRESH_MS = 300;
 // The number of messages that are requested before the room list has arrived.
 const PREFETCHED = 50;
+// A page of history waits this long for the code that shows its files.
+const ATTACHMENTS_MS = 5000;
 
 /**
  * @typedef {object} Observer
@@ -52,6 +55,10 @@ export class ChatState {
   features = new Set();
   // Describes the latest gap in the public stream, or is empty.
   publicGap = "";
+  /** @type {Attachments | undefined} The code for files, once loadAttachments() has loaded it. */
+  attachments;
+  /** @type {Promise<unknown> | undefined} */
+  #attachmentsLoaded;
   /** @type {Set<string>} */
   #received = new Set();
   /** @type {Set<string>} */
@@ -111,6 +118,18 @@ export class ChatState {
     this.loaded = !herald.me;
     this.refresh();
     this.#loadFeatures();
+    if (tabStorage(herald, "uploads").get()) this.loadAttachments();
+  }
+
+  // Loads the code that uploads and shows files, which a visit without files does not need. A failure is reported once.
+  loadAttachments() {
+    return (this.#attachmentsLoaded ??= Promise.all([import("./chat_attachments.js"), loadStyles("./chat_files.css")])
+      .catch(explainImport)
+      .then(
+        ([{ Attachments }]) => (this.attachments = new Attachments(this, this.#observer.changed, this.#closed.signal)),
+        (why) => toast(why.message),
+      )
+      .then(this.#observer.changed));
   }
 
   close() {
@@ -365,6 +384,9 @@ export class ChatState {
       live,
     );
     for (const message of all) if (this.isOwn(message)) this.outbox.delivered(message);
+    // The rows get their final height when they are first drawn.
+    if (all.some(({ id }) => this.marks.files(id).length > 0))
+      await Promise.race([this.loadAttachments(), pause(ATTACHMENTS_MS)]);
     return {
       messages: direction === "before" ? all.slice(-limit) : all.slice(0, limit),
       more: next !== null || all.length > limit || detached,
@@ -465,6 +487,8 @@ export class ChatState {
         this.refresh();
         // The chat says who can read a room, which changes when the server becomes private or open.
         this.herald.loadAbout().catch(() => {});
+        // An admin may have turned uploads on or off.
+        if (this.connection.leads) this.#loadFeatures();
         // The server sends this event instead of `members` when many members change at once.
         this.#observer.membershipsChanged();
     }
@@ -514,6 +538,8 @@ export class ChatState {
       (this.publicStream || !room.isPublic) &&
       (message.id ? message.id > Math.max(room.read, this.#lastAtStart) : message.at >= this.#startedAt);
     room.add(message);
+    // A replayed message has no reactions, so it must not replace what the history has reported.
+    if (wire.files && this.marks.files(message.id).length === 0) this.marks.learn(wire);
     if (!message.id || message.id > this.#lastAtStart) this.typing.set(room.key, message.author, false);
     if (isNews && !message.id) room.hasActivity = true;
     if (message.id && this.mentionsMe(message)) room.mentions.add(message.id);

@@ -26,7 +26,7 @@ const ANNOUNCED_MAX = 3;
 const GLANCE_MS = 1000;
 // The messages that arrive this soon after a recovery are the ones that were missed.
 const REPLAY_MS = 2000;
-// A message is on the screen if this many pixels of its text are.
+// A message is on the screen if this many pixels of its text or its files are.
 const LEGIBLE_HEIGHT = 16;
 // The quick reactions are no tab stops, because the picker starts with the same emoji.
 const CONTROLS = "a, button:not(.quick)";
@@ -418,6 +418,7 @@ export class Timeline {
       const user = people.authorOf(message),
         original = this.#original(repliedId(message));
       const names = original || /[@＠]/.test(message.text) ? people.version : 0;
+      const fileCount = this.#state.marks.files(message.id).length;
       put(
         message.key,
         [
@@ -435,6 +436,8 @@ export class Timeline {
           info?.moderator,
           mayReact(this.#state, this.#room, message),
           this.#state.marks.isPinned(message.id),
+          fileCount,
+          fileCount && this.#state.attachments,
         ],
         () => {
           const row = messageRow(message, context, { first, original, earlier });
@@ -450,7 +453,9 @@ export class Timeline {
     let continues = before !== undefined && this.#state.isOwn(before) && Date.now() - before.at < RUN_MS;
     for (const pending of this.#hasNewer ? [] : this.#state.outbox.of(this.#room.key)) {
       const first = !continues;
-      put(pending.activity.id, [pending.error, pending.state === "sent", first], () => pendingRow(pending, context, first));
+      put(pending.activity.id, [pending, pending.error, pending.state === "sent", first, this.#state.attachments], () =>
+        pendingRow(pending, context, first),
+      );
       continues = true;
     }
     this.#rows = rows;
@@ -577,7 +582,7 @@ export class Timeline {
       { top: edge, bottom } = this.#scroller.getBoundingClientRect(),
       top = Math.max(edge, this.#unreadAbove.getBoundingClientRect().bottom);
     const legible = this.#visibleRows(top, bottom).filter((row) => {
-      const text = (row.querySelector(".message-text") ?? row).getBoundingClientRect();
+      const text = (row.querySelector(".message-body:has(.files), .message-text") ?? row).getBoundingClientRect();
       return Math.min(text.bottom, bottom) - Math.max(text.top, top) >= Math.min(text.height - 1, LEGIBLE_HEIGHT);
     });
     const keys = new Set(legible.map((row) => row.dataset.key));

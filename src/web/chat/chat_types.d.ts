@@ -66,14 +66,17 @@ interface WireMessage extends RoomFields {
   edited_at?: number;
   reactions?: Reaction[];
   pinned?: boolean;
+  files?: StoredFile[];
 }
 
 type Reaction = import("../herald.js").Reaction;
+type StoredFile = import("../herald.js").StoredFile;
 // An `updated` event. Its reactions have no `me`.
 interface MarksEvent {
   id: number;
   reactions: Reaction[];
   pinned: boolean;
+  files?: StoredFile[];
 }
 
 // The data of a push notification: the URL fragment to open, the room's key and the message's ID. A test has no room.
@@ -101,6 +104,8 @@ interface ChatMessage {
   text: string;
   kind: string;
   actor: string;
+  // The same as `text`, but empty in a message that has only files. `text` then describes the files.
+  caption: string;
 }
 
 // An event of the subscription, as the leading tab passes it to all tabs.
@@ -138,12 +143,35 @@ interface PendingMessage {
   // The message's key, once the server is known to have the message.
   key?: string;
   cancelledAt?: number;
+  // The files to attach. The list is empty while they are uploading.
+  files?: UploadRecord[];
+}
+
+// What survives a reload of a file that the user has added to a message.
+interface UploadRecord {
+  name: string;
+  size: number;
+  mediaType: string;
+  // Only an image has dimensions.
+  width?: number;
+  height?: number;
+  // The IDs of the file and of its preview, if it has one. The list is empty until both are complete.
+  ids: string[];
+}
+
+// A file of a message as the page shows it. `preview` is the file that stands in for an image in the timeline.
+interface ShownFile extends StoredFile {
+  isImage: boolean;
+  preview?: StoredFile;
+  width?: number;
+  height?: number;
 }
 
 type Room = import("./chat_room.js").Room;
 type ChatState = import("./chat_state.js").ChatState;
 type People = import("./chat_people.js").People;
 type Outbox = import("./chat_outbox.js").Outbox;
+type Attachments = import("./chat_attachments.js").Attachments;
 
 // The actions that the parts of the chat view offer to the user. chat.js implements them.
 interface ChatActions {

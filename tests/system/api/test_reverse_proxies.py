@@ -11,6 +11,7 @@ import pytest
 from herald_harness import Deadline, Server, control, fingerprint, new_name, new_secret, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.command import DONE, Command, herald_run
+from herald_harness.files import PUT_MAX, contents
 from herald_harness.proxies import HOST, SUB_PATH, Proxy
 from herald_harness.rooms import School
 
@@ -139,6 +140,20 @@ def test_escaped_paths_and_large_bodies_arrive_unchanged(site):
     assert site.request("PUT", "/v1/settings/" + quote(key, safe=""), value, site.admin).status == 201
     assert [setting["key"] for setting in site.school.ask("GET", "/v1/settings?prefix=a")["settings"]] == [key]
     assert site.request("GET", "/v1/settings/" + quote(key), headers=site.admin).body == value
+
+
+def test_a_file_is_uploaded_in_the_largest_requests_and_downloaded_whole_or_in_part(site):
+    data, ida = contents(PUT_MAX + 1000), site.cookie("ida")
+    created = site.request("POST", "/v1/files", {"name": "plan.bin", "size": len(data)}, ida)
+    path = f"/v1/files/{json.loads(created.body)['id']}"
+    for offset in 0, PUT_MAX:
+        assert site.request("PUT", f"{path}?offset={offset}", data[offset:offset + PUT_MAX], ida).status == 200
+    whole = site.request("GET", path, headers=ida | {"Accept-Encoding": "gzip"})
+    assert (whole.status, whole.body, whole.headers["X-Content-Type-Options"]) == (200, data, "nosniff")
+    part = site.request("GET", path, headers=ida | {"Range": f"bytes={PUT_MAX}-", "If-Range": whole.headers["ETag"]})
+    assert (part.status, part.body) == (206, data[PUT_MAX:])
+    assert site.request("GET", path, headers=ida | {"If-None-Match": whole.headers["ETag"]}).status == 304
+    assert site.request("GET", path).status == 401
 
 
 def test_http_and_a_missing_slash_are_redirected(site):

@@ -212,10 +212,6 @@ def test_text_is_formatted_but_never_becomes_markup(team, browse):
 
     ann.send("    my indent\nstays")
     eventually(lambda: team.history("ann", "7b")[-1] == ("ann", "    my indent\nstays"), "the message to be stored")
-    ann.run("""const clipboardData = new DataTransfer();
-        clipboardData.items.add(new File(["x"], "photo.png", { type: "image/png" }));
-        document.querySelector(arguments[0]).dispatchEvent(new ClipboardEvent("paste", { clipboardData }));""", FIELD)
-    ann.reads("Images and files cannot be sent.")
 
 
 def test_a_moderator_deletes_and_mutes_and_refused_text_is_kept(team, browse):

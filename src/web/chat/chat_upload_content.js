@@ -1,0 +1,79 @@
+// Decides what is uploaded for a file that the user has added:
+//
+//   PNG, GIF, animated WebP   unchanged, so that screenshots stay sharp and animations keep moving
+//   other images (photos)     upright, scaled and without metadata, unless the user chooses the original
+//   anything else             unchanged, as a plain file
+//
+// A large image also gets a preview, which the timeline shows in its place.
+import { AUTOMATIC_MAX_BYTES } from "./chat_files.js";
+import { decodePicture, encodePicture } from "../pictures.js";
+
+const PHOTO_SIDE = 2560;
+// This is twice the largest size in the timeline, for screens with a high density.
+const PREVIEW_SIDE = 720;
+const PREVIEW_BYTES = 128 * 1024;
+const NAME_MAX_BYTES = 255;
+// The formats that the server sends as images, by the first bytes of a file.
+const SIGNATURES = {
+  "image/png": /^\x89PNG/,
+  "image/gif": /^GIF8/,
+  "image/jpeg": /^\xff\xd8\xff/,
+  "image/webp": /^RIFF.{4}WEBP/s,
+};
+// The offset and the bit of the animation flag in an extended WebP file.
+const [WEBP_FLAGS, WEBP_ANIMATED] = [20, 2];
+
+/**
+ * @typedef {object} UploadContent
+ * @property {File} file
+ * @property {File} [preview]
+ * @property {number} [width] Only a file that the chat can show as an image has dimensions.
+ * @property {number} [height]
+ * @property {boolean} [isPhoto] Whether the choice of the original makes a difference.
+ */
+
+// Returns a name that the server accepts. A long name keeps its extension.
+/** @param {string} name */
+function validName(name) {
+  const line = name.replace(/[\p{Cc}\u2028\u2029]/gu, " ").trim() || "file",
+    extension = /\.\w{1,16}$/.exec(line)?.[0] ?? "",
+    stem = line.slice(0, line.length - extension.length);
+  const { read } = new TextEncoder().encodeInto(stem, new Uint8Array(NAME_MAX_BYTES - extension.length));
+  return stem.slice(0, read) + extension;
+}
+
+/** @param {Blob} blob @param {string} name */
+const named = (blob, name, type = blob.type) => new File([blob], validName(name), { type });
+
+// Names a picture after its source, with the extension of its new format.
+/** @param {Blob} blob @param {string} name */
+const converted = (blob, name) => named(blob, name.replace(/\.\w+$/, "") + (blob.type === "image/png" ? ".png" : ".jpg"));
+
+/** @param {File} file */
+async function formatOf(file) {
+  const bytes = new Uint8Array(await file.slice(0, WEBP_FLAGS + 1).arrayBuffer()),
+    start = String.fromCharCode(...bytes);
+  const [type = ""] = Object.entries(SIGNATURES).find(([, signature]) => signature.test(start)) ?? [];
+  return { type, isAnimated: type === "image/gif" || (start.includes("WEBPVP8X") && (bytes[WEBP_FLAGS] & WEBP_ANIMATED) > 0) };
+}
+
+/**
+ * @param {File} source @param {boolean} keepOriginal
+ * @returns {Promise<UploadContent>} Rejects if the file cannot be read.
+ */
+export async function contentOf(source, keepOriginal) {
+  const { type, isAnimated } = await formatOf(source),
+    unchanged = named(source, source.name, type || source.type);
+  const mayBeImage = type !== "" || /^image\/(?!svg)/.test(source.type),
+    image = mayBeImage && (await decodePicture(unchanged).catch(() => null));
+  if (!image) return { file: unchanged };
+  const isPhoto = type !== "image/png" && !isAnimated;
+  // Other browsers may not know the format, such as HEIC.
+  if (keepOriginal && !type) return { file: unchanged, isPhoto };
+  const photo = isPhoto && !keepOriginal && (await encodePicture(image, { side: PHOTO_SIDE })),
+    file = photo ? converted(photo.blob, source.name) : unchanged;
+  const { width, height } = photo || { width: image.naturalWidth, height: image.naturalHeight };
+  if (file.size <= (isAnimated ? AUTOMATIC_MAX_BYTES : PREVIEW_BYTES)) return { file, width, height, isPhoto };
+  const { blob } = await encodePicture(image, { side: PREVIEW_SIDE, maxBytes: PREVIEW_BYTES, sharp: !isPhoto });
+  return { file, preview: converted(blob, `Preview of ${file.name}`), width, height, isPhoto };
+}

@@ -1,0 +1,158 @@
+// The files that the user has added in this tab, in all rooms, until their message has been delivered.
+//
+//   tray ──send──► a message that waits in the outbox ──all complete──► a queued message ──delivered──► gone
+//     ▲                    │ └──an upload fails──► a failed message           │
+//     └─────cancelled──────┴───────────────────────────────┴──────────────────┘
+//
+// Complete files survive a reload like a draft. The bytes of the others are lost then, so the page warns before it is left.
+import { visibleName } from "./chat_download.js";
+import { isUploading } from "./chat_outbox.js";
+import { Upload } from "./chat_upload.js";
+import { tabStorage } from "../session.js";
+
+// The server's limit for one message. It includes previews.
+const MESSAGE_FILES_MAX = 20;
+
+// Returns an entry of `object.attachment`.
+/** @param {UploadRecord} record */
+const describe = ({ name, mediaType, width, height, ids: [id, preview] }) => ({
+  type: width ? "Image" : "Document",
+  name,
+  mediaType: mediaType || "application/octet-stream",
+  url: `/v1/files/${id}`,
+  width,
+  height,
+  preview: preview && { url: `/v1/files/${preview}` },
+});
+
+export class Uploads {
+  /** @type {Upload[]} */
+  #all = [];
+  /** @type {WeakSet<PendingMessage>} The waiting messages whose failed uploads have been started again. */
+  #restarted = new WeakSet();
+  #state;
+  #render;
+  #closed;
+  #storage;
+
+  /** @param {ChatState} state @param {() => void} render Asks for a render. @param {AbortSignal} closed */
+  constructor(state, render, closed) {
+    this.#state = state;
+    this.#render = render;
+    this.#closed = closed;
+    this.#storage = tabStorage(state.herald, "uploads");
+    for (const { room, record, message } of this.#storage.get() ?? []) this.#create(room, record).message = message;
+    const isBusy = () => this.#all.some((upload) => upload.canRestart && !upload.isDone && !upload.error);
+    addEventListener("beforeunload", (event) => isBusy() && event.preventDefault(), { signal: closed });
+    closed.addEventListener("abort", () => this.#forget(this.#all));
+  }
+
+  /** @param {string} room @param {File | UploadRecord} origin */
+  #create(room, origin) {
+    const upload = new Upload(this.#state.herald, () => this.#changed(), room, origin);
+    this.#all.push(upload);
+    return upload;
+  }
+
+  /** @param {Upload[]} uploads */
+  #forget(uploads) {
+    for (const upload of uploads) upload.close();
+    this.#all = this.#all.filter((upload) => !uploads.includes(upload));
+  }
+
+  // A hidden tab renders late, so a message does not wait for the render.
+  #changed() {
+    queueMicrotask(() => this.settle());
+    this.#render();
+  }
+
+  /** @param {string} room */
+  inTray(room) {
+    return this.#all.filter((upload) => upload.room === room && !upload.message);
+  }
+
+  get inMessages() {
+    return this.#all.filter((upload) => upload.message);
+  }
+
+  // Returns the files of a message in the outbox, which may come from another tab.
+  /** @param {PendingMessage} pending */
+  of({ room, activity, files = [] }) {
+    const known = this.#all.filter(({ message }) => message === activity.id);
+    return known.length > 0 ? known : files.map((record) => Object.assign(this.#create(room, record), { message: activity.id }));
+  }
+
+  // Starts to upload files. Returns why some were not added, or an empty string.
+  /** @param {string} room @param {File[]} files */
+  add(room, files) {
+    const free = Math.max(0, MESSAGE_FILES_MAX - this.inTray(room).length),
+      rest = files.slice(free);
+    for (const file of files.slice(0, free)) this.#create(room, file).start();
+    if (rest.length === 0) return "";
+    const first = visibleName(rest[0].name);
+    const left = rest.length === 1 ? `${first} was` : `${first} and ${rest.length - 1} more were`;
+    return `A message can have at most ${MESSAGE_FILES_MAX} files. ${left} not added.`;
+  }
+
+  /** @param {Upload} upload */
+  remove(upload) {
+    upload.discard();
+    this.#forget([upload]);
+    this.#changed();
+  }
+
+  // Sends the room's tray with a message, as soon as all of its files are complete.
+  /** @param {string} room @param {Activity} activity */
+  send(room, activity) {
+    // The tray has more files only after a message was cancelled. They stay for the next message.
+    for (const upload of this.inTray(room).slice(0, MESSAGE_FILES_MAX)) upload.message = activity.id;
+    this.#state.outbox.send(room, activity, []);
+    this.#changed();
+  }
+
+  // Returns the files of an unsent message to the tray.
+  /** @param {PendingMessage} pending */
+  takeBack(pending) {
+    for (const upload of this.of(pending)) {
+      upload.message = "";
+      // After an attempt, the files may belong to a message that is about to be deleted, or the server may have refused them.
+      if (pending.after !== undefined) upload.start();
+    }
+    this.#changed();
+  }
+
+  /** @param {PendingMessage} pending */
+  discard(pending) {
+    for (const upload of this.of(pending)) upload.discard();
+  }
+
+  // Queues the messages whose files are complete, forgets the files of messages that have left the outbox, and stores the rest.
+  settle() {
+    if (this.#closed.aborted) return;
+    for (const [id, room] of new Map(this.#all.map(({ message, room }) => [message, room]))) {
+      const pending = this.#state.outbox.of(room).find(({ activity }) => activity.id === id);
+      if (id && !pending) this.#forget(this.#all.filter(({ message }) => message === id));
+      if (pending?.state === "queued" && isUploading(pending)) this.#advance(pending);
+    }
+    this.#storage.set(this.#all.length > 0 ? this.#all.map(({ room, record, message }) => ({ room, record, message })) : null);
+  }
+
+  /** @param {PendingMessage} pending A message that waits for its files. */
+  #advance(pending) {
+    const { outbox } = this.#state,
+      uploads = this.of(pending);
+    if (!this.#restarted.has(pending)) {
+      // Send and Retry both create a new entry in the outbox, and both give failed uploads another chance.
+      this.#restarted.add(pending);
+      for (const upload of uploads) if (upload.error) upload.start();
+    }
+    const failed = uploads.find(({ error }) => error);
+    if (failed) return outbox.fail(pending, { message: `${visibleName(failed.record.name)} could not be uploaded.` });
+    if (!uploads.every(({ isDone }) => isDone)) return;
+    const withPreview = uploads.filter(({ record }) => record.ids.length > 1).sort((a, b) => b.record.size - a.record.size);
+    for (const upload of withPreview.slice(MESSAGE_FILES_MAX - uploads.length)) upload.dropPreview();
+    pending.files = uploads.map(({ record }) => record);
+    pending.activity.object.attachment = pending.files.map(describe);
+    outbox.retry(pending);
+  }
+}
