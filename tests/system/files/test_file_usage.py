@@ -36,6 +36,7 @@ def test_admins_see_the_usage_of_each_uploader_also_after_the_account_is_deleted
     assert school.ask("GET", "/v1/file-usage")["used"] == 10
 
 
+@pytest.mark.long
 def test_an_admin_deletes_all_files_of_one_uploader_and_is_audited(school):
     x, y, chief = (Files(school.server, school[login]) for login in ("x", "y", "chief"))
     assert control(school.server, command="admin_add", login="chief")["ok"]
@@ -52,6 +53,7 @@ def test_an_admin_deletes_all_files_of_one_uploader_and_is_audited(school):
     assert school.server.count_log("files_deleted") == 2
 
 
+@pytest.mark.long
 def test_a_nearly_full_total_is_a_problem_until_files_are_deleted(school):
     def causes():
         problems = control(school.server, command="status")["status"]["problems"]

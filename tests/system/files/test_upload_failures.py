@@ -44,6 +44,7 @@ def test_acknowledged_bytes_survive_kill_9_in_the_middle_of_a_request(start):
     assert x.download(file).body == data
 
 
+@pytest.mark.long
 def test_an_upload_resumes_after_its_connection_is_reset(start):
     x, data = uploader(start()), contents(PUT_MAX)
     file = x.begin(len(data))
@@ -57,6 +58,7 @@ def test_an_upload_resumes_after_its_connection_is_reset(start):
     assert x.download(file).body == data
 
 
+@pytest.mark.long
 def test_stalled_uploads_leave_memory_for_a_large_message_from_the_same_address(start):
     x, data = uploader(start()), bytes(PUT_MAX)
     file = x.upload(data)
