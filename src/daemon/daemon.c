@@ -15,8 +15,10 @@
 #include "base/log.h"
 #include "base/notice.h"
 #include "base/secret.h"
+#include "cluster/files/file_repair.h"
 #include "cluster/log/propose.h"
 #include "cluster/members/member.h"
+#include "cluster/members/member_files.h"
 #include "daemon/backup_schedule.h"
 #include "daemon/certificate.h"
 #include "daemon/membership.h"
@@ -57,6 +59,7 @@ struct daemon {
     struct cache *cache;     // NULL: off
     struct member *member;   // of a cluster; NULL: alone
     struct proposer *proposer;
+    struct file_repair *repair;
     struct rooms_import *import;     // NULL if an earlier release left no room messages
     struct certificate *certificate; // NULL if TLS is off
     struct membership *membership;   // NULL: alone
@@ -351,10 +354,14 @@ static int open_proposer(void *context, struct err *err) {
     const char *data = daemon->config->data;
     if (rooms_import_prepare(data, err) != 0) return -1;
     if (membership_open(daemon->config, &daemon->member, err) != 0) return -1;
+    if (daemon->member) full_disk_use_witnesses(member_find_witness, daemon->member);
     daemon->proposer = daemon->member ? proposer_open_ordered(data, daemon->cache, daemon->mailbox,
                                                               member_order, daemon->member, err)
                                       : proposer_open(data, daemon->cache, daemon->mailbox, err);
     if (!daemon->proposer) return -1;
+    daemon->repair = file_repair_open(data, daemon->proposer, daemon->member ? member_file_peers : NULL,
+                                      daemon->member, err);
+    if (!daemon->repair) return -1;
     // A single server imports before it listens. A node has to wait for the others, so it imports while serving.
     return rooms_import_open(&daemon->import, data, daemon->proposer, !daemon->member, err);
 }
@@ -439,6 +446,7 @@ void daemon_close(struct daemon *daemon) {
     desk_end(daemon->on.desk); // nobody proposes or watches any more
     rooms_import_stop(daemon->import);
     if (daemon->member) member_leave_off(daemon->member);
+    file_repair_close(daemon->repair);
     proposer_close(daemon->proposer);                    // answers lie in the mailbox,
     if (daemon->mailbox) mailbox_drain(daemon->mailbox); // and are heard while who has asked is there
     rooms_import_close(daemon->import);

@@ -5,6 +5,7 @@
 //     state.db       what checkpoints have brought home
 //     state.db-wal   what was committed since; synced at every commit
 //     state.db-shm   where in it everything is; rebuilt when lost
+//     unnamed_files  since when files/ has files that the database does not name (files/unnamed_files.h)
 //     files/         the contents of uploaded files (files/file_bytes.h)
 #include "store/files/files_private.h"
 

@@ -79,3 +79,11 @@ def await_equal_digests(cluster: Cluster, after: int) -> None:
     found = eventually(compared, lambda: f"the nodes compare their databases: {reports(cluster.living()[0])}", 60)
     digests = {(report["schema"], report["digest"]) for report in found}
     assert len(digests) == len(dict(digests)) and all(re.fullmatch("[0-9a-f]+", digest) for _, digest in digests), found
+
+
+def compact_log(node: Server) -> None:
+    """Removes all that the node has applied from the replicated log, so that a node which lacks any of it needs a snapshot."""
+    with contextlib.closing(sqlite3.connect(f"file:{node.directory}/state.db?mode=ro", uri=True)) as database:
+        (revision,) = database.execute("SELECT revision FROM journal").fetchone()
+    varint = bytes(revision >> shift & 0x7f | 0x80 for shift in (0, 7, 14, 21)) + b"\0"
+    assert call_etcd(node, "KV/Compact", b"\x08" + varint)

@@ -222,11 +222,15 @@ struct task {
     int (*work)(struct proposer *proposer, struct task *task);
     const char *image;
     order_opener *open;
-    int (*prepare)(void *context, struct store *store, struct err *err);
+    writer_work *prepare;
     void *context;
     struct err *err;
     int rc;
 };
+
+static int lend_writer(struct proposer *proposer, struct task *task) {
+    return task->prepare(task->context, proposer->replica.store, task->err);
+}
 
 static void run_task(struct proposer *proposer) {
     pthread_mutex_lock(&proposer->mutex);
@@ -237,8 +241,10 @@ static void run_task(struct proposer *proposer) {
     pthread_mutex_lock(&proposer->mutex);
     task->rc = rc;
     proposer->task = NULL;
-    proposer->warming = proposer->cache != NULL;
-    proposer->warmed = 0;
+    if (task->work != lend_writer) { // The database may have been replaced.
+        proposer->warming = proposer->cache != NULL;
+        proposer->warmed = 0;
+    }
     pthread_cond_broadcast(&proposer->done);
     pthread_mutex_unlock(&proposer->mutex);
 }
@@ -461,12 +467,18 @@ static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
 
 static int have_done(struct proposer *proposer, struct task *task) {
     pthread_mutex_lock(&proposer->mutex);
+    while (proposer->task) pthread_cond_wait(&proposer->done, &proposer->mutex);
     proposer->task = task;
     proposer->news = true;
     pthread_cond_signal(&proposer->filled);
-    while (proposer->task) pthread_cond_wait(&proposer->done, &proposer->mutex);
+    while (proposer->task == task) pthread_cond_wait(&proposer->done, &proposer->mutex);
     pthread_mutex_unlock(&proposer->mutex);
     return task->rc;
+}
+
+int proposer_with_writer(struct proposer *proposer, writer_work *work, void *context, struct err *err) {
+    return have_done(proposer,
+                     &(struct task){.work = lend_writer, .prepare = work, .context = context, .err = err});
 }
 
 int proposer_take_image(struct proposer *proposer, const char *path, struct err *err) {
@@ -483,8 +495,7 @@ void proposer_reclaim(struct proposer *proposer) {
     (void)have_done(proposer, &(struct task){.work = reclaim});
 }
 
-int proposer_change_order(struct proposer *proposer, order_opener *open,
-                          int (*prepare)(void *context, struct store *store, struct err *err), void *context,
+int proposer_change_order(struct proposer *proposer, order_opener *open, writer_work *prepare, void *context,
                           struct err *err) {
     struct task task = {
         .work = change_order, .open = open, .prepare = prepare, .context = context, .err = err};

@@ -166,6 +166,9 @@ void proposer_trouble(struct proposer *proposer, char *text, size_t capacity);
 uint64_t proposer_busy_ms(struct proposer *proposer);
 // The roll becomes that of an image (store/backup/image.h). Any thread but the storage thread; waits for the end.
 int proposer_take_image(struct proposer *proposer, const char *path, struct err *err);
+typedef int writer_work(void *context, struct store *writer, struct err *err);
+// Runs `work` on the storage thread between two transactions, and returns its result. The same threads may call it.
+int proposer_with_writer(struct proposer *proposer, writer_work *work, void *context, struct err *err);
 // What is here is given up, for that reason: proposer_needs_image from now on. The same threads.
 void proposer_renounce(struct proposer *proposer, const char *why);
 // Undoes proposer_renounce, unless a snapshot has been installed since. The same threads may call it.
@@ -174,8 +177,7 @@ bool proposer_is_damaged(struct proposer *proposer); // See store_is_damaged. An
 // Goes on in another order, of which it first takes all that is there. Who waits hears that the outcome is not known.
 // `prepare` (may be NULL) may change the roll before. `open`, `prepare`: on the storage thread, with `context`. The same
 // threads as above; -1: as before.
-int proposer_change_order(struct proposer *proposer, order_opener *open,
-                          int (*prepare)(void *context, struct store *store, struct err *err), void *context,
+int proposer_change_order(struct proposer *proposer, order_opener *open, writer_work *prepare, void *context,
                           struct err *err);
 
 // For metrics; any thread.

@@ -1,15 +1,17 @@
 // Downloads a database snapshot ("image") from another node in pieces. This happens at startup if there is no
 // database, and later if this node has fallen so far behind that the log entries it needs have been
-// compacted.
+// compacted. The files that the snapshot names are fetched before it is installed.
 #include "cluster/members/member_private.h"
 
 #include "base/clock.h"
 #include "base/startup_step.h"
+#include "cluster/files/snapshot_files.h"
 #include "cluster/members/recover_compare.h"
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge_messages.h"
 #include "etcd/member_client.h"
 #include "store/backup/image.h"
+#include "store/files/file_unlink.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,6 +24,8 @@
 #define PIECE_MOST  (2u << 20)
 #define MAKING_MS   600000u // time allowed for the other node to create the snapshot
 #define PROGRESS_MS 5000u   // interval between log lines during a download
+#define SILENCE_MS  10000u  // time allowed for another node to respond to a request for a file
+#define INSTALLING  "checking and installing a database snapshot"
 
 static void file_of(const struct member *member, char path[4200]) {
     (void)snprintf(path, 4200, "%s/image.taken", member->home);
@@ -43,7 +47,8 @@ static int begin_anew(int fd, struct err *err) {
     return err_system(err, errno, "cannot write the database snapshot");
 }
 
-static bool is_stopping(struct member *member) {
+static bool is_stopping(void *context) {
+    struct member *member = context;
     pthread_mutex_lock(&member->mutex);
     bool stopping = member->left || member->stopping;
     pthread_mutex_unlock(&member->mutex);
@@ -116,7 +121,7 @@ static int check_image(const struct member *member, struct image_minimum minimum
     struct store_image image;
     char path[4200];
     file_of(member, path);
-    startup_step_set("checking and installing a database snapshot");
+    startup_step_set(INSTALLING);
     if (store_image_check(path, &image, err) != 0) return -1;
     if (strcmp(image.journal.identity, member->state.journal) == 0 && image.clock >= minimum.clock &&
         image.journal.revision >= minimum.revision)
@@ -125,11 +130,41 @@ static int check_image(const struct member *member, struct image_minimum minimum
                    "the other node's snapshot is older than this database, or from another generation");
 }
 
-// Tries to download a database snapshot from each other node in turn. The snapshot must not be older than the
-// revision of `proposer`, which is NULL during startup.
-static int take_any(struct member *member, struct proposer *proposer, struct err *err) {
+// One attempt to replace the database.
+struct replacement {
+    struct member *member;
+    struct proposer *proposer; // NULL during startup
+    bool continues;            // The snapshot is a later state of the local database.
+    struct buf skipped;        // see snapshot_files_fetch
+};
+
+static int take_files(struct replacement *replacement, const char *sender, struct err *err) {
+    struct member *member = replacement->member;
+    struct file_peers peers = {.papers = member_papers(member), .patience_ms = SILENCE_MS};
+    char path[4200];
+    file_of(member, path);
+    file_peers_add(&peers, sender);
+    for (size_t i = 0; i < member->state.count; i++) file_peers_add(&peers, member->state.others[i].address);
+    const struct snapshot_files how = {.directory = member->data,
+                                       .snapshot = path,
+                                       .peers = &peers,
+                                       .continues = replacement->continues,
+                                       .is_stopping = is_stopping,
+                                       .context = member};
+    buf_truncate(&replacement->skipped, 0);
+    int rc = snapshot_files_fetch(&how, &replacement->skipped, err);
+    file_peers_fini(&peers);
+    startup_step_set(INSTALLING);
+    return rc;
+}
+
+// Tries to download a database snapshot and its files from each other node in turn. The snapshot must not be older
+// than the proposer's revision. Whatever the result, end_replacement must follow.
+static int take_any(struct replacement *replacement, struct err *err) {
+    struct member *member = replacement->member;
     struct err more;
     bool asked = false;
+    file_unlink_hold(); // The snapshot may name a file that the local database has deleted.
     (void)err_set(err, ERR_ABSENT, "no other node can provide a database snapshot");
     for (size_t i = 0; i < member->state.count; i++) {
         const char *address = member->state.others[i].address;
@@ -137,17 +172,22 @@ static int take_any(struct member *member, struct proposer *proposer, struct err
         // or after a recovery.
         struct err *why = asked ? &more : err;
         struct image_minimum minimum;
-        if (!member_may_take_from(member, proposer, address, &minimum)) continue;
+        if (!member_may_take_from(member, replacement->proposer, address, &minimum)) continue;
         if (!asked) log_info(L_MSG("downloading a database snapshot from another node"));
         asked = true;
-        if (take_from(member, address, minimum, why) == 0 && check_image(member, minimum, why) == 0) return 0;
+        if (take_from(member, address, minimum, why) == 0 && check_image(member, minimum, why) == 0 &&
+            take_files(replacement, address, why) == 0)
+            return 0;
     }
     return -1;
 }
 
-static void drop(const struct member *member) {
+static void end_replacement(struct replacement *replacement, bool is_installed) {
     char path[4200];
-    file_of(member, path);
+    if (is_installed) snapshot_files_end(&replacement->skipped);
+    buf_free(&replacement->skipped);
+    file_unlink_release();
+    file_of(replacement->member, path);
     (void)unlink(path);
 }
 
@@ -191,10 +231,14 @@ struct fetch {
 
 static void *download_and_install(void *context) {
     struct fetch *fetch = context;
+    struct replacement replacement = {.member = fetch->member,
+                                      .proposer = fetch->proposer,
+                                      .continues = !member_has_diverged(fetch->member)};
     char path[4200];
     file_of(fetch->member, path);
-    fetch->rc = take_any(fetch->member, fetch->proposer, &fetch->err);
+    fetch->rc = take_any(&replacement, &fetch->err);
     if (fetch->rc == 0) fetch->rc = proposer_take_image(fetch->proposer, path, &fetch->err);
+    end_replacement(&replacement, fetch->rc == 0);
     atomic_store(&fetch->done, true);
     return NULL;
 }
@@ -225,7 +269,6 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
         log_info(L_MSG("installed a database snapshot from another node"));
     else
         log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", err.text));
-    drop(member);
     while (rc == 0 && tell_conflicts(member)) { // conflicts of a diverged database
     }
 }
@@ -245,9 +288,10 @@ int member_first_image(struct member *member, struct err *err) {
     int rc = store_journal(store, &journal, err);
     bool another = rc == 0 && strcmp(journal.identity, member->state.journal) != 0;
     if (another) {
-        rc = take_any(member, NULL, err);
+        struct replacement replacement = {.member = member};
+        rc = take_any(&replacement, err);
         if (rc == 0) rc = store_image_take(store, path, err);
-        drop(member);
+        end_replacement(&replacement, rc == 0);
     }
     store_close(store);
     if (rc == 0 && another) member_tell_conflicts(member);
@@ -261,8 +305,9 @@ static int put_image(void *context, struct store *store, struct err *err) {
 }
 
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err) {
-    int rc = take_any(member, proposer, err);
+    struct replacement replacement = {.member = member, .proposer = proposer};
+    int rc = take_any(&replacement, err);
     if (rc == 0) rc = proposer_change_order(proposer, member_order, put_image, member, err);
-    drop(member);
+    end_replacement(&replacement, rc == 0);
     return rc;
 }

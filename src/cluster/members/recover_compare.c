@@ -316,14 +316,20 @@ struct roster_roll member_roll(const struct member *member) {
     return member->comparer ? member->comparer->roll : (struct roster_roll){0};
 }
 
+bool member_has_diverged(const struct member *member) {
+    return member->comparer && member->comparer->apart;
+}
+
 bool member_may_take_from(const struct member *member, struct proposer *proposer, const char *address,
                           struct image_minimum *minimum) {
     const struct member_view *view = &member->view;
     const struct roster_member *giver = roster_at(&view->roster, address, NULL);
-    bool apart = member->comparer && member->comparer->apart;
+    bool apart = member_has_diverged(member);
     minimum->clock = proposer ? proposer_clock(proposer) : 0;
     // The revisions of different logs are not comparable.
     minimum->revision = proposer && !member->moves ? proposer_revision(proposer, NULL) : 0;
+    // A node that has fallen behind gains nothing from the snapshot that it has just installed.
+    if (minimum->revision > 0 && !apart && !proposer_is_damaged(proposer)) minimum->revision++;
     if (!giver) return !apart;
     enum rolls_stand stand = rolls_judge(&view->roster, view->there, (size_t)(giver - view->roster.members));
     if (!apart) return stand != ROLLS_APART;

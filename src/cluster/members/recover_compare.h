@@ -47,6 +47,8 @@ struct proposer;
 // quorum.
 void member_check_roll(struct member *member, struct proposer *proposer, uint64_t now_ms);
 struct roster_roll member_roll(const struct member *member); // this node's database digest, for its status
+// Returns true from when this node has given up its diverged database until a snapshot has replaced it.
+bool member_has_diverged(const struct member *member);
 // Returns true if a snapshot may be downloaded from the node at `address`. Sets *minimum to the
 // revisions that the snapshot must have, which are normally the local ones.
 bool member_may_take_from(const struct member *member, struct proposer *proposer, const char *address,

@@ -17,6 +17,7 @@
 #include "http/fields.h"
 #include "http/messaging/features.h"
 #include "http/signin/credentials.h"
+#include "store/files/missing_files.h"
 #include "store/messages/rooms.h"
 #include "wire/json_writer.h"
 
@@ -254,6 +255,13 @@ static enum step_result step_check_chunk(struct call *call) {
 
 static enum step_result step_respond_received(struct call *call) {
     const struct upload *upload = call->kept;
+    // A node acknowledges only bytes that it holds, because all other nodes may have skipped them too.
+    if (missing_files_has(&call->target)) {
+        call_problem(call, PROBLEM_FILE_MISSING,
+                     "this server lacks a part of the upload; repeat the request, or start a new upload",
+                     NULL);
+        return STEP_OVER;
+    }
     call_begin_answer(call, &(struct answer){.outcome = OUTCOME_DONE});
     struct json_writer json = json_begin(&call->worker->body);
     json_put_int(&json, "received", (int64_t)upload->received);

@@ -2,10 +2,12 @@
 #include "http/internal/node_port.h"
 
 #include "base/secret.h"
+#include "cluster/files/file_transfer.h"
 #include "cluster/members/member.h"
 #include "http/server_private.h"
 #include "net/tls_mutual.h"
 #include "net/tls_tunnel.h"
+#include "store/files/full_disk.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -24,16 +26,6 @@ static void reply(struct conn *conn, unsigned status, const char *type, struct s
 
 static void refuse(struct conn *conn, enum problem problem, const char *why) {
     conn_problem(conn, problem, why, NULL, (struct str){0});
-}
-
-static bool on_head(struct conn *conn, size_t *body_max) {
-    const struct http_request *request = &conn->http.request;
-    bool join = str_equal_text(request->path, JOIN);
-    bool reads = str_equal_text(request->path, IMAGE) || str_equal_text(request->path, STANDING);
-    *body_max = join ? JOIN_MOST : 0;
-    if ((join && request->method == METHOD_POST) || (reads && request->method == METHOD_GET)) return true;
-    refuse(conn, PROBLEM_NO_ROUTE, "this port only serves cluster nodes of this version or newer");
-    return false;
 }
 
 // --- join ---------------------------------------------------------------------------------------------------
@@ -68,13 +60,14 @@ static void join(struct conn *conn, const struct tls_visitor *visitor) {
 
 // --- database snapshot ------------------------------------------------------------------------------------
 
-static void image(struct conn *conn) {
+static void image(struct conn *conn, const struct tls_visitor *visitor) {
     struct http_worker *worker = conn->worker;
     struct str query = conn->http.request.query, name, value;
     struct buf piece = {0}, header = {0};
     struct image_minimum minimum = {0};
     uint64_t from = 0, of = 0, size = 0;
     struct err err;
+    (void)visitor;
     while (http_parameter(&query, &name, &value)) {
         if (str_equal_text(name, "from")) (void)text_parse_u64(value, &from);
         if (str_equal_text(name, "of")) (void)text_parse_u64(value, &of);
@@ -112,16 +105,93 @@ static void standing(struct conn *conn, const struct tls_visitor *visitor) {
     buf_free(&answer);
 }
 
+// --- files ------------------------------------------------------------------------------------------------
+
+struct file_query {
+    struct uuid id; // It is nil, which no file has, if the parameter is invalid.
+    uint64_t size, from;
+    struct store_journal before;
+};
+
+static struct file_query read_file_query(struct str query) {
+    struct file_query read = {0};
+    struct str name, value;
+    while (http_parameter(&query, &name, &value)) {
+        if (str_equal_text(name, "id") && !uuid_parse(value, &read.id)) read.id = (struct uuid){0};
+        if (str_equal_text(name, "size")) (void)text_parse_u64(value, &read.size);
+        if (str_equal_text(name, "from")) (void)text_parse_u64(value, &read.from);
+        if (str_equal_text(name, "revision")) (void)text_parse_u64(value, &read.before.revision);
+        if (str_equal_text(name, "journal"))
+            (void)str_copy(value, read.before.identity, sizeof read.before.identity);
+    }
+    return read;
+}
+
+static void reply_about_file(struct conn *conn, int found, struct str body, const struct err *err) {
+    if (found < 0)
+        refuse(conn, PROBLEM_BUSY, err->text);
+    else if (found == 0)
+        refuse(conn, PROBLEM_NO_FILE, "this node does not hold the file");
+    else
+        reply(conn, 200, "application/octet-stream", (struct str){0}, body);
+}
+
+static void file_piece(struct conn *conn, const struct tls_visitor *visitor) {
+    const struct file_query query = read_file_query(conn->http.request.query);
+    struct buf piece = {0};
+    struct err err;
+    (void)visitor;
+    int found =
+        file_read_piece(conn->worker->server->on.directory, &query.id, query.size, query.from, &piece, &err);
+    reply_about_file(conn, found, buf_str(&piece), &err);
+    buf_free(&piece);
+}
+
+static void file_witness(struct conn *conn, const struct tls_visitor *visitor) {
+    const struct file_query query = read_file_query(conn->http.request.query);
+    struct err err;
+    (void)visitor;
+    reply_about_file(conn, full_disk_is_witness(worker_store(conn->worker), &query.id, &query.before, &err),
+                     STR(""), &err);
+}
+
+// --- routing ----------------------------------------------------------------------------------------------
+
+static const struct node_route {
+    const char *path;
+    bool is_post;
+    void (*serve)(struct conn *conn, const struct tls_visitor *visitor);
+} node_routes[] = {
+    {JOIN, true, join},
+    {IMAGE, false, image},
+    {STANDING, false, standing},
+    {FILE_ROUTE, false, file_piece},
+    {FILE_WITNESS_ROUTE, false, file_witness},
+};
+
+static const struct node_route *find_route(const struct http_request *request) {
+    for (size_t i = 0; i < sizeof node_routes / sizeof *node_routes; i++)
+        if (str_equal_text(request->path, node_routes[i].path) &&
+            request->method == (node_routes[i].is_post ? METHOD_POST : METHOD_GET))
+            return &node_routes[i];
+    return NULL;
+}
+
+static bool on_head(struct conn *conn, size_t *body_max) {
+    const struct node_route *route = find_route(&conn->http.request);
+    *body_max = route != NULL && route->is_post ? JOIN_MOST : 0;
+    if (route == NULL)
+        refuse(conn, PROBLEM_NO_ROUTE, "this port only serves cluster nodes of this version or newer");
+    return route != NULL;
+}
+
 static void on_request(struct conn *conn) {
+    const struct node_route *route = find_route(&conn->http.request);
     struct tls_visitor visitor;
     if (tls_visitor(conn->transport.tls, &visitor) != 0)
         refuse(conn, PROBLEM_BUSY, "the server is out of memory; try again later");
-    else if (str_equal_text(conn->http.request.path, JOIN))
-        join(conn, &visitor);
-    else if (visitor.member[0] != '\0' && str_equal_text(conn->http.request.path, STANDING))
-        standing(conn, &visitor);
-    else if (visitor.member[0] != '\0')
-        image(conn);
+    else if (route->serve == join || visitor.member[0] != '\0')
+        route->serve(conn, &visitor);
     else
         refuse(conn, PROBLEM_FORBIDDEN, "only cluster nodes may send this request; join the cluster first");
 }

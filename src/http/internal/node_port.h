@@ -8,6 +8,10 @@
 //   GET  /cluster/1/image?from=N&of=IMAGE
 //       Downloads a snapshot of the account database. 202 means retry from the start, 206 returns a chunk,
 //       and 200 returns the last chunk. `of` is the Herald-Image header of the earlier chunks.
+//   GET  /cluster/1/file?id=ID&size=N&from=N
+//       200 returns up to 1 MiB of the first `size` bytes of an uploaded file. 404 means that this node lacks them.
+//   GET  /cluster/1/file-witness?id=ID&journal=LOG&revision=N
+//       200 allows the caller to skip a chunk for which it has no space (store/files/full_disk.h), and 404 does not.
 //
 // The 1 in the path is the protocol version. An incompatible change gets a new number, and older versions
 // are served as long as nodes may still use them.

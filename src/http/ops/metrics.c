@@ -16,6 +16,7 @@
 #include "serve/conn_limits.h"
 #include "store/directory/cache.h"
 #include "store/disk.h"
+#include "store/files/missing_files.h"
 #include "store/messages/message_index.h"
 #include "store/messages/messages.h"
 
@@ -192,6 +193,8 @@ static int write_roll(const struct http_server *server, struct http_worker *work
         rc |= one(out, "herald_admin_tokens", "gauge", "Admin tokens that are not revoked", meta.tokens);
     }
     rc |= write_history(worker_store(worker), out);
+    rc |= one(out, "herald_files_missing", "gauge", "Uploaded files of which this server has no intact copy",
+              missing_files_count(NULL));
     proposer_counts(server->on.proposer, &counts);
     rc |= one(out, "herald_clock", "gauge", "Database revision: the number of changes applied",
               proposer_clock(server->on.proposer));

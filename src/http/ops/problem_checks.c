@@ -11,6 +11,7 @@
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
 #include "store/disk.h"
+#include "store/files/missing_files.h"
 #include "store/messages/messages.h"
 #include "store/send_cursors.h"
 #include "store/signin/push_subscriptions.h"
@@ -271,6 +272,25 @@ static void check_writes(struct problem_checks *checks) {
                    : "check the disk and the server's log; the next successful write clears this");
 }
 
+// A cluster node usually repairs a file before the problem appears.
+static void check_missing_files(struct problem_checks *checks) {
+    struct uuid oldest = {0};
+    char id[UUID_TEXT_SIZE], cause[160];
+    uint64_t count = missing_files_count(&oldest);
+    bool is_node = checks->view != NULL;
+    uuid_format(&oldest, id);
+    (void)snprintf(cause, sizeof cause, "this server has no intact copy of %" PRIu64 " %s files/%s", count,
+                   count == 1 ? "file, which is" : "files, such as", id);
+    report(LISTED_FILES_MISSING,
+           has_lasted(checks, LISTED_FILES_MISSING, count > 0, is_node ? CLUSTER_DELAY_MS : 0), cause,
+           is_node
+               ? "free disk space and start all nodes, so that this node can fetch the files; if no node has "
+                 "them, "
+                 "copy them from a backup into the folder files of any node, or delete them"
+               : "copy the files from a backup into the folder files of the data directory, which needs no "
+                 "restart, or delete them; the log names them");
+}
+
 // --- everything else --------------------------------------------------------------------------------------
 
 static void check_clock(const struct problem_checks *checks) {
@@ -355,6 +375,7 @@ void problem_checks_run(struct problem_checks *checks) {
     read_ignored(checks);
     check_writes(checks);
     check_space(checks);
+    check_missing_files(checks);
     check_history(checks);
     check_file_space(checks);
     check_clock(checks);

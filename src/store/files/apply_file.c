@@ -33,8 +33,7 @@ int file_insert(struct store *store, const struct stored_file *file, struct err 
 }
 
 int file_append(struct store *store, struct stored_file *file, struct str bytes, struct err *err) {
-    if (file_writer_put(&store->file_writer, store->directory, &file->id, file->received, bytes, err) != 0)
-        return -1;
+    if (full_disk_write_or_skip(store, file, bytes, err) != 0) return -1;
     file->received += bytes.len;
     file->crc = file_crc_add(file->crc, bytes);
     struct row row = row_begin_with_id(store, STATEMENT_FILE_ADVANCE, &file->id);

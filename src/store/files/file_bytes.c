@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -18,6 +19,33 @@ void file_path(const char *directory, const struct uuid *id, char path[FILE_PATH
 
 uint32_t file_crc_add(uint32_t crc, struct str bytes) {
     return bytes.len == 0 ? crc : (uint32_t)crc32_z(crc, (const Bytef *)bytes.ptr, bytes.len);
+}
+
+int file_folder_create(const char *directory) {
+    char folder[FILE_PATH_SIZE];
+    (void)snprintf(folder, sizeof folder, "%s/" FILES_FOLDER, directory);
+    return mkdir(folder, 0700) == 0 || errno == EEXIST ? atomic_file_sync_name(folder) : -1;
+}
+
+int file_folder_next(DIR *folder, struct uuid *id) {
+    char name[UUID_TEXT_SIZE];
+    for (;;) {
+        errno = 0;
+        const struct dirent *entry = readdir(folder);
+        if (entry == NULL) return errno == 0 ? 0 : -1;
+        if (!uuid_parse(str_of(entry->d_name), id)) continue;
+        uuid_format(id, name);
+        if (strcmp(name, entry->d_name) == 0) return 1;
+    }
+}
+
+int file_write_at(int fd, uint64_t offset, struct str bytes) {
+    for (size_t at = 0; at < bytes.len;) {
+        ssize_t put = pwrite(fd, bytes.ptr + at, bytes.len - at, (off_t)(offset + at));
+        if (put < 0 && errno != EINTR) return -1;
+        if (put > 0) at += (size_t)put;
+    }
+    return 0;
 }
 
 static int report_failure(const char *directory, int errnum, struct err *err) {
@@ -37,12 +65,9 @@ static int sync_bytes(struct file_writer *writer, const char *directory, struct 
 // Creates the folder with the first file, and again if it was removed.
 static int create_file(const char *directory, const char *path) {
     const int flags = O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
-    char folder[FILE_PATH_SIZE];
     int fd = open(path, flags, 0600);
     if (fd >= 0 || errno != ENOENT) return fd;
-    (void)snprintf(folder, sizeof folder, "%s/" FILES_FOLDER, directory);
-    if ((mkdir(folder, 0700) != 0 && errno != EEXIST) || atomic_file_sync_name(folder) != 0) return -1;
-    return open(path, flags, 0600);
+    return file_folder_create(directory) == 0 ? open(path, flags, 0600) : -1;
 }
 
 // Returns 1 if the file is open, 0 if this node lacks the bytes before the offset, or -1.
@@ -50,11 +75,12 @@ static int open_file(struct file_writer *writer, const char *directory, const st
                      uint64_t offset, struct err *err) {
     char path[FILE_PATH_SIZE];
     struct stat found;
-    if (writer->is_open && uuid_equal(&writer->id, id)) return 1;
+    if (writer->is_open && uuid_equal(&writer->id, id) && offset == writer->end) return 1;
     if (sync_bytes(writer, directory, err) != 0) return -1;
     file_path(directory, id, path);
     int fd = offset == 0 ? create_file(directory, path) : open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0) return offset > 0 && errno == ENOENT ? 0 : report_failure(directory, errno, err);
+    if (fd < 0 && offset > 0 && errno == ENOENT) return 0;
+    if (fd < 0) return report_failure(directory, writer->refusal = errno, err);
     int rc =
         fstat(fd, &found) != 0 ? report_failure(directory, errno, err) : (uint64_t)found.st_size >= offset;
     if (rc != 1) {
@@ -68,15 +94,13 @@ static int open_file(struct file_writer *writer, const char *directory, const st
 
 int file_writer_put(struct file_writer *writer, const char *directory, const struct uuid *id, uint64_t offset,
                     struct str bytes, struct err *err) {
+    writer->refusal = 0;
     int opened = open_file(writer, directory, id, offset, err);
     if (opened != 1) return opened;
-    for (size_t at = 0; at < bytes.len;) {
-        ssize_t put = pwrite(writer->fd, bytes.ptr + at, bytes.len - at, (off_t)(offset + at));
-        if (put < 0 && errno == EINTR) continue;
-        if (put < 0) return report_failure(directory, errno, err);
-        at += (size_t)put;
-    }
-    return 0;
+    if (file_write_at(writer->fd, offset, bytes) != 0)
+        return report_failure(directory, writer->refusal = errno, err);
+    writer->end = offset + bytes.len;
+    return 1;
 }
 
 int file_writer_sync(struct file_writer *writer, const char *directory, struct err *err) {

@@ -68,7 +68,7 @@ static int unlink_files(struct store *store, const struct uuid *ids, int count, 
     return err_system(err, errno, "cannot sync %s/" FILES_FOLDER, store->directory);
 }
 
-// Returns 1 if the pass goes on, 0 at its end, or -1.
+// Returns 1 if the pass continues, 0 at its end, or -1.
 static int continue_pass(struct store *store, struct err *err) {
     struct uuid ids[STEP_FILES];
     int count = deleted_files_list(store, &store->unlinking.after, ids, STEP_FILES, err);

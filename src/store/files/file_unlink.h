@@ -23,8 +23,8 @@ bool file_unlink_is_held(void);
 // monotonic time that it returns, which is UINT64_MAX if nothing is left.
 uint64_t file_unlink_step(struct store *writer);
 
-struct unlinking {     // The writer's state for file_unlink_step. A zeroed struct starts a pass over the table.
-    bool is_current;   // No file has been deleted since the last pass began.
+struct unlinking {   // The writer's state for file_unlink_step. A zeroed struct starts a pass over the table.
+    bool is_current; // No file has been deleted since the last pass began.
     struct uuid after; // The last ID that the running pass has handled, or nil.
     uint64_t due_ms;
     bool has_failed, has_warned; // in this pass; since the last pass without a failure

@@ -59,6 +59,13 @@ int store_files(struct store *store, const struct uuid *after, unsigned limit, f
     return give_files(&row, each, context, err);
 }
 
+int store_next_file(struct store *store, struct stored_file *file, struct err *err) {
+    const struct uuid after = file->id;
+    struct row row = row_begin_with_id(store, STATEMENT_FILES, &after);
+    row_put_natural(&row, 1);
+    return file_take(&row, file, err);
+}
+
 int store_message_files(struct store *store, uint64_t message, file_callback *each, void *context,
                         struct err *err) {
     struct row row = row_begin(store, STATEMENT_FILES_OF_MESSAGE);

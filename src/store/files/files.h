@@ -43,6 +43,8 @@ int store_readable_file(struct store *store, const struct uuid *reader, bool res
 // Lists all files, including avatars, in the order of their IDs. Start with the nil UUID.
 int store_files(struct store *store, const struct uuid *after, unsigned limit, file_callback *each,
                 void *context, struct err *err);
+// Replaces *file with the file that has the next ID. Start with a zeroed struct. No read stays open between the calls.
+int store_next_file(struct store *store, struct stored_file *file, struct err *err);
 // Lists the files of a message in the order in which they were attached. Checks no permission.
 int store_message_files(struct store *store, uint64_t message, file_callback *each, void *context,
                         struct err *err);

@@ -17,6 +17,12 @@ int file_take(struct row *row, struct stored_file *file, struct err *err);
 int deleted_files_list(struct store *store, const struct uuid *after, struct uuid *ids, unsigned limit,
                        struct err *err);
 
+// --- full_disk.c ---------------------------------------------------------------------------------------------
+
+// Writes the bytes that follow file->received, or lists the file as missing if this node cannot hold it. Returns 0 or -1.
+int full_disk_write_or_skip(struct store *store, const struct stored_file *file, struct str bytes,
+                            struct err *err);
+
 // --- avatars.c -----------------------------------------------------------------------------------------------
 
 apply_function apply_avatar_put;

@@ -13,7 +13,8 @@ struct entry {
     UT_hash_handle hh;
 };
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; // It guards every change of the following variables.
+static pthread_mutex_t mutex =
+    PTHREAD_MUTEX_INITIALIZER; // It guards every change of the following variables.
 static struct entry *entries;
 static _Atomic uint64_t count; // While it is 0, a lookup takes no lock.
 static bool wants_scan;

@@ -15,6 +15,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.disk import SlowDisk
 from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness.files import Files, path_on_disk
 from herald_harness.mail_server import SENDER, MailServer
 from herald_harness.places import Tmpfs, WallClock, need_root
 from herald_harness.room_requests import request
@@ -142,6 +143,16 @@ def file_space(site):
     assert request(site.server, site.school["ann"], "POST", "/v1/files", {"name": "large", "size": 95 * 1024})[0] == 201
     yield ["file_space"]
     site.set("herald.ignore", "file_space")
+
+
+def files_missing(site):
+    site.open()
+    ann = Files(site.server, site.school["ann"])
+    file = ann.upload(b"contents")
+    path_on_disk(site.server, file).unlink()
+    assert ann.download(file).status == 503
+    yield ["files_missing"]
+    path_on_disk(site.server, file).write_bytes(b"contents")
 
 
 def disk(site):
@@ -309,7 +320,7 @@ def check_repair(site, home, scenario):
 @pytest.mark.long
 @pytest.mark.parametrize("provoke", [history, eviction, disk, messages, full_disk, failing_writes, hung_disk, moved_directory,
                                      damage, clock_behind, message_ids_ahead, settings, connections, mail, mail_deferred,
-                                     file_space])
+                                     file_space, files_missing])
 def test_a_problem_appears_once_in_every_channel_and_clears(site, home, provoke):
     scenario = provoke(site.with_mail())
     names = next(scenario)

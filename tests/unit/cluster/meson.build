@@ -27,6 +27,13 @@ foreach name : ['member_client_open', 'member_client_ask', 'member_client_close'
 endforeach
 test('cluster image', executable('cluster_image', 'image.c', link_args: wrapped, dependencies: [cluster, cmocka]),
   suite: 'unit', timeout: 120)
+wrapped = []
+foreach name : ['member_client_open', 'member_client_ask', 'member_client_close', 'member_client_patience', 'clock_monotonic_ms']
+  wrapped += '-Wl,--wrap=' + name
+endforeach
+test('cluster snapshot_files',
+  executable('cluster_snapshot_files', 'snapshot_files.c', link_args: wrapped, dependencies: [cluster, cmocka]),
+  suite: 'unit', timeout: 120)
 test('cluster member', executable('cluster_member', 'member.c', link_args: ['-Wl,--wrap=kill', '-Wl,--wrap=etcd_commit'], dependencies: [cluster, cmocka]),
   suite: 'unit', timeout: 120)
 test('cluster change_kinds',

@@ -1,0 +1,76 @@
+// Writes or skips the chunks of files. See full_disk.h.
+#include "store/files/full_disk.h"
+
+#include "store/files/file_check.h"
+#include "store/files/files_private.h"
+#include "store/files/missing_files.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define RESERVE (UINT64_C(256) << 20) // or an eighth of a small disk
+
+static witness_finder *finder;
+static void *finder_context;
+
+void full_disk_use_witnesses(witness_finder *find, void *context) {
+    finder = find;
+    finder_context = context;
+}
+
+bool full_disk_has_space(const char *directory, uint64_t bytes) {
+    char folder[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    struct stat files, database;
+    struct store_room room;
+    (void)snprintf(folder, sizeof folder, "%s/" FILES_FOLDER, directory);
+    (void)snprintf(path, sizeof path, "%s/" STORE_FILE, directory);
+    bool has_folder = stat(folder, &files) == 0;
+    if (!store_room(has_folder ? folder : directory, &room)) return true;
+    uint64_t reserve = room.all / 8 < RESERVE ? room.all / 8 : RESERVE;
+    // Installing a snapshot takes a copy of the database, and as much again in the write-ahead log.
+    if (stat(path, &database) == 0 && (!has_folder || files.st_dev == database.st_dev))
+        reserve += 2 * (uint64_t)database.st_size;
+    return room.free >= reserve + bytes;
+}
+
+int full_disk_is_witness(struct store *reader, const struct uuid *file, const struct store_journal *before,
+                         struct err *err) {
+    char path[FILE_PATH_SIZE];
+    struct store_journal journal;
+    struct stored_file row;
+    if (store_journal(reader, &journal, err) != 0) return -1;
+    if (strcmp(journal.identity, before->identity) != 0 || journal.revision <= before->revision) return 0;
+    int found = store_file(reader, file, &row, err);
+    if (found != 1) return found < 0 ? -1 : 1;
+    file_path(reader->directory, file, path);
+    return !missing_files_has(file) && file_length(path) >= row.received;
+}
+
+// Returns 1 if the chunk may be skipped, 0 if it must be written, or -1.
+static int may_skip(struct store *store, const struct stored_file *file, size_t len, struct err *err) {
+    char path[FILE_PATH_SIZE];
+    struct store_journal before; // The position advances at the end of the chunk's batch.
+    file_path(store->directory, &file->id, path);
+    uint64_t length = file_length(path);
+    if (length < file->received) return 1;
+    // Skipping would leave a file of the right size with wrong bytes, and overwriting takes no space.
+    if (length >= file->received + len) return 0;
+    return store_journal(store, &before, err) == 0 ? finder(finder_context, &file->id, &before, err) : -1;
+}
+
+int full_disk_write_or_skip(struct store *store, const struct stored_file *file, struct str bytes,
+                            struct err *err) {
+    bool is_short = finder != NULL && !full_disk_has_space(store->directory, bytes.len);
+    int skips = is_short ? may_skip(store, file, bytes.len, err) : 0;
+    if (skips == 0) {
+        struct file_writer *writer = &store->file_writer;
+        int written = file_writer_put(writer, store->directory, &file->id, file->received, bytes, err);
+        if (written == 1) return 0;
+        // A quota or a lack of inodes does not show in the free space.
+        bool is_full = written < 0 && finder != NULL && !is_short && file_error_is_full(writer->refusal);
+        skips = is_full ? may_skip(store, file, bytes.len, NULL) : written == 0;
+    }
+    if (skips != 1) return -1;
+    return missing_files_report(&file->id) ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+}
