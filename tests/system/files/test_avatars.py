@@ -4,6 +4,7 @@ import pytest
 from herald_harness import control, eventually
 from herald_harness.avatars import IMAGE_MAX, LOGO, avatar_path, png, send
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.command import herald_run, url
 from herald_harness.files import available
 from herald_harness.replicas import await_equal_tables
 from herald_harness.rooms import School
@@ -190,6 +191,18 @@ def test_uploading_the_same_image_again_replaces_a_lost_file(school):
     assert avatar(school, "bob", "GET", "ann").code == "file_missing"
     assert avatar(school, "ann", "PUT", "ann", IMAGE).status == 204
     assert avatar(school, "bob", "GET", "ann").body == IMAGE
+
+
+@pytest.mark.long
+def test_a_backup_has_the_avatars_and_the_logo(start, school, home, tmp_path):
+    images = {avatar_path(school["ann"].uuid): png(2), LOGO: png(3)}
+    for path, image in images.items():
+        school.ask("PUT", path, image)
+    backup = herald_run(home, "backup", tmp_path / "backup", HERALD_SERVERS=url(school.server), HERALD_TOKEN=school.token)
+    restore = herald_run(home, "restore", tmp_path / "backup", "--data", tmp_path / "restored")
+    assert backup.returncode == restore.returncode == 0, backup.stderr + restore.stderr
+    school.server = start(data=tmp_path / "restored")
+    assert {path: ask_as(school, "bob", "GET", path).body for path in images} == images
 
 
 @needs_etcd
