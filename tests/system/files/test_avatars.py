@@ -70,6 +70,7 @@ def test_an_avatar_is_set_replaced_and_removed_and_its_version_appears_beside_th
     assert listed_versions(school) == {"absent"} and avatar(school, "bob", "GET", "ann").code == "avatar_absent"
 
 
+@pytest.mark.long
 def test_a_cached_account_is_never_confirmed_after_its_avatar_has_changed(school):
     path = f"/v1/identities/{school['ann'].uuid}"
     tag = ask_as(school, "bob", "GET", path).header("etag")
@@ -94,7 +95,7 @@ def test_only_four_formats_of_at_most_64_kib_are_accepted(school):
         assert ask_as(school, None, "GET", avatar_path(uuid)).code == "avatar_absent"
 
 
-@pytest.mark.parametrize("self_service", ["all", "password"])
+@pytest.mark.parametrize("self_service", ["all", pytest.param("password", marks=pytest.mark.long)])
 def test_an_avatar_needs_the_same_rights_as_the_full_name(start, self_service):
     school = school_at(start(self_service=self_service))
     backend = control(school.server, command="scoped_token_add", label="app", scopes=["act-as"], act_for_everyone=True)["token"]
@@ -114,6 +115,7 @@ def test_an_avatar_needs_the_same_rights_as_the_full_name(start, self_service):
     assert (("ann", "ann") in allowed) == (self_service == "all")
 
 
+@pytest.mark.long
 def test_changes_are_audited(school):
     assert avatar(school, "chief", "PUT", "ann", IMAGE).status == 204
     fields = school.server.wait_log("changed=avatar").fields
@@ -123,6 +125,7 @@ def test_changes_are_audited(school):
     assert school.server.wait_log("event=logo_changed").fields["by"] == "chief"
 
 
+@pytest.mark.long
 def test_reading_needs_a_signed_in_user_even_if_the_directory_is_public(school):
     assert avatar(school, "ann", "PUT", "ann", IMAGE).status == 204
     assert send(school.server, "GET", avatar_path(school["ann"].uuid)).status == 401
@@ -149,6 +152,7 @@ def test_without_the_directory_only_users_who_see_the_name_see_the_avatar(start)
     assert readers("ann") == {"ann", "chief"}
 
 
+@pytest.mark.long
 def test_a_user_can_change_the_avatar_20_times_in_an_hour_and_can_always_remove_it(school):
     assert avatar(school, "ann", "PUT", "ann", b"not an image").status == 415
     assert [avatar(school, "ann", "PUT", "ann", IMAGE).status for _ in range(20)] == [204] * 20
@@ -175,6 +179,7 @@ def test_the_logo_is_public_and_needs_an_admin_but_no_quota(start):
     assert send(server, "GET", LOGO).code == "avatar_absent" and "logo" not in send(server, "GET", "/v1/about").json
 
 
+@pytest.mark.long
 def test_an_avatar_survives_kill_9_and_is_unlinked_with_its_account(start, school):
     assert avatar(school, "ann", "PUT", "ann", IMAGE).status == 204
     school.server.kill()
@@ -185,6 +190,7 @@ def test_an_avatar_survives_kill_9_and_is_unlinked_with_its_account(start, schoo
     eventually(lambda: stored_images(school.server) == [], "the image is unlinked")
 
 
+@pytest.mark.long
 def test_uploading_the_same_image_again_replaces_a_lost_file(school):
     assert avatar(school, "ann", "PUT", "ann", IMAGE).status == 204
     next((school.server.directory / "files").iterdir()).unlink()

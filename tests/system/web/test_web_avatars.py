@@ -99,6 +99,7 @@ def test_a_photo_is_turned_upright_cropped_previewed_and_saved_as_the_avatar(tea
     assert b"Exif" not in send(team.server, "GET", path, token=team.token).body
 
 
+@pytest.mark.long
 def test_the_chat_requests_an_avatar_once_and_keeps_its_layout(team, chat):
     team.ask("PUT", avatar_path(team["bob"].uuid), png(40, 10))
     team.post("bob", "ann", "hello")
