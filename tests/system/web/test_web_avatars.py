@@ -126,7 +126,8 @@ def test_initials_remain_if_the_picture_fails_and_it_is_not_requested_for_each_m
     before = len(requests)
     converse(team, 3)
     chat.receives("answer 2")
-    assert chat.run("return Array.from(document.querySelectorAll('.message-avatar'), (one) => one.textContent)") == ["BS", "MK"] * 4
+    initials = chat.run("return Array.from(document.querySelectorAll('.message-avatar'), (one) => one.textContent)")
+    assert initials == ["BS", "MK"] * 4
     assert len(requests) == before > 0
 
 
@@ -185,8 +186,9 @@ def test_the_account_page_offers_only_what_the_server_allows(start, driver, opti
 
 
 @pytest.mark.long
-def test_the_logo_keeps_its_shape_and_transparency_and_appears_on_every_sign_in_page(team, chat, tmp_path):
-    is_shown = "document.querySelector(`${a[0]} .logo`)?.naturalWidth && !document.querySelector(`${a[0]} .flag`).checkVisibility()"
+def test_the_logo_keeps_its_shape_and_transparency_and_appears_on_the_sign_in_page(team, chat, tmp_path):
+    is_shown = """document.querySelector(`${a[0]} .logo`)?.naturalWidth
+        && !document.querySelector(`${a[0]} .flag`).checkVisibility()"""
     open_page(chat, "root", "settings")
     choose(chat, tmp_path, png(768, 192, lambda x, y: BLUE if x < 192 or 72 < y < 120 and x > 220 else CLEAR))
     chat.find("dialog img")
