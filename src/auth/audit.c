@@ -2,6 +2,7 @@
 #include "auth/audit.h"
 
 #include "wire/app.h"
+#include "wire/change_cases.h"
 #include "wire/known_settings.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
@@ -275,8 +276,44 @@ static void audit_avatar(const struct change *change, const struct answer *answe
         audit_account(AUDIT_account_changed, change, answer, what);
 }
 
-void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
+static void audit_silent_change(const struct change *change, struct audit what) {
     switch (change->kind) {
+        SKIP_KINDS_WITH_EVENT;
+    case CHANGE_ERASE:
+        if (change->message.scope != ERASE_ONE) audit_bulk_deletion(&change->message, what);
+        break;
+    case CHANGE_SESSION_ADD: audit_link(change, what); break;
+    // The code that proposes these kinds audits them, because the change does not say why it was made.
+    case CHANGE_SESSION_END:
+    case CHANGE_GRANT_ADD:
+    case CHANGE_MESSAGE:
+    // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
+    case CHANGE_EDIT:
+    case CHANGE_WEBHOOK_POST:
+    case CHANGE_READ:
+    case CHANGE_REACT:
+    case CHANGE_UNREACT:
+    case CHANGE_PIN:
+    case CHANGE_UNPIN:
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE:
+    case CHANGE_SEND_PROGRESS:
+    case CHANGE_GRANT_REFRESH:
+    case CHANGE_RESERVE:
+    case CHANGE_PUSH_KEY:
+    case CHANGE_PUSH_SUBSCRIBE:
+    case CHANGE_PUSH_REMOVE:
+    case CHANGE_PUSH_REMIND:
+    case CHANGE_RELEASE:
+    case CHANGE_IMPORT: break;
+    }
+}
+
+void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
+    if (change_is_silent(change->kind)) audit_silent_change(change, what);
+    switch (change->kind) {
+        SKIP_KINDS_WITHOUT_EVENT;
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, answer, what); break;
     case CHANGE_MODIFY: audit_account(AUDIT_account_changed, change, answer, what); break;
     case CHANGE_DELETE: audit_account(AUDIT_account_deleted, change, answer, what); break;
@@ -285,16 +322,12 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_GROUP_DELETE: audit_group(AUDIT_group_deleted, change, answer, what); break;
     case CHANGE_MEMBER_ADD: audit_group(AUDIT_member_set, change, answer, what); break;
     case CHANGE_MEMBER_REMOVE: audit_group(AUDIT_member_removed, change, answer, what); break;
-    case CHANGE_ERASE:
-        if (change->message.scope != ERASE_ONE) audit_bulk_deletion(&change->message, what);
-        break;
     case CHANGE_SETTING_PUT:
     case CHANGE_SETTING_DELETE: audit_setting(change, what); break;
     case CHANGE_TOKEN_ADD:
     case CHANGE_SCOPED_TOKEN_ADD:
     case CHANGE_TOKEN_REVOKE: audit_token(change, what); break;
     case CHANGE_KEYS_ADD: audit_keys(change, what); break;
-    case CHANGE_SESSION_ADD: audit_link(change, what); break;
     case CHANGE_APP_ADD: audit_app(AUDIT_app_made, change, answer, what); break;
     case CHANGE_APP_MODIFY: audit_app(AUDIT_app_changed, change, answer, what); break;
     case CHANGE_APP_SECRET: audit_app(AUDIT_app_secret_replaced, change, answer, what); break;
@@ -315,35 +348,12 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_ROOM_MEMBER_REMOVE: audit_user_room(AUDIT_room_member_removed, change, answer, what); break;
     case CHANGE_TOPIC_PUT: audit_topic(change, answer, what); break;
     case CHANGE_AVATAR_PUT: audit_avatar(change, answer, what); break;
-    // The code that proposes these kinds audits them, because the change does not say why it was made.
-    case CHANGE_SESSION_END:
-    case CHANGE_GRANT_ADD:
-    case CHANGE_MESSAGE:
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
-    case CHANGE_EDIT:
-    case CHANGE_WEBHOOK_POST:
-    case CHANGE_READ:
-    case CHANGE_REACT:
-    case CHANGE_UNREACT:
-    case CHANGE_PIN:
-    case CHANGE_UNPIN:
-    case CHANGE_FILE_ADD:
-    case CHANGE_FILE_WRITE:
-    case CHANGE_FILE_DELETE:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
-    case CHANGE_SEND_PROGRESS:
-    case CHANGE_GRANT_REFRESH:
     case CHANGE_RENEW:
-    case CHANGE_RESERVE:
-    case CHANGE_PUSH_KEY:
-    case CHANGE_PUSH_SUBSCRIBE:
-    case CHANGE_PUSH_REMOVE:
-    case CHANGE_PUSH_REMIND:
-    case CHANGE_RELEASE:
     case CHANGE_EPOCH:
-    case CHANGE_IMPORT:
     case CHANGE_KEYS_WITHDRAW: break;
     }
 }

@@ -11,30 +11,16 @@
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
+#include "wire/change_cases.h"
 
 #include <assert.h>
 #include <string.h>
 
-// Returns NULL for a number that is not a kind.
-static apply_function *function_of(enum change_kind kind) {
+static apply_function *function_of_silent_kind(enum change_kind kind) {
     switch (kind) {
-    case CHANGE_CREATE: return apply_create;
-    case CHANGE_MODIFY: return apply_modify;
-    case CHANGE_DELETE: return apply_delete;
-    case CHANGE_SETTING_PUT: return apply_setting_put;
-    case CHANGE_SETTING_DELETE: return apply_setting_delete;
-    case CHANGE_TOKEN_ADD:
-    case CHANGE_SCOPED_TOKEN_ADD: return apply_token_add;
-    case CHANGE_TOKEN_REVOKE: return apply_token_revoke;
-    case CHANGE_RENEW: return apply_renew;
+        SKIP_KINDS_WITH_EVENT;
     case CHANGE_RESERVE: return apply_reserve;
     case CHANGE_RELEASE: return apply_release;
-    case CHANGE_EPOCH: return apply_epoch;
-    case CHANGE_GROUP_ADD: return apply_group_add;
-    case CHANGE_GROUP_MODIFY: return apply_group_modify;
-    case CHANGE_GROUP_DELETE: return apply_group_delete;
-    case CHANGE_MEMBER_ADD: return apply_member_add;
-    case CHANGE_MEMBER_REMOVE: return apply_member_remove;
     case CHANGE_SESSION_ADD: return apply_session_add;
     case CHANGE_SESSION_END: return apply_session_end;
     case CHANGE_PUSH_KEY: return apply_push_key;
@@ -50,6 +36,36 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_UNREACT:
     case CHANGE_PIN:
     case CHANGE_UNPIN: return apply_annotation;
+    case CHANGE_WEBHOOK_POST: return apply_webhook_post;
+    case CHANGE_SEND_PROGRESS: return apply_send_progress;
+    case CHANGE_GRANT_ADD: return apply_grant_add;
+    case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
+    case CHANGE_FILE_ADD: return apply_file_add;
+    case CHANGE_FILE_WRITE: return apply_file_write;
+    case CHANGE_FILE_DELETE: return apply_file_delete;
+    }
+    return NULL;
+}
+
+// Returns NULL for a number that is not a kind.
+static apply_function *function_of(enum change_kind kind) {
+    switch (kind) {
+        SKIP_KINDS_WITHOUT_EVENT;
+    case CHANGE_CREATE: return apply_create;
+    case CHANGE_MODIFY: return apply_modify;
+    case CHANGE_DELETE: return apply_delete;
+    case CHANGE_SETTING_PUT: return apply_setting_put;
+    case CHANGE_SETTING_DELETE: return apply_setting_delete;
+    case CHANGE_TOKEN_ADD:
+    case CHANGE_SCOPED_TOKEN_ADD: return apply_token_add;
+    case CHANGE_TOKEN_REVOKE: return apply_token_revoke;
+    case CHANGE_RENEW: return apply_renew;
+    case CHANGE_EPOCH: return apply_epoch;
+    case CHANGE_GROUP_ADD: return apply_group_add;
+    case CHANGE_GROUP_MODIFY: return apply_group_modify;
+    case CHANGE_GROUP_DELETE: return apply_group_delete;
+    case CHANGE_MEMBER_ADD: return apply_member_add;
+    case CHANGE_MEMBER_REMOVE: return apply_member_remove;
     case CHANGE_APP_ADD: return apply_app_add;
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
@@ -57,15 +73,11 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_WEBHOOK_ADD: return apply_webhook_add;
     case CHANGE_WEBHOOK_MODIFY:
     case CHANGE_WEBHOOK_DELETE: return apply_webhook_change;
-    case CHANGE_WEBHOOK_POST: return apply_webhook_post;
     case CHANGE_KEYS_ADD: return apply_keys_add;
     case CHANGE_KEYS_WITHDRAW: return apply_keys_withdraw;
     case CHANGE_CREDENTIAL_ADD: return apply_credential_add;
     case CHANGE_CREDENTIAL_REMOVE: return apply_credential_remove;
     case CHANGE_CREDENTIAL_RESET: return apply_credential_reset;
-    case CHANGE_SEND_PROGRESS: return apply_send_progress;
-    case CHANGE_GRANT_ADD: return apply_grant_add;
-    case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
     case CHANGE_LOGIN_RELEASE: return apply_login_release;
     case CHANGE_USER_ROOM_ADD:
     case CHANGE_USER_ROOM_MODIFY:
@@ -78,12 +90,9 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_NOTIFY_PUT: return apply_notify_put;
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: return apply_block;
-    case CHANGE_FILE_ADD: return apply_file_add;
-    case CHANGE_FILE_WRITE: return apply_file_write;
-    case CHANGE_FILE_DELETE: return apply_file_delete;
     case CHANGE_AVATAR_PUT: return apply_avatar_put;
     }
-    return NULL;
+    return function_of_silent_kind(kind);
 }
 
 // The bookkeeping of every change that is done.

@@ -8,6 +8,7 @@
 //     unnamed_files  since when files/ has files that the database does not name (files/unnamed_files.h)
 //     files/         the contents of uploaded files (files/file_bytes.h)
 #include "store/files/files_private.h"
+#include "store/messages/message_index_private.h"
 
 #include "base/atomic_file.h"
 #include "store/backup/shrink.h"

@@ -9,6 +9,7 @@
 #include "wire/change.h"
 
 #include "wire/avatar_change.h"
+#include "wire/change_cases.h"
 #include "wire/coder.h"
 #include "wire/file_change.h"
 #include "wire/preference_change.h"
@@ -326,31 +327,11 @@ static unsigned flags_of(const struct change *change) {
            (!is_of_token(change) && !uuid_is_nil(&change->admin) ? FLAG_ADMIN : 0u);
 }
 
-static void code_kind(struct coder *coder, struct change *change, bool secret, bool later) {
+static void code_silent_kind(struct coder *coder, struct change *change) {
     switch (change->kind) {
-    case CHANGE_CREATE: code_create(coder, change, secret, later); break;
-    case CHANGE_MODIFY: code_modify(coder, change, secret, later); break;
-    case CHANGE_DELETE:
-        code_uuid(coder, &change->uuid);
-        change->credential = code_natural(coder, change->credential, 8);
-        break;
-    case CHANGE_RENEW: code_renew(coder, change, secret); break;
-    case CHANGE_SETTING_PUT:
-    case CHANGE_SETTING_DELETE: code_setting(coder, change); break;
-    case CHANGE_TOKEN_ADD:
-    case CHANGE_SCOPED_TOKEN_ADD:
-    case CHANGE_TOKEN_REVOKE: code_token(coder, change); break;
+        SKIP_KINDS_WITH_EVENT;
     case CHANGE_RESERVE:
     case CHANGE_RELEASE: code_reservation(coder, change); break;
-    case CHANGE_EPOCH:
-        change->epoch = code_natural(coder, change->epoch, 8);
-        change->clock = code_natural(coder, change->clock, 8);
-        break;
-    case CHANGE_GROUP_ADD:
-    case CHANGE_GROUP_MODIFY:
-    case CHANGE_GROUP_DELETE: code_group(coder, change); break;
-    case CHANGE_MEMBER_ADD:
-    case CHANGE_MEMBER_REMOVE: code_member(coder, change); break;
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END: code_session(coder, change); break;
     case CHANGE_PUSH_KEY:
@@ -366,22 +347,52 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_UNREACT:
     case CHANGE_PIN:
     case CHANGE_UNPIN: annotation_change_code(coder, change); break;
+    case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
+    case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;
+    case CHANGE_GRANT_ADD:
+    case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE: file_change_code(coder, change); break;
+    }
+}
+
+static void code_kind_with_event(struct coder *coder, struct change *change, bool secret, bool later) {
+    switch (change->kind) {
+        SKIP_KINDS_WITHOUT_EVENT;
+    case CHANGE_CREATE: code_create(coder, change, secret, later); break;
+    case CHANGE_MODIFY: code_modify(coder, change, secret, later); break;
+    case CHANGE_DELETE:
+        code_uuid(coder, &change->uuid);
+        change->credential = code_natural(coder, change->credential, 8);
+        break;
+    case CHANGE_RENEW: code_renew(coder, change, secret); break;
+    case CHANGE_SETTING_PUT:
+    case CHANGE_SETTING_DELETE: code_setting(coder, change); break;
+    case CHANGE_TOKEN_ADD:
+    case CHANGE_SCOPED_TOKEN_ADD:
+    case CHANGE_TOKEN_REVOKE: code_token(coder, change); break;
+    case CHANGE_EPOCH:
+        change->epoch = code_natural(coder, change->epoch, 8);
+        change->clock = code_natural(coder, change->clock, 8);
+        break;
+    case CHANGE_GROUP_ADD:
+    case CHANGE_GROUP_MODIFY:
+    case CHANGE_GROUP_DELETE: code_group(coder, change); break;
+    case CHANGE_MEMBER_ADD:
+    case CHANGE_MEMBER_REMOVE: code_member(coder, change); break;
     case CHANGE_APP_ADD:
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
     case CHANGE_APP_DELETE: signin_code_app(coder, change); break;
     case CHANGE_WEBHOOK_ADD:
     case CHANGE_WEBHOOK_MODIFY:
-    case CHANGE_WEBHOOK_DELETE:
-    case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
+    case CHANGE_WEBHOOK_DELETE: webhook_change_code(coder, change); break;
     case CHANGE_KEYS_ADD:
     case CHANGE_KEYS_WITHDRAW: signin_code_keys(coder, change); break;
     case CHANGE_CREDENTIAL_ADD:
     case CHANGE_CREDENTIAL_REMOVE:
     case CHANGE_CREDENTIAL_RESET: signin_code_credential(coder, change); break;
-    case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;
-    case CHANGE_GRANT_ADD:
-    case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;
     case CHANGE_LOGIN_RELEASE: CODE_TEXT(coder, change->login.fold, 1); break;
     case CHANGE_USER_ROOM_ADD:
     case CHANGE_USER_ROOM_MODIFY:
@@ -394,11 +405,15 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: preference_change_code(coder, change); break;
-    case CHANGE_FILE_ADD:
-    case CHANGE_FILE_WRITE:
-    case CHANGE_FILE_DELETE: file_change_code(coder, change); break;
     case CHANGE_AVATAR_PUT: avatar_change_code(coder, change); break;
     }
+}
+
+static void code_kind(struct coder *coder, struct change *change, bool secret, bool later) {
+    if (change_is_silent(change->kind))
+        code_silent_kind(coder, change);
+    else
+        code_kind_with_event(coder, change, secret, later);
 }
 
 static void fields(struct coder *coder, struct change *change) {

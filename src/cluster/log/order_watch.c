@@ -8,6 +8,8 @@
 // All allocation happens before the batch commits, so notification cannot fail.
 #include "cluster/log/order_watch.h"
 
+#include "wire/change_cases.h"
+
 #include <assert.h>
 #include <pthread.h>
 #include <stddef.h>
@@ -153,6 +155,7 @@ void watches_tell(struct watches *watches, uint64_t clock) {
 
 const struct uuid *event_ends_connections(const struct logged *logged) {
     switch (logged->kind) {
+        SKIP_KINDS_WITHOUT_EVENT;
     case CHANGE_MODIFY: return logged->sets & CHANGE_SETS_ENDING ? &logged->uuid : NULL;
     case CHANGE_DELETE:
     case CHANGE_TOKEN_REVOKE: return &logged->uuid;
@@ -167,20 +170,12 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_TOKEN_ADD:
     case CHANGE_SCOPED_TOKEN_ADD:
     case CHANGE_RENEW:
-    case CHANGE_RESERVE:
-    case CHANGE_PUSH_KEY:
-    case CHANGE_PUSH_SUBSCRIBE:
-    case CHANGE_PUSH_REMOVE:
-    case CHANGE_PUSH_REMIND:
-    case CHANGE_RELEASE:
     case CHANGE_EPOCH:
     case CHANGE_GROUP_ADD:
     case CHANGE_GROUP_MODIFY:
     case CHANGE_GROUP_DELETE:
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE:
-    case CHANGE_SESSION_ADD:
-    case CHANGE_SESSION_END:
     case CHANGE_USER_ROOM_ADD:
     case CHANGE_USER_ROOM_MODIFY:
     case CHANGE_USER_ROOM_DELETE:
@@ -193,18 +188,6 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_AVATAR_PUT:
-    case CHANGE_MESSAGE:
-    case CHANGE_EDIT:
-    case CHANGE_ERASE:
-    case CHANGE_READ:
-    case CHANGE_IMPORT:
-    case CHANGE_REACT:
-    case CHANGE_UNREACT:
-    case CHANGE_PIN:
-    case CHANGE_UNPIN:
-    case CHANGE_FILE_ADD:
-    case CHANGE_FILE_WRITE:
-    case CHANGE_FILE_DELETE:
     case CHANGE_APP_ADD:
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
@@ -212,13 +195,9 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_WEBHOOK_ADD:
     case CHANGE_WEBHOOK_MODIFY:
     case CHANGE_WEBHOOK_DELETE:
-    case CHANGE_WEBHOOK_POST:
     case CHANGE_KEYS_ADD:
     case CHANGE_KEYS_WITHDRAW:
     case CHANGE_CREDENTIAL_RESET:
-    case CHANGE_GRANT_ADD:
-    case CHANGE_SEND_PROGRESS:
-    case CHANGE_GRANT_REFRESH:
     case CHANGE_LOGIN_RELEASE: break;
     }
     return NULL;

@@ -8,6 +8,7 @@
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/messages/room_preferences.h"
+#include "wire/change_cases.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -429,7 +430,10 @@ static int advise_token(const struct merge *merge, const struct logged *logged, 
 int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,
                  struct buf *value, struct err *err) {
     memset(change, 0, sizeof *change);
+    // A kind without an event never arrives here. Messages, their files and push subscriptions are merged from their
+    // rows instead (merge_messages.h, merge_push.h). What the other kinds stored in the abandoned database is lost.
     switch (logged->kind) {
+        SKIP_KINDS_WITHOUT_EVENT;
     case CHANGE_SETTING_PUT:
     case CHANGE_SETTING_DELETE: return advise_setting(merge, logged, change, value, err);
     case CHANGE_TOKEN_ADD:
@@ -470,33 +474,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     // These kinds are not merged. The next sign-in renews a hash again, and the cluster has its own epoch.
     case CHANGE_RENEW:
     case CHANGE_EPOCH:
-    case CHANGE_LOGIN_RELEASE: // See rule 2 of merge_signin.h.
-    // These kinds have no events, so they never arrive here. merge_messages.h merges from the rows instead.
-    case CHANGE_MESSAGE:
-    case CHANGE_WEBHOOK_POST:
-    case CHANGE_EDIT:
-    case CHANGE_ERASE:
-    case CHANGE_IMPORT:
-    case CHANGE_FILE_ADD:
-    case CHANGE_FILE_WRITE:
-    case CHANGE_FILE_DELETE:
-    // These kinds have no events either, and what they stored in the abandoned database is lost.
-    case CHANGE_READ:
-    case CHANGE_REACT:
-    case CHANGE_UNREACT:
-    case CHANGE_PIN:
-    case CHANGE_UNPIN:
-    case CHANGE_RESERVE:
-    case CHANGE_PUSH_KEY:
-    case CHANGE_PUSH_SUBSCRIBE:
-    case CHANGE_PUSH_REMOVE:
-    case CHANGE_PUSH_REMIND:
-    case CHANGE_RELEASE:
-    case CHANGE_SESSION_ADD:
-    case CHANGE_SESSION_END:
-    case CHANGE_GRANT_ADD:
-    case CHANGE_SEND_PROGRESS:
-    case CHANGE_GRANT_REFRESH: break;
+    case CHANGE_LOGIN_RELEASE: break; // See rule 2 of merge_signin.h.
     }
     return MERGE_NOTHING;
 }

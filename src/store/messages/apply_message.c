@@ -1,5 +1,6 @@
 // Applies the changes that post, edit and delete a room message. See wire/message_change.h.
 #include "store/files/files_private.h"
+#include "store/messages/message_index_private.h"
 
 #include <string.h>
 

@@ -8,6 +8,7 @@
 
 #include "base/glyph.h"
 #include "store/backup/image.h"
+#include "store/messages/message_index_private.h"
 #include "store/messages/message_search.h"
 #include "store/messages/messages_private.h"
 

@@ -1,4 +1,5 @@
 // Reads stored room messages. See messages.h.
+#include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/signature.h"
 

@@ -2,6 +2,7 @@
 //
 // All of it happens while a batch is applied, and never at a commit, because nodes group batches
 // into commits differently. The work per step is bounded, so no transaction delays account changes for long.
+#include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
 
 #include <stdlib.h>
