@@ -224,14 +224,14 @@ static struct http_reply describe(struct call *call, const struct download *down
     const struct byte_range *range = &download->range;
     struct buf *header = &call->worker->header;
     begin_headers(call, &reader->file, download->cache_control);
-    int rc = buf_append_text(header, "Accept-Ranges: bytes\r\n");
+    int rc = buf_printf(header, "Accept-Ranges: bytes\r\nHerald-Checksum: %" PRIu32 "\r\n", reader->file.crc);
     rc |= disposition_write(header, reader->image_type != NULL, str_of(reader->file.name));
     if (download->is_partial)
         rc |= buf_printf(header, "Content-Range: bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64 "\r\n", range->start,
                          range->end - 1, reader->file.size);
     if (call_header_text(call, "Origin").len > 0)
-        rc |=
-            buf_append_text(header, "Access-Control-Expose-Headers: Content-Disposition, Content-Range\r\n");
+        rc |= buf_append_text(
+            header, "Access-Control-Expose-Headers: Content-Disposition, Content-Range, Herald-Checksum\r\n");
     if (rc != 0) call->conn->doomed = true;
     return (struct http_reply){.status = download->is_partial ? 206 : 200,
                                .type = reader->image_type != NULL ? reader->image_type
