@@ -60,6 +60,7 @@ struct herald_options {
     const char *to, *with;
     int all_rooms; // also receive General, user rooms and direct messages
     int updates;   // also report HERALD_EDITED, HERALD_MARKED_READ and HERALD_ROOMS_CHANGED
+    int files;     // also report the files of messages
 };
 
 typedef struct herald herald;
@@ -149,6 +150,8 @@ struct herald_event {
     const char *room_uuid, *author; // the UUID of the group or other user, and the sender's UUID
     const char *key;                // HERALD_STORED, HERALD_LEFT_OUT: the idempotency key
     uint64_t id;                    // the ID of a stored room message, or 0
+    // With `files`:
+    const char *files; // the message's files as a JSON array of {"id","name","size"}, or "" if it has none
 };
 
 // 1: *event is the oldest that was not given yet. 0: none now. Memory is bounded: while 512 events or 1 MiB

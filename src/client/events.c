@@ -46,9 +46,10 @@ int events_add(struct events *events, const struct herald_event *event, struct s
                json = {event->json, event->json_len}, cursor = str_of(event->cursor),
                origin = str_of(event->origin), room = str_of(event->room), code = str_of(event->code),
                with = str_of(event->with), room_uuid = str_of(event->room_uuid),
-               author = str_of(event->author), key = str_of(event->key);
+               author = str_of(event->author), key = str_of(event->key), files = str_of(event->files);
     size_t size = sizeof(struct queued) + server.len + user.len + text.len + json.len + cursor.len +
-                  origin.len + room.len + code.len + with.len + room_uuid.len + author.len + key.len + 12;
+                  origin.len + room.len + code.len + with.len + room_uuid.len + author.len + key.len +
+                  files.len + 13;
     struct queued *queued = malloc(size);
     if (!queued) return -1;
     char *at = queued->texts;
@@ -66,6 +67,7 @@ int events_add(struct events *events, const struct herald_event *event, struct s
     queued->event.room_uuid = put(room_uuid, &at);
     queued->event.author = put(author, &at);
     queued->event.key = put(key, &at);
+    queued->event.files = put(files, &at);
     DL_APPEND(events->first, queued);
     events->count++;
     events->bytes += size;

@@ -42,16 +42,19 @@ static int take_options(const struct herald_options *given, struct herald_option
     options->max_redirects = or_else(options->max_redirects, MAX_REDIRECTS);
     options->max_message = or_else(options->max_message, MAX_MESSAGE);
     options->max_unsent = or_else(options->max_unsent, MAX_UNSENT);
-    if (options->to || options->with || options->all_rooms || options->updates) options->rooms = 1;
+    if (options->to || options->with || options->all_rooms || options->updates || options->files)
+        options->rooms = 1;
     // Only by a cursor does the next server know who was put out of a room at this one.
     if (options->rooms && !options->since) options->since = "";
     return 0;
 }
 
-// The program's header has what events got together with an option: `since`, `rooms` or `updates`.
+// The program's header has what events got together with an option: `since`, `rooms`, `updates` or `files`.
 static size_t event_size(const struct herald_options *given) {
-    if (given->size >= offsetof(struct herald_options, updates) + sizeof given->updates)
+    if (given->size >= offsetof(struct herald_options, files) + sizeof given->files)
         return sizeof(struct herald_event);
+    if (given->size >= offsetof(struct herald_options, updates) + sizeof given->updates)
+        return offsetof(struct herald_event, files);
     if (given->size >= offsetof(struct herald_options, rooms) + sizeof given->rooms)
         return offsetof(struct herald_event, with);
     bool knows = given->size >= offsetof(struct herald_options, since) + sizeof given->since;
@@ -214,6 +217,7 @@ herald *herald_open(const struct herald_options *given, char *error, size_t capa
     }
     session->epoll = -1;
     session->event_size = event_size(given);
+    session->reports_files = options.files != 0;
     if (build(session, &options, &err)) goto failed;
     plan_start(&session->plan, clock_monotonic_ms());
     return session;
@@ -294,7 +298,8 @@ int herald_next(herald *session, struct herald_event *event) {
                                 .with = "",
                                 .room_uuid = "",
                                 .author = "",
-                                .key = ""};
+                                .key = "",
+                                .files = ""};
     if (events_take(&session->events, &next)) {
         session_arm(session); // there is room again
     } else {

@@ -211,7 +211,7 @@ void session_tell_activity(struct herald *session, const struct message *message
     event.number = name->last;
     event.at_ms = message->at_ms;
     if (in_room) session_describe_room(session, message, &event);
-    if (events_add(&session->events, &event, user)) session->no_memory = true;
+    if (session_add_message(session, message, event, user)) session->no_memory = true;
     if (session->text.cap > SESSION_INPUT) buf_free(&session->text);
 }
 

@@ -45,7 +45,8 @@ struct herald {
     char room_uuid[UUID_TEXT_SIZE];  // that room's UUID; empty until its first message
     bool direct, all_rooms, updates; // from the options
     bool server_stores;              // The current server honours idempotency keys.
-    bool has_edited;   // The session has sent an edit or a read marker, which the server may refuse.
+    bool has_edited; // The session has sent an edit or a read marker, which the server may refuse.
+    bool reports_files;
     size_t event_size; // of the struct herald_event that the program has
     uint32_t connect_timeout_ms, max_message;
     uint64_t look_ms; // when it is seen whether the server has acknowledged what was published; 0: it has
@@ -82,3 +83,6 @@ void session_tell_left_out(struct herald *session, struct outbox_line line, stru
 bool session_take_refused(struct herald *session, const struct message *message);
 // Handles an acknowledgement, an edit, a read marker or a change of rooms, and ignores other notices.
 void session_take_room_notice(struct herald *session, const struct message *message);
+// Queues the event of a message, with the message's files if the program wants them. Returns -1 if out of memory.
+int session_add_message(struct herald *session, const struct message *message, struct herald_event event,
+                        struct str user);

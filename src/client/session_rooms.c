@@ -29,6 +29,17 @@ void session_describe_room(struct herald *session, const struct message *message
     uuid_format(&uuid, session->room_uuid);
 }
 
+int session_add_message(struct herald *session, const struct message *message, struct herald_event event,
+                        struct str user) {
+    struct buf files = {0};
+    int status = session->reports_files && message->attached != NULL &&
+                 (value_write(session->parser, message->attached, &files) || buf_append(&files, "", 1));
+    event.files = files.data;
+    if (status == 0) status = events_add(&session->events, &event, user);
+    buf_free(&files);
+    return status ? -1 : 0;
+}
+
 void session_resend(struct herald *session, struct buf *out) {
     uint64_t last = outbox_begun(&session->outbox);
     session->receipts.resent = 0;

@@ -221,6 +221,12 @@ static enum err_code take_stored(const struct taking *taking) {
     return take_sequence(taking);
 }
 
+// A malformed list of a delivered message's files counts as none.
+static enum err_code take_attached(const struct taking *taking) {
+    if (yyjson_is_arr(taking->value)) taking->message->attached = taking->value;
+    return ERR_NONE;
+}
+
 static enum err_code take_hints(const struct taking *taking) {
     struct message *message = taking->message;
     size_t index, count;
@@ -254,7 +260,8 @@ enum kind {
     NAME,
     MISSED,
     STORED,
-    FILES
+    FILES,
+    ATTACHED
 };
 
 static const struct {
@@ -277,13 +284,14 @@ static const struct {
     [MISSED] = {take_missed, "an array"},
     [STORED] = {take_stored, ""},
     [FILES] = {take_files, "an array of file IDs"},
+    [ATTACHED] = {take_attached, ""},
 };
 
 // --- fields per command ---------------------------------------------------------------------------------
 
 enum need { OPTIONAL, REQUIRED, NULLABLE }; // NULLABLE: it must be there, but may be null
 
-#define MOST_FIELDS 37
+#define MOST_FIELDS 38
 
 #define AT(member) offsetof(struct message, member)
 
@@ -340,6 +348,7 @@ static const struct field {
                                 {"generation", AT(generation), SEQUENCE, OPTIONAL},
                                 {"activity", AT(activity), OBJECT, REQUIRED},
                                 {"typing", AT(typing), FLAG, OPTIONAL},
+                                {"files", 0, ATTACHED, OPTIONAL},
                                 {"clock", AT(clock), SEQUENCE, OPTIONAL},
                                 {"run", AT(by), SEQUENCE, OPTIONAL},
                                 {"sequence", AT(sequence), SEQUENCE, OPTIONAL},
@@ -397,6 +406,7 @@ static const struct field {
                         {"with", AT(with), ORIGIN, OPTIONAL},
                         {"author", AT(author), ORIGIN, OPTIONAL},
                         {"at", AT(at_ms), SEQUENCE, OPTIONAL},
+                        {"files", 0, ATTACHED, OPTIONAL},
                         {"activity", AT(activity), OBJECT, OPTIONAL}},
 };
 

@@ -103,11 +103,11 @@ struct message {
     struct str line; // as it was given; as long as the giver keeps it
     size_t members;  // of the command object, known or not
     struct str username, secret, since, info, id, hostname, server;
-    uint64_t load;           // SERVER_ANNOUNCE; at most 2^31, and 0 where it came as less
-    uint16_t port;           // 1..65535
-    bool port_is_text;       // it came as "4001"
-    void *activity;          // the activity object inside the parser (a yyjson_val), for activity_encode
-    uint32_t herald_version; // 0: did not declare itself Herald
+    uint64_t load;             // SERVER_ANNOUNCE; at most 2^31, and 0 where it came as less
+    uint16_t port;             // 1..65535
+    bool port_is_text;         // it came as "4001"
+    void *activity, *attached; // the parser's values of `activity`, and of a delivered message's `files`
+    uint32_t herald_version;   // 0: did not declare itself Herald
     struct str herald_id, origin;
     uint64_t sequence; // 0: none
     uint64_t at_ms;    // when its first server took it; 0: not said

@@ -407,14 +407,15 @@ static void where_nobody_knows_cursors_it_is_as_before(void **state) {
 static void a_program_of_before_gets_events_of_before(void **state) {
     static const size_t sizes[][2] = {
         {offsetof(struct herald_options, since), offsetof(struct herald_event, cursor)},
-        {offsetof(struct herald_options, rooms), offsetof(struct herald_event, room)}};
+        {offsetof(struct herald_options, rooms), offsetof(struct herald_event, room)},
+        {offsetof(struct herald_options, files), offsetof(struct herald_event, files)}};
     (void)state;
-    for (size_t version = 0; version < 2; version++) {
+    for (size_t version = 0; version < 3; version++) {
         struct herald_options options = {.size = sizes[version][0],
                                          .servers = pair_nowhere(),
                                          .server_count = 1,
                                          .since = "5m",
-                                         .rooms = 1};
+                                         .rooms = version < 2};
         struct herald_event event;
         herald *session = herald_open(&options, NULL, 0);
         assert_non_null(session);
