@@ -63,6 +63,13 @@ static void take_heraldd(struct program *program) {
 
 // --- values -----------------------------------------------------------------------------------------------
 
+// Returns whether an argument of the command, or of one of its subcommands, names a local file.
+static bool takes_files(int command) {
+    for (const struct subcommand *row = NULL; (row = subcommand_next((enum cli_command)command, row));)
+        if (strstr(row->words, "PATH")) return true;
+    return strstr(cli_command((enum cli_command)command)->words, "FILE") != NULL;
+}
+
 enum value { NONE, FILES, CHOICE, ANY };
 
 static enum value value_of(const struct typed *typed) {
@@ -228,8 +235,7 @@ static void fish(const struct program *program) {
         next_words(i, NULL, words);
         if (words[0])
             printf("complete -c herald -n '__fish_seen_subcommand_from %s' -a '%s'\n", row->name, words);
-        if (strstr(row->words, "FILE"))
-            printf("complete -c herald -n '__fish_seen_subcommand_from %s' -F\n", row->name);
+        if (takes_files(i)) printf("complete -c herald -n '__fish_seen_subcommand_from %s' -F\n", row->name);
     }
     next_words(CLI_admin, "token", words);
     if (program->has_commands)
@@ -289,7 +295,7 @@ static void zsh(const struct program *program) {
         if (words[0]) printf("'2:action:(%s)' ", words);
         next_words(i, "token", words);
         if (words[0]) printf("'3:action:{[[ $words[CURRENT-1] == token ]] && compadd %s}' ", words);
-        printf(strstr(row->words, "FILE") ? "'*:file:_files'" : "'*: :'");
+        printf(takes_files(i) ? "'*:file:_files'" : "'*: :'");
         zsh_options(program, i);
         printf(" ;;\n");
     }

@@ -22,7 +22,7 @@
     X(reverse_lookup, account_reverse_lookup, "reverse-lookup", "--reverse-lookup", "-r", "UUID", 1, 1,      \
       "show the user with this UUID", "")                                                                    \
     X(modify, account_modify, "modify", "--modify", "-m", "LOGIN [NEW LOGIN]", 1, 2,                         \
-      "change a user's login, full name, password, e-mail or status",                                        \
+      "change a user's login, name, password, e-mail, avatar or status",                                     \
       "NEW LOGIN is short for --login. The command needs the user's password (it prompts if none is\n"       \
       "given), an admin token, or an admin's --user and --password. A new login, a new password or\n"        \
       "--disabled yes logs the user out everywhere. Only admins can change the first and last name.")        \
@@ -108,6 +108,8 @@
       "read. The default is the latest 100 messages, and with --json all of them. It needs --user.")         \
     X(message, message_run, "message", NULL, NULL, "SUBCOMMAND", 1, -1,                                      \
       "edit or delete stored room messages", "herald history shows the IDs of messages.")                    \
+    X(file, file_command_run, "file", NULL, NULL, "SUBCOMMAND", 1, -1, "download, list and delete files",    \
+      "To upload a file, attach it to a message: herald post -u USER --to GROUP --attach PATH")              \
     X(register, enter_register, "register", NULL, NULL, "[USER]", 0, 1,                                      \
       "create an account over the message stream",                                                           \
       "If you give no password, one is generated and printed once. --save stores it for later commands.")    \
@@ -120,6 +122,7 @@
       "Invalid lines are reported and skipped, and the command reconnects if the connection is lost.\n"      \
       "The exit status is 0 only if the server accepted everything and closed the connection.\n"             \
       "Without -u, an access token in HERALD_TOKEN or --token-file posts as its user, over HTTP.\n"          \
+      "--attach uploads files over HTTP, and resumes after interruptions. TEXT is then optional.\n"          \
       "To delete a message, type /undo in herald chat --since 1h, or use herald message for a room.")        \
     X(follow, follow_run, "follow", NULL, NULL, "", 0, 0, "print messages as they arrive",                   \
       "Reconnects automatically. Stop it with Ctrl-C or a limit: timeout 1m herald follow -n 1")             \
@@ -149,7 +152,8 @@ enum cli_command {
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
      CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history) |         \
-     CLI_IN(room) | CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook))
+     CLI_IN(room) | CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook) | \
+     CLI_IN(file))
 #define CLI_IN_OFFLINE (CLI_IN(restore) | CLI_IN(shrink))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
@@ -158,9 +162,10 @@ enum cli_command {
 #define CLI_IN_PASSWORD (CLI_IN_HTTP & ~CLI_IN(backup))
 #define CLI_IN_ASKING   (CLI_IN_PASSWORD & ~CLI_IN(create))
 
-// The commands that take --yes: those that ask before they erase a message history (cli/confirm.h), and
+// The commands that take --yes: those that ask before they erase a message history or files (cli/confirm.h), and
 // `cluster recover`.
-#define CLI_IN_CONFIRMING (CLI_IN(group) | CLI_IN(settings) | CLI_IN(cluster) | CLI_IN(message))
+#define CLI_IN_CONFIRMING                                                                                    \
+    (CLI_IN(group) | CLI_IN(settings) | CLI_IN(cluster) | CLI_IN(message) | CLI_IN(file))
 
 struct cli_command_row {
     const char *name, *long_form, *short_form, *words;

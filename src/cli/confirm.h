@@ -1,5 +1,5 @@
-// The question that a command asks on a terminal before it erases a message history. Other commands must not
-// ask, because an admin may start an existing script from a terminal.
+// The question that a command asks on a terminal before it erases a message history or files. Other commands must
+// not ask, because an admin may start an existing script from a terminal.
 #pragma once
 
 #include "cli/args.h"

@@ -26,6 +26,8 @@
     X("signout", "herald logout USER")                                                                       \
     X("stats info health problems", "herald status, or herald top")                                          \
     X("channel channels groups", "herald room list, or herald group list")                                   \
+    X("upload attach", "herald post --to GROUP --attach PATH")                                               \
+    X("download", "herald file get ID PATH")                                                                 \
     X("unread inbox", "herald rooms -u USER")                                                                \
     X("members nodes", "herald cluster status")                                                              \
     X("events", "herald cluster events")                                                                     \

@@ -3,6 +3,7 @@
 
 #include "cli/app_options.h"
 #include "cli/commands.h"
+#include "cli/list_options.h"
 
 // name, long form, short form, word for its value, whether it has one (NONE, ONE, or MAYBE: not when another
 // option or nothing follows), for which commands, help. Two options may have a form in common when no command
@@ -83,35 +84,7 @@
     X(objects, "--json", NULL, NULL, NONE,                                                                   \
       CLI_IN_ROLL & ~(CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN_OFFLINE | CLI_IN(top)),      \
       "print one JSON object per line")                                                                      \
-    X(format, "--format", NULL, "csv|jsonl", ONE, CLI_IN(import) | CLI_IN(export),                           \
-      "file format (import: also ldif, yaml); default: from the file extension")                             \
-    X(encoding, "--encoding", NULL, "NAME", ONE, CLI_IN(import),                                             \
-      "character encoding, such as windows-1252; the default is Unicode")                                    \
-    X(columns, "--columns", NULL, "LIST", ONE, CLI_IN(import),                                               \
-      "map fields to columns, such as login=Email,name='Full name'")                                         \
-    X(table, "--columns", NULL, "LIST", ONE, CLI_IN(export),                                                 \
-      "CSV columns to write, such as login,email,groups")                                                    \
-    X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import),                                                \
-      "show what would change without changing anything")                                                    \
-    X(update, "--update", NULL, NULL, NONE, CLI_IN(import),                                                  \
-      "also update existing users: full name, e-mail, groups and status")                                    \
-    X(replace_groups, "--replace-groups", NULL, NULL, NONE, CLI_IN(import),                                  \
-      "--update, and remove listed users from groups not on their line")                                     \
-    X(enable_listed, "--enable-listed", NULL, NULL, NONE, CLI_IN(import),                                    \
-      "--update, and enable disabled users who are in the file")                                             \
-    X(reassign, "--reassign", NULL, NULL, NONE, CLI_IN(import),                                              \
-      "--update, and a login with a new owner gets a new account")                                           \
-    X(allow_self_registered, "--allow-self-registered", NULL, NULL, NONE, CLI_IN(import),                    \
-      "let self-registered accounts gain access")                                                            \
-    X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \
-      "list users who are not in the file; with --yes, disable them")                                        \
-    X(sure, "--yes", NULL, NULL, NONE, CLI_IN(import), "confirm --disable-missing")                          \
-    X(passwords, "--passwords", NULL, "LIST.csv", ONE, CLI_IN(import),                                       \
-      "generate passwords for new accounts and write them to this file")                                     \
-    X(with_secrets, "--with-secrets", NULL, NULL, NONE, CLI_IN(export),                                      \
-      "include password hashes; needs an admin token")                                                       \
-    X(with_settings, "--settings", NULL, NULL, NONE, CLI_IN(export),                                         \
-      "also settings, mutes, speakers and empty groups; JSON Lines only")                                    \
+    CLI_LIST_OPTIONS(X)                                                                                      \
     X(file, "--file", NULL, "FILE", ONE, CLI_IN(post), "post the JSON message in FILE")                      \
     X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "set: read the value from FILE")            \
     X(expect, "--expect", NULL, "VERSION", ONE, CLI_IN(settings),                                            \
@@ -147,6 +120,9 @@
       "store the message only once for this key, and print its ID")                                          \
     X(as, "--as", NULL, "LOGIN", ONE, CLI_IN(post),                                                          \
       "post for this user, with an admin token that has --act-for")                                          \
+    X(attach, "--attach", NULL, "PATH", ONE, CLI_IN(post), "attach this file; repeat it for up to 20 files") \
+    X(force, "--force", NULL, NULL, NONE, CLI_IN(file), "get: replace PATH if it exists")                    \
+    X(avatar, "--avatar", NULL, "PATH", ONE, CLI_IN(modify), "a picture of at most 64 KiB; '' for none")     \
     X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
       "only messages that contain all of these words")                                                       \
     X(before, "--before", NULL, "ID", ONE, CLI_IN(history), "only messages older than this one")             \

@@ -156,6 +156,17 @@ static const struct subcommand subcommands[] = {
      "herald history shows the IDs. The author, a moderator of the room or an admin can delete."},
     {CLI_message, "purge", "", 0, 0, "--by --to --yes", "delete all messages of a user or a room",
      "Give --by, --to, or both for that user's messages in that room.\n" NEEDS_ADMIN},
+
+    {CLI_file, "get", "ID PATH", 2, 2, "--force", "download a file",
+     "herald history shows the IDs. PATH appears when the file is complete, and - is standard output.\n"
+     "The download resumes after interruptions, until --timeout (2m) passes without progress.\n" NEEDS_USER},
+    {CLI_file, "list", "", 0, 0, "", "list your files, largest first, and your quota", NEEDS_USER},
+    {CLI_file, "delete", "ID", 1, 1, "", "delete one of your files", "Its message remains.\n" NEEDS_USER},
+    {CLI_file, "usage", "", 0, 0, "", "show the space that each user's files take", NEEDS_ADMIN},
+    {CLI_file, "purge", "LOGIN", 1, 1, "--yes", "delete all files of a user",
+     "The messages remain. For a deleted user, give the UUID from herald file usage.\n" NEEDS_ADMIN},
+    {CLI_file, "logo", "PATH", 1, 1, "", "set the logo of the sign-in page",
+     "PATH is a PNG, JPEG, GIF or WebP image of at most 64 KiB, or '' for none.\n" NEEDS_ADMIN},
 };
 
 const struct subcommand *subcommand_next(enum cli_command command, const struct subcommand *previous) {

@@ -80,7 +80,8 @@ static size_t take_bytes(char *bytes, size_t size, size_t count, void *context) 
     struct str piece = {bytes, size * count};
     long status = 0;
     curl_easy_getinfo(request->handle, CURLINFO_RESPONSE_CODE, &status);
-    if (request->on_bytes && status == 200) {
+    if (request->on_bytes && (status == 200 || status == 206)) {
+        request->status = (unsigned)status;
         curl_off_t length = 0;
         curl_easy_getinfo(request->handle, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
         request->length = length > 0 ? (uint64_t)length : 0;
@@ -120,7 +121,9 @@ static void take_cookie(struct client_request *request, struct str cookie) {
 static size_t take_header(char *bytes, size_t size, size_t count, void *context) {
     struct client_request *request = context;
     struct str line = {bytes, size * count}, value;
-    uint64_t seconds;
+    uint64_t seconds, crc;
+    if (is_header(line, "Herald-Checksum", &value) && text_parse_u64(value, &crc))
+        request->crc = (uint32_t)crc;
     if (is_header(line, "Herald-Size", &value)) (void)text_parse_u64(value, &request->size);
     if (is_header(line, "Herald-Image", &value)) (void)text_parse_u64(value, &request->image);
     if (is_header(line, "Herald-Clock", &value) && !str_copy(value, request->clock, sizeof request->clock))
@@ -238,6 +241,7 @@ int http_client_send(struct http_client *client, struct client_request *request,
     request->status = request->retry_after_s = request->connect_us = 0;
     request->clock[0] = request->etag[0] = request->session[0] = '\0';
     request->replayed = false;
+    request->crc = -1;
     request->fault = HTTP_NONE;
     request->words[0] = request->here[0] = '\0';
     request->length = request->taken = request->size = request->image = 0;

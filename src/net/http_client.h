@@ -62,7 +62,8 @@ struct client_request {
     unsigned answer_ms;                    // timeout of the whole request; 0 for none
     unsigned silence_ms;                   // idle timeout; 0 for none
     size_t most;                           // response size limit in bytes; 0 for HTTP_BODY_MAX
-    // If set, receives the body of a 200 response as it arrives, instead of `answer`. Returns false to abort.
+    // If set, receives the body of a 200 or 206 response as it arrives, instead of `answer`. `status` and the
+    // headers are known by then. Returns false to abort.
     bool (*on_bytes)(struct client_request *request, struct str bytes);
     void *context;
 
@@ -79,6 +80,7 @@ struct client_request {
     uint32_t connect_us; // time taken to connect; 0 if a connection was reused
     // Size and ID of a database snapshot, from the Herald-Size and Herald-Image headers; 0 if absent.
     uint64_t size, image;
+    int64_t crc;   // the CRC-32 of a downloaded file, from the Herald-Checksum header; -1 if absent
     char here[64]; // local IP address of the connection
     enum http_fault fault;
     struct err err;              // describes `fault` in words, without the server's name

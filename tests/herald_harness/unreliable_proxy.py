@@ -6,13 +6,16 @@
 The rule gets "METHOD TARGET" and names the fault of that request:
 
     pass      forwards the request, and responds with a 502 page if the server is down
-    502, 503  responds with an HTML error page, and does not forward the request
+    502, 408  responds with an HTML error page of this or any other status, and does not forward the request
     401       does the same, as a proxy with its own sign-in does
     portal    responds with 200 and an HTML page, as a captive portal does
     redirect  responds with 301 and the server's own address
     late-502  forwards the request, and replaces the response with a 502 page
     lose      forwards the request, and closes the connection instead of responding
     truncate  forwards the request, and closes the connection before the last bytes of the response's first part
+    partial   forwards the request, and closes the connection after PARTIAL_BYTES of the response
+    damage    does the same, and changes one byte of the response's body
+    no-range  forwards the request without its Range header
     stall     forwards the request, and never responds
 """
 
@@ -20,6 +23,8 @@ import contextlib
 import re
 import socket
 import threading
+
+PARTIAL_BYTES = 700_000  # More than aiohttp buffers, because it drops its buffer when a connection breaks.
 
 
 class _Exchange:
@@ -58,6 +63,7 @@ class UnreliableProxy:
         """After `stall_seconds`, the proxy closes a stalled connection, as a real proxy's timeout does."""
         self.upstream_port, self.stall_seconds, self.rule = upstream_port, stall_seconds, lambda request: "pass"
         self.log = []  # (request, fault)
+        self.body_max = None  # A request with a larger body gets status 413.
         self._exchanges = set()
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
@@ -114,17 +120,20 @@ class UnreliableProxy:
     def _handle(self, exchange, received):
         head, _, body = received.partition(b"\r\n\r\n")
         exchange.request = head.split(b" HTTP/")[0].decode()
-        fault = self.rule(exchange.request)
+        length = re.search(rb"(?im)^content-length: (\d+)", head)
+        fault = "413" if self.body_max and length and int(length[1]) > self.body_max else self.rule(exchange.request)
         self.log.append((exchange.request, fault))
         if fault == "redirect":
             exchange.respond(301, f"Location: http://127.0.0.1:{self.upstream_port}{exchange.request.split()[1]}\r\n")
             return exchange.drain()
         with socket.socket() as exchange.server:
-            if fault in ("401", "502", "503", "portal") or exchange.server.connect_ex(("127.0.0.1", self.upstream_port)):
-                exchange.respond({"401": 401, "503": 503, "portal": 200}.get(fault, 502))
+            if fault.isdecimal() or fault == "portal" or exchange.server.connect_ex(("127.0.0.1", self.upstream_port)):
+                exchange.respond(int(fault) if fault.isdecimal() else 200 if fault == "portal" else 502)
                 return exchange.drain()
             if not re.search(rb"(?im)^upgrade:", head):
                 head = re.sub(rb"(?i)\r\nconnection:[^\r]*", b"", head) + b"\r\nConnection: close"
+            if fault == "no-range":
+                head = re.sub(rb"(?i)\r\nrange:[^\r]*", b"", head)
             exchange.server.sendall(head + b"\r\n\r\n" + body)
             upload = threading.Thread(target=exchange.carry, args=(exchange.client, exchange.server), daemon=True)
             upload.start()
@@ -132,7 +141,7 @@ class UnreliableProxy:
             upload.join()
 
     def _relay_response(self, exchange, fault):
-        if fault == "pass":
+        if fault in ("pass", "no-range"):
             return exchange.carry(exchange.server, exchange.client)
         with contextlib.suppress(OSError):
             response = exchange.server.recv(65536)
@@ -140,6 +149,12 @@ class UnreliableProxy:
                 return exchange.respond(502)
             if fault == "stall":
                 return self._time_out(exchange)
+            while fault in ("partial", "damage") and len(response) < PARTIAL_BYTES and (more := exchange.server.recv(65536)):
+                response += more
+            if fault == "damage":
+                response = response[:5000] + bytes([response[5000] ^ 1]) + response[5001:]
+            if fault in ("partial", "damage"):
+                exchange.client.sendall(response[:PARTIAL_BYTES])
             if fault == "truncate":
                 exchange.client.sendall(response[:-3])
         exchange.cut()

@@ -187,6 +187,7 @@ static enum exits open_tcp(struct live_call *call, struct args *args, const stru
         .with = plan->hears ? args->with : NULL,
         .all_rooms = all_rooms || call->room.all_rooms,
         .updates = args->to || args->with || all_rooms,
+        .files = args->to || args->with || all_rooms,
     };
     call->session = herald_open(&options, error, sizeof error);
     if (!call->session) {

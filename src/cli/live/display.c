@@ -4,6 +4,7 @@
 #include "cli/live/display.h"
 
 #include "base/clock.h"
+#include "base/size_text.h"
 #include "render/activity_text.h"
 #include "render/plain.h"
 
@@ -141,6 +142,21 @@ int display_activity(struct display *display, struct str json, struct str user, 
     if (put_published(display, activity, said_ms)) return -1;
     *shown = (struct shown){buf_str(&display->who), buf_str(&display->what)};
     return 0;
+}
+
+int display_files(struct display *display, struct str files, struct buf *out) {
+    struct err err;
+    struct value_walk walk = value_walk(files.len > 0 ? value_read(display->parser, files, &err) : NULL);
+    int status = 0;
+    for (const struct value *file; status == 0 && (file = value_next(&walk)) != NULL;) {
+        char size[SIZE_TEXT_SIZE];
+        uint64_t bytes = 0;
+        (void)text_parse_u64(value_member_text(file, "size"), &bytes);
+        status = plain_append_after(out, " [file ", value_member_text(file, "name")) ||
+                 buf_printf(out, ", %s", size_text(bytes, size)) ||
+                 plain_append_after(out, ", ", value_member_text(file, "id")) || buf_append_text(out, "]");
+    }
+    return status ? -1 : 0;
 }
 
 // One of six colours that are seen on dark and on light, always the same for a name.

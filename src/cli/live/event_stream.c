@@ -25,12 +25,15 @@ static void read_name(const struct value *name, struct herald_event *event) {
 
 int event_stream_describe(struct parser *parser, const struct value *message, struct buf *activity,
                           struct herald_event *event) {
-    const struct value *content = value_member(message, "activity");
+    const struct value *content = value_member(message, "activity"), *files = value_member(message, "files");
     bool direct = value_member(message, "with") != NULL;
     buf_truncate(activity, 0);
     if (content == NULL || value_write(parser, content, activity) != 0) return -1;
-    event->json = activity->data;
     event->json_len = activity->len;
+    if ((files != NULL && value_write(parser, files, activity) != 0) || buf_append(activity, "", 1) != 0)
+        return -1;
+    event->json = activity->data;
+    event->files = activity->data + event->json_len;
     event->user = string_of(value_member(content, "authenticated_user"));
     event->room = string_of(value_member(message, "to"));
     event->with = string_of(value_member(message, "with"));

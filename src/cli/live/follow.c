@@ -161,6 +161,7 @@ static int print_wrapped(struct follower *follow, const char *type, const struct
             status |= buf_append_text(out, ",\"to\":") || value_write_text(out, str_of(event->room));
         if (event->with[0])
             status |= buf_append_text(out, ",\"with\":") || value_write_text(out, str_of(event->with));
+        if (event->files[0]) status |= buf_printf(out, ",\"files\":%s", event->files);
     }
     return status || buf_append_text(out, ",\"object\":") || buf_append(out, event->json, event->json_len) ||
            buf_append_text(out, "}\n");
@@ -180,7 +181,7 @@ static int print_line(struct follower *follow, const struct herald_event *event)
     recent_note(&follow->said, event, shown.who, said, 0);
     return print_label(follow, event) ||
                    display_line(&shown, said, now, follow->terminal ? COLUMNS : 0, follow->colours, out) ||
-                   buf_append_text(out, "\n")
+                   display_files(follow->display, str_of(event->files), out) || buf_append_text(out, "\n")
                ? -1
                : 0;
 }
@@ -214,6 +215,7 @@ static int print_edited(struct follower *follow, const struct herald_event *even
     return display_activity(follow->display, json, str_of(event->user), edited, &shown) ||
                    print_label(follow, event) ||
                    display_line(&shown, edited, now, follow->terminal ? COLUMNS : 0, follow->colours, out) ||
+                   display_files(follow->display, str_of(event->files), out) ||
                    buf_append_text(out, " (edited)\n")
                ? -1
                : 0;

@@ -49,6 +49,11 @@ int note_write_words(struct buf *out, const struct args *args, size_t first, con
     return status ? -1 : 0;
 }
 
+int note_add_attachments(struct buf *out, struct str objects) {
+    buf_truncate(out, out->len - strlen("}}"));
+    return buf_printf(out, ",\"attachment\":[%.*s]}}", (int)objects.len, objects.ptr);
+}
+
 int note_mend(struct buf *out, struct str text) {
     int status = 0;
     while (text.len > 0 && !status) {

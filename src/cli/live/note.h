@@ -20,6 +20,10 @@ int note_write_mended(struct buf *out, struct str text, const char *user, int64_
 int note_write_words(struct buf *out, const struct args *args, size_t first, const char *user,
                      int64_t now_ms);
 
+// Adds `attachment` to the note at the end of `out`. `objects` are JSON objects, separated by commas. Returns -1 if
+// out of memory.
+int note_add_attachments(struct buf *out, struct str objects);
+
 // Appends `text` with U+FFFD for each byte that is no UTF-8. -1: memory is out.
 int note_mend(struct buf *out, struct str text);
 

@@ -5,6 +5,7 @@
 #include "cli/args.h"
 
 #include "base/clock.h"
+#include "cli/live/attach.h"
 #include "cli/live/call.h"
 #include "cli/live/feed.h"
 #include "cli/live/room.h"
@@ -239,6 +240,7 @@ static enum exits post_all(struct post *post) {
 }
 
 enum exits post_run(struct args *args) {
+    if (args_listed(args, CLI_OPTION_attach) != NULL) return attach_post(args);
     bool from_input = args->word_count == 1 && strcmp(args->words[0], "-") == 0;
     bool whole = args_listed(args, CLI_OPTION_whole) != NULL, by_lines = from_input && !whole;
     if (whole && (!from_input || args->file)) {

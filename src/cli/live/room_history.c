@@ -125,6 +125,13 @@ static int add_reactions(struct buf *out, const struct value *message) {
     return status;
 }
 
+static int add_files(struct history_reader *reader, const struct value *message) {
+    const struct value *files = value_member(message, "files");
+    buf_truncate(&reader->activity, 0);
+    return files != NULL && (value_write(reader->api.parser, files, &reader->activity) ||
+                             display_files(reader->display, buf_str(&reader->activity), &reader->out));
+}
+
 // Appends "ID [room] TIME author: text". The room appears only if the output can have several rooms.
 static int add_text(struct history_reader *reader, const struct value *message) {
     const struct args *args = reader->api.args;
@@ -142,7 +149,7 @@ static int add_text(struct history_reader *reader, const struct value *message) 
     return value_write(reader->api.parser, activity, &reader->activity) ||
            display_activity(reader->display, buf_str(&reader->activity),
                             value_member_text(activity, "authenticated_user"), at, &shown) ||
-           display_line(&shown, at, clock_wall_ms(), 0, false, out) ||
+           display_line(&shown, at, clock_wall_ms(), 0, false, out) || add_files(reader, message) ||
            (value_member(message, "edited_at") != NULL && buf_append_text(out, " (edited)")) ||
            (reader->on_terminal && add_reactions(out, message));
 }

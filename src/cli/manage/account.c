@@ -10,6 +10,7 @@
 #include "cli/local/password.h"
 #include "cli/manage/mail.h"
 #include "cli/manage/pages.h"
+#include "cli/manage/picture.h"
 #include "render/plain.h"
 #include "wire/email.h"
 #include "wire/user_attributes.h"
@@ -372,13 +373,25 @@ static enum exits modify(struct api *api, struct buf *body) {
     return outcome;
 }
 
+// The response to a new avatar does not describe the user.
+static enum exits show_modified(struct api *api) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", IDENTITIES "?login=", str_of(api->args->words[0]));
+    enum exits outcome = api_ask(api, &ask);
+    if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "modified ");
+    ask_fini(&ask);
+    return outcome;
+}
+
 enum exits account_modify(struct args *args) {
     struct api api;
     struct buf body = {0};
     enum exits outcome;
     bool renews = is_chosen(&args->new_password);
-    if (!args->login && !args->name && !args->email && !args->email_verified && !args->disabled &&
-        !args->is_admin && !has_attributes(args) && !renews) {
+    const char *avatar = args_listed(args, CLI_OPTION_avatar);
+    bool has_fields = args->login || args->name || args->email || args->email_verified || args->disabled ||
+                      args->is_admin || has_attributes(args) || renews;
+    if (!has_fields && avatar == NULL) {
         say("nothing to change; use --login NEW, --name NAME or --new-password");
         return EXIT_USAGE;
     }
@@ -392,7 +405,12 @@ enum exits account_modify(struct args *args) {
     outcome = EXIT_USAGE;
     if (api_identify(&api, args->user ? args->user : args->words[0], true) &&
         (!renews || password_settle(&args->new_password, "--new-password", "new password: ", true)))
+        // The avatar comes first, because a new login or password would invalidate the credentials.
+        outcome = avatar != NULL ? picture_set_avatar(&api, args->words[0], avatar) : EXIT_DONE;
+    if (outcome == EXIT_DONE && has_fields)
         outcome = modify(&api, &body);
+    else if (outcome == EXIT_DONE)
+        outcome = show_modified(&api);
     buf_wipe(&body);
     api_close(&api);
     return outcome;

@@ -1,6 +1,8 @@
 // Asks the server for its optional features. See server_features.h.
 #include "cli/manage/server_features.h"
 
+#include <string.h>
+
 static bool is_listed(const struct value *response, const char *feature) {
     struct value_walk features = value_walk(value_member(response, "features"));
     for (const struct value *one; (one = value_next(&features)) != NULL;)
@@ -16,7 +18,8 @@ static enum exits judge(struct api *api, const struct ask *ask, const char *feat
         if (response == NULL) return EXIT_REFUSED;
         if (is_listed(response, feature)) return EXIT_DONE;
     }
-    say("this server does not support %s; upgrade heraldd on every node", what);
+    say("this server does not support %s; upgrade heraldd on every node%s", what,
+        strcmp(feature, "files") == 0 ? ", and set herald.files.size to more than 0" : "");
     return EXIT_REFUSED;
 }
 

@@ -27,7 +27,7 @@ FOLDER = ROOT / "docs" / "man"
 MANUALS = sorted(path.name for path in FOLDER.iterdir())
 ROLL = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "group", "link", "mail", "import", "export", "mirror",
         "backup", "restore", "shrink", "settings", "admin", "app", "credential", "webhook", "token", "cluster", "status", "top",
-        "rooms", "room", "history", "message"]
+        "rooms", "room", "history", "message", "file"]
 STREAM = ["register", "login", "post", "follow", "chat", "logout"]
 ALL = {("-h", "--help"), ("--version",)}
 
@@ -298,7 +298,8 @@ def test_the_synopsis_of_herald_1_is_complete(helps):
         assert not missing, (command, missing)
 
 
-@pytest.mark.parametrize("command", ["group", "mail", "settings", "admin", "app", "credential", "webhook", "cluster", "message"])
+@pytest.mark.parametrize("command", ["group", "mail", "settings", "admin", "app", "credential", "webhook", "cluster", "message",
+                                     "file"])
 def test_herald_1_has_every_action_and_no_other(helps, command):
     assert sorted(described()[command]) == sorted(subcommands(helps, command))
 

@@ -1,0 +1,229 @@
+// `herald post --attach`. See attach.h.
+//
+//   open the files ──► check the room and the limits ──► upload each file ──► post the message
+//                                                              └──── failure ────┴──► delete the uploads
+#include "cli/live/attach.h"
+
+#include "base/clock.h"
+#include "base/secret.h"
+#include "base/size_text.h"
+#include "cli/live/note.h"
+#include "cli/live/room_messages.h"
+#include "cli/manage/file_upload.h"
+#include "cli/manage/server_features.h"
+#include "wire/json_writer.h"
+#include "wire/message_change.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+struct attaching {
+    struct api api;
+    struct file_transfer transfer;
+    struct file_upload uploads[MESSAGE_FILES_MAX];
+    size_t count;
+    uint64_t total; // bytes
+};
+
+// --- checks before the first byte is sent -----------------------------------------------------------------
+
+static bool check_options(const struct args *args) {
+    bool reads_input = args->word_count == 1 && strcmp(args->words[0], "-") == 0;
+    bool has_password = args->secret_option != NULL || args->secret_file != NULL;
+    if (args->token_file != NULL && (args->user != NULL || has_password))
+        say("--token-file: cannot be combined with a user or password");
+    else if (args->to == NULL && args->with == NULL)
+        say("--attach: needs a room; add --to GROUP or --with LOGIN");
+    else if (reads_input || args->file != NULL || args->raw || args_listed(args, CLI_OPTION_whole) != NULL)
+        say("--attach: takes the message's text only as arguments, and not from --file or standard input");
+    else if (args_listed(args, CLI_OPTION_as) != NULL)
+        say("--attach: cannot be combined with --as; use an access token from herald token LOGIN");
+    else if (args_listed(args, CLI_OPTION_key) != NULL)
+        say("--attach: cannot be combined with --key, because each run uploads new files");
+    else
+        return true;
+    return false;
+}
+
+static bool open_files(struct attaching *attaching, const struct args *args) {
+    for (size_t i = 0; i < args->listed_count; i++) {
+        if (args->listed[i].option != CLI_OPTION_attach) continue;
+        if (attaching->count == MESSAGE_FILES_MAX) {
+            say("--attach: a message can have at most %d files; post several messages", MESSAGE_FILES_MAX);
+            return false;
+        }
+        if (!file_upload_open(&attaching->uploads[attaching->count], args->listed[i].value)) return false;
+        attaching->total += (uint64_t)attaching->uploads[attaching->count++].opened.st_size;
+    }
+    return true;
+}
+
+static bool fits(const struct attaching *attaching, const struct value *usage) {
+    uint64_t max = file_field_number(usage, "max"), used = file_field_number(usage, "used"),
+             quota = file_field_number(usage, "quota");
+    char first[SIZE_TEXT_SIZE], second[SIZE_TEXT_SIZE], third[SIZE_TEXT_SIZE];
+    for (size_t i = 0; i < attaching->count; i++) {
+        const struct file_upload *upload = &attaching->uploads[i];
+        if ((uint64_t)upload->opened.st_size <= max) continue;
+        say("%s is larger than %s, the server's limit for one file (herald.files.max)", upload->path,
+            size_text(max, first));
+        return false;
+    }
+    if (used + attaching->total <= quota) return true;
+    say("the files need %s, but you already use %s of your %s (herald.files.user); see herald file list",
+        size_text(attaching->total, first), size_text(used, second), size_text(quota, third));
+    return false;
+}
+
+static enum exits check_limits(struct attaching *attaching) {
+    struct ask ask;
+    api_fill(&attaching->api, &ask, "GET", FILES_PATH "?limit=1", STR(""));
+    enum exits outcome = api_ask(&attaching->api, &ask);
+    const struct value *usage = outcome == EXIT_DONE ? api_value(&attaching->api, &ask) : NULL;
+    if (outcome == EXIT_DONE && (usage == NULL || !fits(attaching, usage))) outcome = EXIT_REFUSED;
+    ask_fini(&ask);
+    return outcome;
+}
+
+// A mistyped room should not cost a whole upload.
+static enum exits check_room(struct api *api) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", "/v1/read", STR(""));
+    api_add_parameter(&ask, "to", api->args->to);
+    api_add_parameter(&ask, "with", api->args->with);
+    enum exits outcome = api_ask(api, &ask);
+    ask_fini(&ask);
+    return outcome;
+}
+
+// --- the message ------------------------------------------------------------------------------------------
+
+// Returns the media type of an image that the chat can show, or NULL.
+static const char *image_type(const char *name) {
+    static const char *const types[][2] = {{".png", "image/png"},
+                                           {".jpg", "image/jpeg"},
+                                           {".jpeg", "image/jpeg"},
+                                           {".gif", "image/gif"},
+                                           {".webp", "image/webp"}};
+    const char *extension = strrchr(name, '.');
+    for (size_t i = 0; extension != NULL && i < sizeof types / sizeof *types; i++)
+        if (strcasecmp(extension, types[i][0]) == 0) return types[i][1];
+    return NULL;
+}
+
+static int describe(struct buf *out, const struct file_upload *upload) {
+    const char *type = image_type(upload->name);
+    char url[sizeof FILES_PATH + UUID_TEXT_SIZE];
+    (void)snprintf(url, sizeof url, FILES_PATH "/%s", upload->id);
+    struct json_writer json = json_begin(out);
+    json_put_text(&json, "type", type != NULL ? "Image" : "Document");
+    json_put_text(&json, "name", upload->name);
+    json_put_text(&json, "mediaType", type != NULL ? type : "application/octet-stream");
+    json_put_text(&json, "url", url);
+    return json_end(&json);
+}
+
+// Writes the message, and the terminated list of file IDs. Returns -1 if out of memory.
+static int compose(const struct attaching *attaching, struct buf *activity, struct buf *ids) {
+    const struct args *args = attaching->api.args;
+    struct buf attachments = {0};
+    int status = 0;
+    for (size_t i = 0; i < attaching->count && status == 0; i++)
+        status = buf_printf(ids, "%s%s", i > 0 ? "," : "", attaching->uploads[i].id) ||
+                 buf_append_text(&attachments, i > 0 ? "," : "") ||
+                 describe(&attachments, &attaching->uploads[i]);
+    status = status || buf_append(ids, "", 1) ||
+             note_write_words(activity, args, 0, args->user, clock_wall_ms()) ||
+             note_add_attachments(activity, buf_str(&attachments));
+    buf_free(&attachments);
+    return status ? -1 : 0;
+}
+
+static enum exits publish(struct attaching *attaching, struct str activity, const char *ids) {
+    struct api *api = &attaching->api;
+    char token[SECRET_TOKEN_SIZE], key[sizeof "Idempotency-Key: " + SECRET_TOKEN_SIZE];
+    struct ask ask;
+    bool in_doubt = false;
+    secret_token(token);
+    (void)snprintf(key, sizeof key, "Idempotency-Key: %s", token);
+    file_transfer_fill(&attaching->transfer, &ask, "POST", "/v1/activities", STR(""));
+    api_add_parameter(&ask, "to", api->args->to);
+    api_add_parameter(&ask, "with", api->args->with);
+    api_add_parameter(&ask, "files", ids);
+    ask.body = activity;
+    ask.type = "Content-Type: application/json";
+    ask.key = key;
+    ask.changes = true;
+    do {
+        (void)api_wait(api, &ask);
+        in_doubt |= ask.end == ASK_UNKNOWN || ask.doubt;
+    } while (file_transfer_retries(&attaching->transfer, &ask));
+    enum exits outcome = EXIT_DONE;
+    if (!file_request_succeeded(&ask) && in_doubt) {
+        say("outcome unknown: the message may have been posted; check with herald history");
+        outcome = EXIT_UNKNOWN;
+    } else if (!file_request_succeeded(&ask)) {
+        outcome = file_transfer_failed(&attaching->transfer, &ask);
+    }
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits post_message(struct attaching *attaching) {
+    struct buf activity = {0}, ids = {0};
+    bool composed = compose(attaching, &activity, &ids) == 0;
+    if (!composed) say("out of memory");
+    enum exits outcome = composed ? publish(attaching, buf_str(&activity), ids.data) : EXIT_REFUSED;
+    buf_free(&activity);
+    buf_free(&ids);
+    return outcome;
+}
+
+// --- the command ------------------------------------------------------------------------------------------
+
+static void discard_uploads(struct attaching *attaching) {
+    bool is_clean = true;
+    for (size_t i = 0; i < attaching->count && is_clean; i++)
+        is_clean = file_upload_discard(&attaching->uploads[i], &attaching->api);
+    say("nothing was posted%s",
+        is_clean ? "" : "; the uploads use your quota for a day, unless you delete them: herald file list");
+}
+
+static enum exits upload_and_post(struct attaching *attaching) {
+    struct api *api = &attaching->api;
+    enum exits outcome = server_features_require(api, "files", "uploads");
+    if (outcome == EXIT_DONE) outcome = check_limits(attaching);
+    if (outcome == EXIT_DONE) outcome = check_room(api);
+    if (outcome != EXIT_DONE) return outcome;
+    file_transfer_begin(&attaching->transfer, api, attaching->total);
+    for (size_t i = 0; i < attaching->count && outcome == EXIT_DONE; i++)
+        outcome = file_upload_send(&attaching->uploads[i], &attaching->transfer);
+    progress_hide(&attaching->transfer.progress);
+    if (outcome == EXIT_DONE) outcome = post_message(attaching);
+    if (outcome != EXIT_DONE && outcome != EXIT_UNKNOWN) discard_uploads(attaching);
+    return outcome;
+}
+
+// The parser has stored the password for the message stream, but files need the HTTP API.
+static int use_stream_password(struct args *args) {
+    args->password.ask = args->ask_secret;
+    args->password.line = args->secret_on_stdin;
+    args->password.file = args->secret_file;
+    return args->has_secret ? args_set_password(&args->password, str_of(args->secret.data)) : 0;
+}
+
+enum exits attach_post(struct args *args) {
+    struct attaching attaching = {0};
+    enum exits outcome = EXIT_REFUSED;
+    if (!check_options(args) || !open_files(&attaching, args)) {
+        outcome = EXIT_USAGE;
+    } else if (use_stream_password(args) != 0) {
+        say("out of memory");
+    } else if (message_api_open(&attaching.api, args, &outcome)) {
+        outcome = upload_and_post(&attaching);
+        api_close(&attaching.api);
+    }
+    for (size_t i = 0; i < attaching.count; i++) file_upload_close(&attaching.uploads[i]);
+    return outcome;
+}
