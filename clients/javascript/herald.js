@@ -294,11 +294,11 @@ const filePath = (id) => `/v1/files/${encodeURIComponent(id)}`;
  * Describes a file for `object.attachment`.
  * @param {{id: string, name?: string}} file
  */
-const attachmentOf = ({ id, name }) => ({
-  type: /\.(png|jpe?g|gif|webp)$/i.test(name ?? "") ? "Image" : "Document",
-  name,
-  url: filePath(id),
-});
+function attachmentOf({ id, name }) {
+  const format = /\.(png|jpe?g|gif|webp)$/.exec(name?.toLowerCase() ?? "")?.[1].replace("jpg", "jpeg");
+  const [type, mediaType] = format ? ["Image", `image/${format}`] : ["Document", "application/octet-stream"];
+  return { type, name, mediaType, url: filePath(id) };
+}
 
 /** @param {Response} response */
 const isEventStream = (response) => Boolean(response.headers.get("content-type")?.startsWith("text/event-stream"));
@@ -896,8 +896,8 @@ class Pending {
     this.room = room;
     this.as = as;
     const attached = files.map((file) => (typeof file === "string" ? { id: file } : file));
-    this.needsHttp = files.length > 0; // A WebSocket cannot attach files.
-    this.query = queryOf({ ...room, as, files: attached.map(({ id }) => id).join() || undefined });
+    this.files = files.length > 0 ? attached.map(({ id }) => id) : undefined;
+    this.query = queryOf({ ...room, as, files: this.files });
     this.queue = queueName(room);
     /** Set if the response confirms the message, instead of a subscription. */
     this.target = typeof where === "object" || key !== undefined || as !== undefined ? { ...room, as } : undefined;
@@ -1217,9 +1217,9 @@ class Outbox {
   #sendOverSocket(message, uplink) {
     this.#begin(message);
     Object.assign(message, { uplink, number: ++uplink.sent });
-    const { activity, room, key } = message;
+    const { activity, room, key, files } = message;
     const command = message.isPublic ? { command: "ACTIVITY_MESSAGE" } : { command: "ROOM_MESSAGE", ...room, key };
-    uplink.socket.send(JSON.stringify({ ...command, username: uplink.login || undefined, activity }));
+    uplink.socket.send(JSON.stringify({ ...command, username: uplink.login || undefined, activity, files }));
   }
 
   /** @param {Pending} message */
@@ -1336,6 +1336,18 @@ const PIECE_MIN = 2 ** 12;
 const PIECE_MAX = 2 ** 20; // The server's limit, which is also the default limit of nginx.
 const PIECE_MS = 5000; // The intended duration of a request. The server ends a request whose body takes 30 s.
 const CLEANUP_MS = 2000; // A failed upload waits this long for the deletion of its file.
+
+const CRC_TABLE = Int32Array.from({ length: 256 }, (_, entry) => {
+  for (let bit = 0; bit < 8; bit++) entry = (entry >>> 1) ^ (entry & 1 ? 0xedb88320 : 0);
+  return entry;
+});
+
+/** @param {Uint8Array[]} parts */
+function crc32(parts) {
+  let crc = -1;
+  for (const part of parts) for (let i = 0; i < part.length; i++) crc = CRC_TABLE[(crc ^ part[i]) & 255] ^ (crc >>> 8);
+  return ~crc >>> 0;
+}
 
 /** One upload or download. It repeats each request that can succeed later, until it is cancelled. */
 class Transfer {
@@ -1500,13 +1512,18 @@ class Transfer {
         if (type.startsWith("text/html")) throw new Error("The response is a web page. Check any proxy in between.");
         for (;;) {
           const { done, value } = await abortable(reader.read(), signal).catch((why) => Promise.reject(networkError(why)));
-          if (done) return new Blob(parts, { type });
+          if (done) break;
           parts.push(value);
           this.#advance((received += value.length), total, id);
         }
       } finally {
         reader.cancel().catch(() => {});
       }
+      // A server may notice that its copy is damaged only at the end, and then cuts the connection. A download that resumes at
+      // another node has a good end, but the damaged start.
+      const expected = response.status === 206 && response.headers.get("herald-checksum");
+      if (!expected || Number(expected) === crc32(parts)) return new Blob(parts, { type });
+      throw new Refused(503, { code: "file_missing", detail: "The downloaded data is damaged. Try again." }, 0);
     };
     return this.#run(() => this.#persist(attempt));
   }

@@ -52,7 +52,7 @@ def has_long_literal(code: bytes) -> bool:
 def split_client(client: bytes) -> Files:
     """Moves the class Transfer of herald.js into a module of its own.
 
-    That module gets the client's helpers as arguments. It cannot import them, because each page joins its own copy of the client."""
+    That module gets the client's helpers as arguments, because each page joins its own copy of the client."""
     section = TRANSFER_SECTION.search(client)
     if not section:
         sys.exit('pack.py: herald.js lacks the section "Uploading and downloading" that ends with `const loadTransfer`')
@@ -60,7 +60,7 @@ def split_client(client: bytes) -> Files:
     helpers = b"{ %s }" % b", ".join(name for name in DECLARATION.findall(before) if name in used)
     # A browser remembers that an address has failed to load, so the second attempt has a new fragment.
     module = b'import("./herald_transfer.js").catch(() => import("./herald_transfer.js" + `#${Date.now()}`))'
-    loader = b"const loadTransfer = async () => (await %s).define(%s);" % (module, helpers)
+    loader = b"let Transfer; const loadTransfer = async () => (Transfer ??= (await %s).define(%s));" % (module, helpers)
     transfer = b"export const define = (%s) => {\n%sreturn Transfer; };\n" % (helpers, section[1])
     return {"herald_lean.js": before + b"\n" * section[0].count(b"\n") + loader + after,
             "herald_transfer.js": b"\n" * before.count(b"\n") + transfer}

@@ -6,6 +6,7 @@
     herald.publish("The north gate opens at six.")
     herald.publish("Page 12, please.", to="7b")  # to the room 7b
     print(herald.publish("Thanks.", with_="bob")["id"])  # a direct message
+    herald.publish("The way there.", to="7b", files=[herald.upload("map.png")])
     print(list(herald.search("page", to="7b")))
     for event in herald.subscribe(last=50, rooms=True):  # runs until you stop it
         print(event)
@@ -25,10 +26,12 @@ import http.client
 import io
 import json
 import logging
+import os
 import random
 import re
 import socket
 import ssl
+import stat
 import sys
 import threading
 import time
@@ -36,23 +39,32 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
+import zlib
 from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping
-from typing import Any, Concatenate, Literal, NoReturn, ParamSpec, TypedDict, TypeVar
+from typing import IO, Any, Concatenate, Literal, NoReturn, ParamSpec, TypedDict, TypeVar
 
 ANSWER_S = 60  # The default request timeout. Simultaneous sign-ins queue on the server.
 SILENCE_S = 40  # The stream timeout. The server sends a keep-alive every 15 s.
 PAUSE_S = 10  # The maximum delay between retries.
 _STORED_MAX_BYTES = 2**20  # The server stores neither a larger message nor its key.
+_PIECE_FIRST, _PIECE_MIN, _PIECE_MAX = 2**16, 2**12, 2**20  # The bytes of an upload's request. The maximum is the server's.
+_PIECE_S = 5  # The intended duration of such a request. The server ends a request whose body takes 30 s.
+_AVATAR_MAX_BYTES = 2**16
+_CLEANUP_S = 3  # A failed upload waits this long for the deletion of its file.
+_READ_BYTES = 2**18  # A download holds at most this much in memory.
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"  # The UUID of the room "@general".
 
 Activity = dict[str, Any]  # The content of a message: any JSON object.
 Message = dict[str, Any]  # "activity", "at" and "name". A room message also has its room, "author" and, if it is stored, "id".
 Event = dict[str, Any]  # See Herald.subscribe().
 OptionalEvent = Literal["presence", "members", "updated", "typing"]
+Progress = Callable[[int, int], object]  # Gets the bytes that have arrived, and the size of the file.
+Source = str | os.PathLike[str] | bytes | IO[bytes]  # A path, the contents, or a seekable file that is read from its position.
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
-_Steps = Generator[tuple[str, str, Any], Any, _T]  # Yields a request's method, path and body, and receives its JSON.
+# Yields a request's method, path and body, or a call of one of the client's I/O methods. Receives the result or the exception.
+_Steps = Generator[tuple[str, str, Any] | Callable[[], Any], Any, _T]
 
 _UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _log = logging.getLogger("herald")
@@ -86,6 +98,23 @@ class UserRoom(TypedDict):
     archived: bool
     members: int
     joined: bool
+
+
+class StoredFile(TypedDict):
+    """An uploaded file, as upload() returns it and a message lists it. `name` can be any text, so never use it as a path."""
+
+    id: str
+    name: str
+    size: int
+
+
+class OwnFiles(TypedDict):
+    """A user's files, each also with `received`, `created_at` and perhaps `message`. `max` is 0 while uploads are off."""
+
+    files: list[dict[str, Any]]
+    used: int
+    quota: int
+    max: int
 
 
 class Refused(Exception):
@@ -154,7 +183,34 @@ def _lookup(collection: Literal["groups?name", "identities?login"], name: str) -
     return known, f"/v1/{collection}={urllib.parse.quote(name, safe='')}"
 
 
-def _activity(what: str | Activity, replied: Message | None = None, **more: str) -> Activity:
+def _refused(status: int, code: str, detail: str) -> Refused:
+    """Returns the error for a request that the client need not send to know its response."""
+    problem = io.BytesIO(json.dumps({"code": code, "detail": detail}).encode())
+    with urllib.error.HTTPError("", status, "", http.client.HTTPMessage(), problem) as response:
+        return Refused(response)
+
+
+def _is_wrong_address(fault: OSError) -> bool:
+    reason = getattr(fault, "reason", None)
+    cause = reason if isinstance(reason, OSError) else fault
+    unknown_host = isinstance(cause, socket.gaierror) and cause.errno == socket.EAI_NONAME
+    return unknown_host or isinstance(cause, (ssl.SSLCertVerificationError, urllib.error.URLError))
+
+
+def _file_path(file: StoredFile | str) -> str:
+    return "/v1/files/" + urllib.parse.quote(file if isinstance(file, str) else file["id"], safe="")
+
+
+def _attachment(file: StoredFile | str) -> Activity:
+    """Describes a file for `object.attachment`."""
+    name = None if isinstance(file, str) else file["name"]
+    image = re.search(r"\.(png|jpe?g|gif|webp)$", (name or "").lower())
+    media_type = "image/" + image[1].replace("jpg", "jpeg") if image else "application/octet-stream"
+    return _given(type="Image" if image else "Document", name=name, mediaType=media_type, url=_file_path(file))
+
+
+def _activity(what: str | Activity, replied: Message | None = None, files: Iterable[StoredFile | str] = (),
+              **more: str) -> Activity:
     """Wraps text in an Activity Streams Note."""
     if not isinstance(what, str):
         return what
@@ -162,6 +218,8 @@ def _activity(what: str | Activity, replied: Message | None = None, **more: str)
     if replied and "id" in replied:
         mention = {"type": "Mention", "name": f"@{replied['activity']['authenticated_user']}"}  # The chat notifies that user.
         note |= {"inReplyTo": f"log.rooms/{replied['id']}", "tag": [mention]}
+    if attachments := [_attachment(file) for file in files]:
+        note["attachment"] = attachments
     return {"@context": "https://www.w3.org/ns/activitystreams", "type": "Create", **more, "object": note}
 
 
@@ -213,6 +271,13 @@ class _Client:
         if isinstance(token, str) and token and not self._use_token(token):
             raise ValueError("the argument `token` is not a token")
 
+    def file_url(self, file: StoredFile | str) -> str:
+        """Returns the address of a file. It needs credentials, so it suits a link for users who are signed in."""
+        return self.address + _file_path(file)
+
+    def avatar_url(self, user_uuid: str) -> str:
+        return f"{self.address}/v1/identities/{urllib.parse.quote(user_uuid, safe='')}/avatar"
+
     def _use_token(self, token: object) -> bool:
         if not isinstance(token, str) or not re.fullmatch(r"[\w.~+/=-]+", token.strip(), re.ASCII):
             return False
@@ -234,12 +299,16 @@ class _Publication:
     """One message, and the decision whether to send it again."""
 
     def __init__(self, client: _Client, what: str | Activity, room: Mapping[str, str | None], key: str | None,
-                 timeout: float | None, replied: Message | None = None) -> None:
+                 timeout: float | None, files: Iterable[StoredFile | str], replied: Message | None = None) -> None:
         if key and not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError("a key has 1 to 255 printable ASCII characters")
         self.client = client
         self.is_public = room.get("to") is None and room.get("with_") is None
-        self.path = "/v1/activities" + _query(**room)
+        if isinstance(files, (str, Mapping)):
+            raise TypeError("`files` is a list of files or of their IDs")
+        files = list(files)
+        ids = ",".join(file if isinstance(file, str) else file["id"] for file in files)
+        self.path = "/v1/activities" + _query(**room, files=ids or None)
         self.queue = _query(to=room.get("to"), with_=room.get("with_")).lower()  # Messages of one queue keep their order.
         self.has_own_key = bool(key)
         self.headers = {"Idempotency-Key": key or uuid.uuid4().urn}  # With the key, a retry is not published twice.
@@ -247,20 +316,20 @@ class _Publication:
             self.headers["Herald-Clock"] = "%d.%d" % client.clock
         self.bind_to_user()
         # A repeat with the caller's key must have the same content, so such a note has no random ID.
-        self.body = _body(_activity(what, replied) if key else _activity(what, replied, id=uuid.uuid4().urn))
+        self.body = _body(_activity(what, replied, files) if key else _activity(what, replied, files, id=uuid.uuid4().urn))
         self.deadline = None if timeout is None else time.monotonic() + timeout
         self.retries = _Retries("publish")
         self.fault: Exception | None = None
 
     @classmethod
     def reply(cls, client: _Client, event: Message | Event, what: str | Activity, key: str | None,
-              timeout: float | None) -> "_Publication":
+              timeout: float | None, files: Iterable[StoredFile | str]) -> "_Publication":
         message = event.get("room") or event.get("edited") or event
         room = {"to": message.get("group"), "with_": message.get("peer")}
         name = message.get("name")
         if not any(room.values()) and (not isinstance(name, list) or "activity" not in message or name[0].endswith(".rooms")):
             raise ValueError("reply() needs the whole message, as a subscription or the history has returned it")
-        answer = cls(client, what, room, key, timeout, message)
+        answer = cls(client, what, room, key, timeout, files, message)
         answer.queue = _query(to=message.get("to"), with_=message.get("with")).lower()
         return answer
 
@@ -294,13 +363,10 @@ class _Publication:
     def may_retry(self, fault: Refused | OSError) -> bool:
         if isinstance(fault, Refused):
             return fault.later
-        reason = getattr(fault, "reason", None)
-        cause = reason if isinstance(reason, OSError) else fault
-        if isinstance(cause, (ConnectionRefusedError, _TokenError)):
+        if any(isinstance(cause, (ConnectionRefusedError, _TokenError)) for cause in (fault, getattr(fault, "reason", None))):
             return True  # Nothing was sent.
-        unknown_host = isinstance(cause, socket.gaierror) and cause.errno == socket.EAI_NONAME
-        if unknown_host or isinstance(cause, (ssl.SSLCertVerificationError, urllib.error.URLError)):
-            return False  # The address is wrong.
+        if _is_wrong_address(fault):
+            return False
         # The server forgets the key of a public message when it restarts. It may also cut off a message that is too large.
         return not self.is_public and "Idempotency-Key" in self.headers and len(self.body or b"") <= _STORED_MAX_BYTES
 
@@ -365,8 +431,8 @@ def _given(**fields: Any) -> dict[str, Any]:
     return {name: value for name, value in fields.items() if value is not None}
 
 
-def _all_pages(path: str, field: str, **query: Any) -> _Steps[list[Any]]:
-    entries, after = [], None
+def _all_pages(path: str, field: str, after: str | None = None, **query: Any) -> _Steps[list[Any]]:
+    entries = []
     while True:
         page = yield "GET", path + _query(**query, limit=1000, after=after), None
         entries += page[field]
@@ -386,9 +452,7 @@ def _room_path(room: str) -> _Steps[str]:
     for found in (yield from _all_pages("/v1/rooms", "rooms", q=name)):
         if found["name"].casefold() == name.casefold():
             return f"/v1/rooms/{found['uuid']}"
-    problem = json.dumps({"code": "group_absent", "detail": f"there is no room @{name}, or it is private"})
-    with urllib.error.HTTPError("", 404, "", http.client.HTTPMessage(), io.BytesIO(problem.encode())) as response:
-        raise Refused(response)
+    raise _refused(404, "group_absent", f"there is no room @{name}, or it is private")
 
 
 def _member_path(room: str, user: str) -> _Steps[str]:
@@ -404,6 +468,223 @@ def _own_member_path(client: _Client, room: str) -> _Steps[str]:
 
 def _reaction_path(message: int | list[Any], emoji: str) -> str:
     return f"{_path(message)}/reactions/{urllib.parse.quote(emoji, safe='')}"
+
+
+def _own_files() -> _Steps[OwnFiles]:
+    page = yield "GET", "/v1/files", None
+    rest = (yield from _all_pages("/v1/files", "files", page["next"])) if page["next"] else []
+    return {"files": page["files"] + rest, "used": page["used"], "quota": page["quota"], "max": page["max"]}
+
+
+def _opened(source: Source) -> contextlib.AbstractContextManager[IO[bytes]]:
+    """Closes only a file that it has opened itself."""
+    if isinstance(source, bytes):
+        return io.BytesIO(source)
+    if not isinstance(source, (str, os.PathLike)):
+        return contextlib.nullcontext(source)
+    if not stat.S_ISREG(os.stat(source).st_mode):
+        raise ValueError(f"{os.fspath(source)} is not a regular file")
+    return open(source, "rb")
+
+
+@contextlib.contextmanager
+def _replacing(path: str | os.PathLike[str]) -> Iterator[IO[bytes]]:
+    """Yields a temporary file, which replaces `path` if the block succeeds."""
+    temporary = os.path.join(os.path.dirname(path), f".herald-{uuid.uuid4().hex}.part")
+    try:
+        with open(temporary, "xb") as file:
+            yield file
+        os.replace(temporary, path)
+    finally:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(temporary)
+
+
+_BYTES = {"Content-Type": "application/octet-stream"}
+
+
+class _Transfer:
+    """What uploads and downloads share. The client's methods are steps here, so its class can be blocking or asynchronous."""
+
+    def __init__(self, client: Any, task: str, progress: Progress | None, timeout: float | None) -> None:
+        self.client, self.progress, self.timeout = client, progress, timeout
+        self.retries = _Retries(task)
+        self.advanced = time.monotonic()
+        self.seconds: float = client.timeout if timeout is None else min(client.timeout, timeout / 2)  # Of one attempt.
+
+    def advance(self, done: int, total: int) -> None:
+        self.retries.reset()
+        if self.progress:
+            self.progress(done, total)
+        self.advanced = time.monotonic()
+
+    def recover(self, fault: Refused | OSError) -> _Steps[None]:
+        """Waits before the next attempt. Raises the fault if there must be none."""
+        if (not fault.later or fault.code == "file_missing") if isinstance(fault, Refused) else _is_wrong_address(fault):
+            raise fault
+        delay = self.retries.delay(fault)
+        if self.timeout is not None and time.monotonic() + delay - self.advanced > self.timeout:
+            raise TimeoutError(f"the transfer has made no progress in time: {fault}") from fault
+        yield functools.partial(self.client._pause, delay)
+
+    def persist(self, attempt: Callable[[], _Steps[_T]]) -> _Steps[_T]:
+        while True:
+            try:
+                return (yield from attempt())
+            except (Refused, OSError) as fault:
+                yield from self.recover(fault)
+
+    def fetch(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None) -> _Steps[Any]:
+        return (yield functools.partial(self.client._fetch, method, path, body, self.seconds, headers))
+
+
+class _Upload(_Transfer):
+    """Sends a file in requests whose size follows the speed of the network. The server ignores bytes that it already has."""
+
+    def __init__(self, client: Any, file: IO[bytes], progress: Progress | None, timeout: float | None) -> None:
+        super().__init__(client, "upload", progress, timeout)
+        if isinstance(file, io.TextIOBase) or not file.seekable():
+            raise ValueError("upload() needs a binary file that is seekable; save a stream in a temporary file first")
+        self.file, self.start = file, file.tell()
+        self.size = file.seek(0, os.SEEK_END) - self.start
+        self.version = self.current_version()
+        self.piece, self.piece_max = _PIECE_FIRST, _PIECE_MAX
+        self.creation: tuple[bytes | None, dict[str, str]] | None = None  # The request that may have created the file.
+
+    def current_version(self) -> tuple[int, int] | None:
+        try:
+            status = os.fstat(self.file.fileno())
+        except (OSError, AttributeError):  # The file is not on a disk.
+            return None
+        return status.st_size, status.st_mtime_ns
+
+    def run(self, name: str, resumed: str | None) -> _Steps[StoredFile]:
+        file = None
+        try:
+            file = yield from (self.find(resumed) if resumed else self.create(name))
+            yield from self.send(file["id"], file["received"])
+            return {"id": file["id"], "name": file["name"], "size": file["size"]}
+        except GeneratorExit:
+            raise
+        except BaseException as fault:
+            if not (resumed and isinstance(fault, (Refused, OSError))) and (file or not isinstance(fault, Refused)):
+                yield from self.discard(file)
+            raise
+
+    def discard(self, file: Any) -> _Steps[None]:
+        """If this fails too, the server deletes the file after a day."""
+        self.seconds = _CLEANUP_S
+        with contextlib.suppress(Refused, OSError, Closed):
+            if not file and self.creation:  # Its key makes the repeated request return the ID.
+                file = yield from self.fetch("POST", "/v1/files", *self.creation)
+            if file:
+                yield from self.fetch("DELETE", _file_path(file["id"]))
+
+    def create(self, name: str) -> _Steps[Any]:
+        try:
+            features = (yield from self.persist(lambda: self.fetch("GET", "/v1/features")))["features"]
+        except Refused as refused:
+            if refused.status != 404:
+                raise
+            features = []
+        if "files" not in features:
+            remedy = "an admin must upgrade every node and set herald.files.size"
+            raise _refused(403, "uploads_off", f"this server does not accept files; {remedy}")
+        self.creation = creation = _body({"name": name, "size": self.size}), {"Idempotency-Key": uuid.uuid4().urn}
+        return (yield from self.persist(lambda: self.fetch("POST", "/v1/files", *creation)))
+
+    def find(self, id: str) -> _Steps[Any]:
+        file = next((one for one in (yield from self.persist(_own_files))["files"] if one["id"] == id), None)
+        if not file:
+            raise _refused(404, "file_absent", "the upload has expired or was deleted; start again")
+        if file["size"] != self.size:
+            raise ValueError(f"the upload has {file['size']} bytes, but the source has {self.size}")
+        return file
+
+    def read(self, offset: int) -> bytes:
+        self.file.seek(self.start + offset)
+        data = self.file.read(min(self.piece, self.size - offset))
+        if not data or self.current_version() != self.version:
+            raise ValueError("the file changed during the upload; wait until it is complete, or upload a copy")
+        return data
+
+    def resize(self, size: float) -> None:
+        self.piece = int(max(_PIECE_MIN, min(size, self.piece_max)))
+
+    def send(self, id: str, received: int) -> _Steps[None]:
+        asks = False  # After a restore, the server can have fewer bytes than it has confirmed. An empty request asks how many.
+        self.advance(received, self.size)
+        while received < self.size:
+            offset, data = (0, b"") if asks else (received, self.read(received))
+            began = time.monotonic()
+            try:
+                received = (yield from self.fetch("PUT", f"{_file_path(id)}?offset={offset}", data, _BYTES))["received"]
+            except (Refused, OSError) as fault:
+                if isinstance(fault, Refused) and fault.code == "offset_mismatch":
+                    asks = True
+                else:
+                    yield from self.slow_down(fault, len(data))
+                continue
+            if not asks:
+                self.resize(self.piece * min(4, min(_PIECE_S, self.seconds / 2) / max(time.monotonic() - began, 0.001)))
+            asks = False
+            self.advance(received, self.size)
+
+    def slow_down(self, fault: Refused | OSError, size: int) -> _Steps[None]:
+        status = fault.status if isinstance(fault, Refused) else None
+        if status == 413 and size > _PIECE_MIN:  # A proxy has a lower limit than the server.
+            self.piece_max = size // 2
+            self.resize(self.piece_max)
+            return
+        if status in (None, 408, 504):
+            self.resize(self.piece / 4)
+        yield from self.recover(fault)
+
+
+class _Download(_Transfer):
+    """Writes a file as it arrives, and asks for the rest after a lost connection."""
+
+    def __init__(self, client: Any, out: IO[bytes], progress: Progress | None, timeout: float | None) -> None:
+        super().__init__(client, "download", progress, timeout)
+        self.out, self.written, self.crc = out, 0, 0
+
+    def open(self, path: str) -> _Steps[Any]:
+        headers = {"Accept-Encoding": "identity"} | ({"Range": f"bytes={self.written}-"} if self.written else {})
+        response = yield functools.partial(self.client._open, "GET", path, None, self.seconds, headers)
+        if response.headers.get("Content-Type", "").startswith("text/html"):
+            response.close()
+            raise ConnectionError("the response is a web page; check the server's address, and any proxy in between")
+        return response
+
+    def run(self, path: str) -> _Steps[int]:
+        while True:
+            with contextlib.closing((yield from self.persist(lambda: self.open(path)))) as response:
+                fault = yield from self.copy(response)
+            if not fault:
+                break
+            yield from self.recover(fault)
+        # A server may notice that its copy is damaged only at the end, and then cuts the connection. A download that resumes at
+        # another node has a good end, but the damaged start.
+        if int(response.headers.get("Herald-Checksum", self.crc)) != self.crc:
+            raise _refused(503, "file_missing", "the downloaded data is damaged; try again")
+        return self.written
+
+    def copy(self, response: Any) -> _Steps[OSError | None]:
+        """Returns a failure of the network, and raises a failure of the output."""
+        position = self.written if response.status == 206 else 0  # A proxy may ignore the range.
+        total = position + int(response.headers.get("Content-Length", 0))
+        while True:
+            try:
+                data = yield functools.partial(self.client._receive, response)
+            except OSError as fault:
+                return fault
+            if not data:
+                return ConnectionError("the response is incomplete") if position < total else None
+            new, position = data[self.written - position:], position + len(data)
+            if new:
+                self.out.write(new)
+                self.written, self.crc = position, zlib.crc32(new, self.crc)
+                self.advance(position, total)
 
 
 class _Requests(_Client):
@@ -449,6 +730,46 @@ class _Requests(_Client):
 
     def unblock(self, user: str) -> _Steps[None]:
         yield "DELETE", f"/v1/blocks/{(yield from _user_uuid(user))}", None
+
+    def upload(self, source: Source, name: str | None = None, *, id: str | None = None, progress: Progress | None = None,
+               timeout: float | None = None) -> _Steps[StoredFile]:
+        """Uploads a file, which publish() can then attach to one message. The default name is the last part of the path.
+
+        Resumes after network failures and restarts, and raises TimeoutError after `timeout` seconds without progress. An upload
+        that fails or is cancelled, also by an exception in `progress`, deletes its file. `id` continues an upload of the same
+        bytes that an earlier process has left unfinished, and keeps it after Refused or OSError."""
+        with _opened(source) as file:
+            path = getattr(file, "name", None)
+            name = name or (os.path.basename(path) if isinstance(path, (str, os.PathLike)) else "")
+            if not name and not id:
+                raise ValueError("the file needs a name; pass the argument `name`")
+            return (yield from _Upload(self, file, progress, timeout).run(name, id))
+
+    def download(self, file: StoredFile | str, target: str | os.PathLike[str] | IO[bytes], *, progress: Progress | None = None,
+                 timeout: float | None = None) -> _Steps[int]:
+        """Writes a file to a binary file object, or to a path that is replaced once it is complete. Returns the size.
+
+        Resumes and times out like upload()."""
+        with _replacing(target) if isinstance(target, (str, os.PathLike)) else contextlib.nullcontext(target) as out:
+            return (yield from _Download(self, out, progress, timeout).run(_file_path(file)))
+
+    def files(self) -> _Steps[OwnFiles]:
+        """Lists the user's own files, largest first, with the bytes that they use."""
+        return _own_files()
+
+    def delete_file(self, file: StoredFile | str) -> _Steps[None]:
+        """Deletes one of the user's own files. Its message remains."""
+        yield "DELETE", _file_path(file), None
+
+    def set_avatar(self, user: str, image: Source) -> _Steps[None]:
+        """Sets a user's avatar to a PNG, JPEG, GIF or WebP image of at most 64 KiB."""
+        with _opened(image) as file:
+            data = file.read(_AVATAR_MAX_BYTES + 1)  # One more byte is enough for the server to refuse a larger image.
+        path = f"/v1/identities/{(yield from _user_uuid(user))}/avatar"
+        yield from _Transfer(self, "set an avatar", None, None).fetch("PUT", path, data, _BYTES)
+
+    def remove_avatar(self, user: str) -> _Steps[None]:
+        yield "DELETE", f"/v1/identities/{(yield from _user_uuid(user))}/avatar", None
 
     def create_room(self, name: str, *, private: bool = False, topic: str = "") -> _Steps[UserRoom]:
         """Creates a room, with the user as its moderator."""
@@ -501,10 +822,16 @@ def _blocking(method: Callable[Concatenate[Any, _P], _Steps[_T]]) -> Callable[Co
     """Turns a method of _Requests into a method of Herald."""
     @functools.wraps(method, assigned=("__name__", "__doc__"))
     def run(client: "Herald", /, *arguments: _P.args, **keywords: _P.kwargs) -> _T:
-        steps, response = method(client, *arguments, **keywords), None
+        steps = method(client, *arguments, **keywords)
         try:
+            step = next(steps)
             while True:
-                response = client.request(*steps.send(response))
+                try:
+                    response = step() if callable(step) else client.request(*step)
+                except BaseException as fault:
+                    step = steps.throw(fault)
+                else:
+                    step = steps.send(response)
         except StopIteration as end:
             result: _T = end.value
             return result
@@ -592,6 +919,14 @@ class _Closer:
         return result.result()
 
     @contextlib.contextmanager
+    def interrupting(self, answer: http.client.HTTPResponse) -> Iterator[None]:
+        """Ends a read of the response if close() is called before the end of the block."""
+        # Shutting down a duplicate of the socket wakes a thread that is blocked in a read.
+        with socket.fromfd(answer.fileno(), socket.AF_INET, socket.SOCK_STREAM) as duplicate:
+            with self.calling(lambda: duplicate.shutdown(socket.SHUT_RDWR)):
+                yield
+
+    @contextlib.contextmanager
     def calling(self, action: Callable[[], None]) -> Iterator[None]:
         """Calls `action` if close() is called before the end of the block."""
         with self._lock:
@@ -666,23 +1001,34 @@ class Herald(_Client):
         with self._open(method, path, body, seconds, more) as answer, _network_errors():
             return _json(answer.read())
 
+    def _receive(self, answer: http.client.HTTPResponse) -> bytes:
+        """Returns the next bytes of a response, or none at its end."""
+        if answer.isclosed():
+            return b""
+        with self._closer.interrupting(answer), _network_errors():
+            return answer.read1(_READ_BYTES)
+
+    def _pause(self, seconds: float) -> None:
+        self._closer.closed.wait(seconds)
+
     def request(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
         """Sends an API request and returns its JSON. Raises Refused for an error response, or OSError if there is no response."""
         return self._fetch(method, path, _body(body), self.timeout, headers)
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
-                key: str | None = None, timeout: float | None = None) -> Receipt:
+                key: str | None = None, timeout: float | None = None, files: Iterable[StoredFile | str] = ()) -> Receipt:
         """Publishes text or an activity: publicly, `to` a room (a group, "@general", "@NAME" or a UUID), or `with_` a user.
 
         Retries while the server is down or busy, and raises TimeoutError after `timeout` seconds. A room message is also retried
         if its response is lost. For a public message, a lost response raises OSError, and it may have been published.
-        `as_` publishes for that user, with a token that may act for them. With a `key`, it is safe to repeat the call."""
-        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout))
+        `as_` publishes for that user, with a token that may act for them. With a `key`, it is safe to repeat the call.
+        `files` attaches results of upload(), or their IDs, to a room message."""
+        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files))
 
     def reply(self, message: Message | Event, what: str | Activity, *, key: str | None = None,
-              timeout: float | None = None) -> Receipt:
+              timeout: float | None = None, files: Iterable[StoredFile | str] = ()) -> Receipt:
         """Answers a message where it was sent: in its room, in its direct conversation, or on the public stream."""
-        return self._publish(_Publication.reply(self, message, what, key, timeout))
+        return self._publish(_Publication.reply(self, message, what, key, timeout, files))
 
     def _publish(self, message: _Publication) -> Receipt:
         while True:
@@ -711,7 +1057,7 @@ class Herald(_Client):
             {"read": {"read", ...}}, {"changed": "rooms"}        a marker or the room list changed (not with `rooms=True`)
             {"presence": {"user", "online", ...}}                a member came online or went offline (only if in `events`)
             {"members": {"user", "joined", ...}}                 a user joined or left a room (only if in `events`)
-            {"updated": {"id", "reactions", "pinned", ...}}      a message's reactions or pin changed (only if in `events`)
+            {"updated": {"id", "reactions", "pinned", ...}}      a message's reactions, pin or files changed (only if in `events`)
             {"typing": {"author", ...}}                          a user is typing (only if in `events`)
         """
         return Subscription(self, _Feed(self, cursor, events, heartbeat, rooms, last=last, to=to, with_=with_))
@@ -730,13 +1076,11 @@ class Herald(_Client):
     def _read_connection(self, feed: _Feed, closer: _Closer) -> Iterator[Event | None]:
         with self._open("GET", feed.path(self._features() if feed.needs_features else ()), None, feed.silence) as answer:
             feed.connected(answer.headers.get_content_type())
-            # Shutting down a duplicate of the socket wakes a thread that is blocked in a read.
-            with socket.fromfd(answer.fileno(), socket.AF_INET, socket.SOCK_STREAM) as duplicate, _network_errors():
-                with closer.calling(lambda: duplicate.shutdown(socket.SHUT_RDWR)):
-                    for line in answer:
-                        if closer.closed.is_set():
-                            return
-                        yield feed.parse(line)
+            with closer.interrupting(answer), _network_errors():
+                for line in answer:
+                    if closer.closed.is_set():
+                        return
+                    yield feed.parse(line)
 
     def _features(self) -> list[str]:
         try:
@@ -814,6 +1158,12 @@ class Herald(_Client):
     blocks = _blocking(_Requests.blocks)
     block = _blocking(_Requests.block)
     unblock = _blocking(_Requests.unblock)
+    upload = _blocking(_Requests.upload)
+    download = _blocking(_Requests.download)
+    files = _blocking(_Requests.files)
+    delete_file = _blocking(_Requests.delete_file)
+    set_avatar = _blocking(_Requests.set_avatar)
+    remove_avatar = _blocking(_Requests.remove_avatar)
     create_room = _blocking(_Requests.create_room)
     list_rooms = _blocking(_Requests.list_rooms)
     get_room = _blocking(_Requests.get_room)

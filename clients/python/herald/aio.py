@@ -3,7 +3,9 @@
     async with AsyncHerald("http://127.0.0.1:3781", "carol", "her password") as herald:
         await herald.publish("Page 12, please.", to="7b")
         async for event in herald.subscribe(to="7b"):  # runs until it is closed or its task is cancelled
-            print(event)"""
+            print(event)
+
+upload() and download() read and write local files on the event loop, at most 1 MiB at a time."""
 
 import asyncio
 import contextlib
@@ -19,8 +21,8 @@ import weakref
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Iterator, Mapping
 from typing import Any, Concatenate, Literal, ParamSpec, TypeVar
 
-from . import (ANSWER_S, Activity, Closed, Event, Message, OptionalEvent, Page, Receipt, Refused, _activity, _body, _Client,
-               _Feed, _json, _lookup, _path, _Publication, _query, _Requests, _Steps, _TokenError)
+from . import (_READ_BYTES, ANSWER_S, Activity, Closed, Event, Message, OptionalEvent, Page, Receipt, Refused, StoredFile,
+               _activity, _body, _Client, _Feed, _json, _lookup, _path, _Publication, _query, _Requests, _Steps, _TokenError)
 
 try:
     import aiohttp
@@ -173,10 +175,18 @@ def _awaitable(method: Callable[Concatenate[Any, P], _Steps[T]],
     """Turns a method of _Requests into a method of AsyncHerald."""
     @functools.wraps(method, assigned=("__name__", "__doc__"))
     async def run(client: "AsyncHerald", /, *arguments: P.args, **keywords: P.kwargs) -> T:
-        steps, response = method(client, *arguments, **keywords), None
+        steps = method(client, *arguments, **keywords)
         try:
+            step = next(steps)
             while True:
-                response = await client.request(*steps.send(response))
+                try:
+                    response = await (client._tasks.run(step()) if callable(step) else client.request(*step))
+                except GeneratorExit:
+                    raise
+                except BaseException as fault:  # It includes the cancellation of the task, after which an upload cleans up.
+                    step = steps.throw(fault)
+                else:
+                    step = steps.send(response)
         except StopIteration as end:
             result: T = end.value
             return result
@@ -260,17 +270,25 @@ class AsyncHerald(_Client):
             with _network_errors():
                 return _json(await response.read())
 
+    async def _receive(self, response: aiohttp.ClientResponse) -> bytes:
+        with _network_errors():
+            return await response.content.read(_READ_BYTES)
+
+    async def _pause(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
     async def request(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
         return await self._tasks.run(self._fetch(method, path, _body(body), self.timeout, headers))
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
-                key: str | None = None, timeout: float | None = None) -> Coroutine[Any, Any, Receipt]:
+                key: str | None = None, timeout: float | None = None,
+                files: Iterable[StoredFile | str] = ()) -> Coroutine[Any, Any, Receipt]:
         """The content is fixed at the call. Messages to one room are published in the order in which their tasks start."""
-        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout))
+        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files))
 
     def reply(self, message: Message | Event, what: str | Activity, *, key: str | None = None,
-              timeout: float | None = None) -> Coroutine[Any, Any, Receipt]:
-        return self._publish(_Publication.reply(self, message, what, key, timeout))
+              timeout: float | None = None, files: Iterable[StoredFile | str] = ()) -> Coroutine[Any, Any, Receipt]:
+        return self._publish(_Publication.reply(self, message, what, key, timeout, files))
 
     async def _publish(self, message: _Publication) -> Receipt:
         return await self._tasks.run(self._publish_in_turn(message))
@@ -380,6 +398,12 @@ class AsyncHerald(_Client):
     blocks = _awaitable(_Requests.blocks)
     block = _awaitable(_Requests.block)
     unblock = _awaitable(_Requests.unblock)
+    upload = _awaitable(_Requests.upload)
+    download = _awaitable(_Requests.download)
+    files = _awaitable(_Requests.files)
+    delete_file = _awaitable(_Requests.delete_file)
+    set_avatar = _awaitable(_Requests.set_avatar)
+    remove_avatar = _awaitable(_Requests.remove_avatar)
     create_room = _awaitable(_Requests.create_room)
     list_rooms = _awaitable(_Requests.list_rooms)
     get_room = _awaitable(_Requests.get_room)
