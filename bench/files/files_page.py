@@ -21,17 +21,17 @@ OPENING = """\
 \\* Other processes used more than {quiet} cores. ‡ Failed runs are excluded.
 """
 ABOUT_DOWNLOADS = """\
-One client downloads a file of 100 MiB from the page cache for {seconds:g} s, and compares every byte. nginx serves the same file with
-Debian's settings, which include `sendfile`, and checks no permission. *CPU* covers all threads of the server.
+One client downloads a file of 100 MiB from the page cache for {seconds:g} s, and compares every byte. nginx serves the same file
+with Debian's settings, which include `sendfile`, and checks no permission. *CPU* covers all threads of the server.
 
-Herald verifies the file's checksum in a *first* download, which nginx does not do. A *repeated* download follows within five minutes,
-and skips that check."""
+Herald verifies the file's checksum in a *first* download, which nginx does not do. A *repeated* download follows within five
+minutes, and skips that check."""
 ABOUT_MEMORY = """\
 A new server receives one file, and sends it with and without TLS. The figures are its resident memory in MiB."""
 ABOUT_POSTING = """\
 One user posts {posts} room messages a second for {posting_seconds:g} s, while {uploaders} other users upload files as fast as the
-server accepts them. In the cluster, each node has one uploader, and `herald.files.rate` has its default. The delay runs from a message's
-scheduled time to its acknowledgement. A refused message fails the run."""
+server accepts them. In the cluster, each node has one uploader, and `herald.files.rate` has its default. The delay runs from
+a message's scheduled time to its acknowledgement. A refused message fails the run."""
 
 
 def download_ratios(figures: Figures, case: str) -> list[float]:
@@ -62,7 +62,8 @@ def page(results: dict[str, Any]) -> str:
     return "\n".join([
         OPENING.format(quiet=QUIET, **results),
         *section("Downloads compared with nginx",
-                 table(["", "Herald's CPU, ms/GiB", "nginx's CPU, ms/GiB", "Herald, MiB/s", "nginx, MiB/s", "CPU ratio"], downloads),
+                 table(["", "Herald's CPU, ms/GiB", "nginx's CPU, ms/GiB", "Herald, MiB/s", "nginx, MiB/s", "CPU ratio"],
+                       downloads),
                  ABOUT_DOWNLOADS.format(**results)),
         *section("Memory", table(["File", "Before", "Peak of the upload", "Peak with the downloads"], memory), ABOUT_MEMORY),
         *section("Posting during uploads",
@@ -75,6 +76,6 @@ def targets(results: dict[str, Any]) -> str:
     figures = Figures(results)
     checks = [*((f"CPU per byte, relative to nginx: {case}", download_ratios(figures, case), 1.5) for case in DOWNLOADS),
               ("Peak memory with 100 MiB, relative to 10 MiB", memory_ratios(figures), 1.1),
-              *((f"p99 of posting during uploads, relative to quiet: {case}", posting_ratios(figures, case), 5) for case in POSTING)]
+              *((f"p99 during uploads, relative to quiet: {case}", posting_ratios(figures, case), 5) for case in POSTING)]
     return "\n".join(verdicts([judged(title, statistics.median(ratios) if ratios else None, most=most)
                                for title, ratios, most in checks]))

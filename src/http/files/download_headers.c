@@ -48,10 +48,11 @@ int disposition_write(struct buf *out, bool is_inline, struct str name) {
 
 // A position may have any number of digits. A larger number than 64 bits can hold lies beyond every file.
 static bool parse_position(struct str text, uint64_t *position) {
+    if (text.len == 0) return false;
     for (size_t i = 0; i < text.len; i++)
         if (text.ptr[i] < '0' || text.ptr[i] > '9') return false;
-    if (text.len > 0 && !text_parse_u64(text, position)) *position = UINT64_MAX;
-    return text.len > 0;
+    if (!text_parse_u64(text, position)) *position = UINT64_MAX;
+    return true;
 }
 
 enum range_result range_parse(struct str value, uint64_t size, struct byte_range *range) {

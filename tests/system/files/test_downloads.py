@@ -169,8 +169,8 @@ def test_ranges_and_conditions(school):
         answer = x.download(file, Range=f"bytes={value}", If_Range=tag)
         assert (answer.status, answer.header("content-range")) == (206, f"bytes {first}-{end - 1}/{size}")
         assert answer.body == data[first:end]
-    for more in {"Range": "bytes=0-1,5-6"}, {"Range": "bytes=5-", "If_Range": '"1"'}, {"Range": "bytes=5-", "If_Range": f"W/{tag}"}:
-        answer = x.download(file, **more)
+    for value, condition in ("0-1,5-6", tag), ("5-", '"1"'), ("5-", f"W/{tag}"):
+        answer = x.download(file, Range=f"bytes={value}", If_Range=condition)
         assert (answer.status, answer.header("content-range")) == (200, None) and answer.body == data
     refusal = x.download(file, Range=f"bytes={size}-")
     assert (refusal.code, refusal.header("content-range")) == ("range_invalid", f"bytes */{size}")

@@ -23,8 +23,8 @@ def test_every_case_of_a_single_server_reaches_the_page(servers):
     runs = [{"case": case.name, "variant": variant, "system": system,
              "result": servers.measure(system, case.name, variant, 0.05) | {"disturbed": False}}
             for case in file_runs.CASES if case.name != "cluster" for system in case.systems for variant in case.variants]
-    results = {"runs": runs, "rounds": 1, "seconds": 1, "facts": {}, "packages": {}, "begun": "today", "uploaders": 3, "posts": 50,
-               "posting_factor": 4}
+    results = {"runs": runs, "rounds": 1, "seconds": 1, "facts": {}, "packages": {}, "begun": "today", "uploaders": 3,
+               "posts": 50, "posting_factor": 4}
     assert runs[-1]["result"]["mib_per_second"] > 0
     assert files_page.page(results).count("| **") == 5
     assert files_page.targets(results).count("not measured") == 1
