@@ -106,6 +106,7 @@ static void drained(void *context) {
 static void begin_drain(struct daemon *daemon) {
     backup_schedule_stop(daemon->backups);
     daemon->draining = 2;
+    proposer_lift_rates(daemon->proposer);
     http_server_drain(daemon->http, drained, daemon);
     ldap_server_drain(daemon->ldap);
     desk_stop(daemon->on.desk);

@@ -175,7 +175,8 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
     bool ready = replica_ready(&proposer->replica);
     pthread_mutex_lock(&proposer->mutex);
     struct propose_queue *queue = &proposer->queue;
-    queue_set_rates(queue, proposer->replica.message_rate, proposer->replica.upload_rate);
+    if (!proposer->lifts_rates)
+        queue_set_rates(queue, proposer->replica.message_rate, proposer->replica.upload_rate);
     again_us = earlier(again_us, queue_throttled_until(queue, now_us()));
     again_us = earlier(again_us, marker_queue_due(&proposer->markers));
     if (ready)
@@ -184,7 +185,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
         wait_for(proposer, queue_length(queue) > 0 ? UINT64_MAX : 1,
                  earlier(again_us, queue_next_expiry(queue, REPLICA_FATE_MS * 1000)));
     struct turn turn = {.closing = proposer->closing};
-    if (turn.closing) queue_set_rates(queue, 0, 0);
+    if (turn.closing || proposer->lifts_rates) queue_set_rates(queue, 0, 0);
     if (turn.closing || marker_queue_due(&proposer->markers) <= now_us())
         marker_queue_release(&proposer->markers, queue, now_us());
     if (ready) {
@@ -553,6 +554,11 @@ bool proposer_mark_read(struct proposer *proposer, const struct read_marker *mar
     pthread_mutex_unlock(&proposer->mutex);
     if (first) proposer_news(proposer);
     return added;
+}
+
+void proposer_lift_rates(struct proposer *proposer) {
+    atomic_store(&proposer->lifts_rates, true);
+    proposer_news(proposer);
 }
 
 void proposer_close(struct proposer *proposer) {

@@ -75,6 +75,8 @@ bool proposer_is_current(struct proposer *proposer); // it has been as far as th
 
 struct cache *proposer_cache(const struct proposer *proposer);      // what was given to proposer_open
 void propose(struct proposer *proposer, struct proposal *proposal); // any thread
+// Ends the rate limits, so that a server that is stopping need not wait for them. Any thread may call this.
+void proposer_lift_rates(struct proposer *proposer);
 // Commits and answers what was proposed, checkpoints, joins the thread, closes the store. NULL is fine. In a cluster
 // it waits no longer than two seconds for the others: then outcomes are not known.
 // The answers lie in their homes afterwards: drain them. All watches must have been closed.

@@ -41,6 +41,7 @@ struct proposer {
     char older[PROPOSER_WHY]; // names the node that limits `level`; empty if there is none or it is unknown
     bool closing, news;
     atomic_bool congested;     // a copy of queue_is_congested
+    atomic_bool lifts_rates;   // see proposer_lift_rates
     atomic_bool holds_private; // see proposer_hold_private
     _Atomic uint8_t level;
     _Atomic bool knows_level;

@@ -11,8 +11,9 @@
 // are changing anywhere in the cluster, every node therefore puts only QUEUE_YIELD_BYTES of messages in a batch.
 //
 // A chunk costs its batch a second sync. It therefore gets a batch of its own when nothing else waits, and joins other
-// proposals only after QUEUE_UPLOAD_PATIENCE batches have overtaken it. Uploads are served in rounds, in which every
-// uploader has one turn. "Chunk" stands for any proposal of that queue, including a new file's description.
+// proposals only after QUEUE_UPLOAD_PATIENCE batches have overtaken it. A batch has one chunk even on a single server,
+// because the next message waits for that batch. Uploads are served in rounds, in which every uploader has one turn.
+// "Chunk" stands for any proposal of that queue, including a new file's description and an avatar.
 //
 // The first two queues and each uploader's chunks are first in, first out. This module does no I/O and takes no lock.
 // Times are in microseconds.
