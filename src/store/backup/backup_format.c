@@ -73,7 +73,8 @@ void backup_seal_add(struct backup_seal *seal, struct str bytes) {
 
 void backup_seal_end(struct backup_seal *seal, char trailer[BACKUP_SEAL_SIZE]) {
     if (seal->len > 0) digest_block(seal);
-    memcpy(trailer, STR(SEAL_MARK).ptr, BACKUP_MARK_SIZE);
+    const struct str mark = STR(SEAL_MARK);
+    memcpy(trailer, mark.ptr, mark.len);
     memcpy(trailer + BACKUP_MARK_SIZE, seal->digest.bytes, sizeof seal->digest.bytes);
 }
 

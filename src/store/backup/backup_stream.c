@@ -210,10 +210,11 @@ static ssize_t read_contents(struct backup_stream *stream, char *bytes) {
 }
 
 static ssize_t read_piece(struct backup_stream *stream, char *bytes, struct err *err) {
+    const struct str mark = STR(BACKUP_FILES_MARK);
     switch (stream->part) {
     case PART_DATABASE: return read_database(stream, bytes, err);
     case PART_MARK:
-        memcpy(bytes, STR(BACKUP_FILES_MARK).ptr, BACKUP_MARK_SIZE);
+        memcpy(bytes, mark.ptr, mark.len);
         stream->part = PART_RECORD;
         return BACKUP_MARK_SIZE;
     case PART_RECORD: return read_record(stream, bytes, err);

@@ -236,7 +236,7 @@ static void only_files_that_the_database_describes_are_restored(void **state) {
     contents[0] ^= 1;
     record.crc = file_crc_add(0, (struct str){contents, (size_t)record.size});
     backup_record_encode(&record, bytes.data + first);
-    memcpy(contents + record.size, STR("../../state.db\0\0").ptr, 16);
+    (void)snprintf(contents + record.size, sizeof record.id, "../../state.db");
     seal_again(&bytes);
     assert_int_equal(atomic_file_write(path, 0600, buf_str(&bytes), NULL), 0);
     restore(2, 2);
