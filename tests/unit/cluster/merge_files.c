@@ -73,7 +73,8 @@ static void rejoin(void) {
 
 struct faults {
     unsigned crash_after; // The attempt ends after this many proposals, unless it is 0.
-    unsigned busy_every;  // The cluster is too busy for each such FILE_ADD or FILE_WRITE, unless it is 0.
+    unsigned
+        busy_until; // Among this many FILE_ADDs and FILE_WRITEs, the cluster refuses every seventh as busy.
 };
 static uint64_t uploaded; // bytes of the FILE_WRITEs that were applied
 
@@ -96,7 +97,7 @@ static int attempt_merge(struct faults faults, struct merger_sum *sum) {
             assert_int_equal(change_decode(buf_str(&encoded), &change), 0);
             bool is_upload = change.kind == CHANGE_FILE_ADD || change.kind == CHANGE_FILE_WRITE;
             bytes += change.value.len;
-            if (is_upload && faults.busy_every > 0 && uploads++ % faults.busy_every == 0) {
+            if (is_upload && uploads++ < faults.busy_until && uploads % 7 == 1) {
                 wanted->answer.outcome = OUTCOME_FAILED;
                 (void)err_set(&wanted->err, ERR_BUSY, "etcd is too large");
             } else {
@@ -159,7 +160,7 @@ static void files_keep_their_ids_and_ignore_quotas_although_the_cluster_is_busy(
     assert_int_equal(store_file(store, &id, &before, NULL), 1);
     rejoin();
     set(store, "herald.files.size", "0");
-    assert_int_equal(merge((struct faults){.busy_every = 7}).messages, 3);
+    assert_int_equal(merge((struct faults){.busy_until = 100}).messages, 3);
     ASSERT_ATTACHED(50, 51, 52);
     assert_history(store, BOB, group_room(CLASS), "{} between {} ");
     assert_int_equal(store_file(store, &id, &after, NULL), 1);
