@@ -45,7 +45,9 @@ static struct delivery *create_delivery(struct broadcast *broadcast, bool annota
     if (event.room_name.len == 0 &&
         room_event_set_room(&event, feed->seats.store, &broadcast->room, name, NULL) != 0)
         return NULL;
-    struct delivery *delivery = delivery_create(&event, annotated, feed->seats.store, NULL);
+    struct delivery *delivery = annotated || feed->has_files
+                                    ? delivery_create(&event, annotated, feed->seats.store, NULL)
+                                    : delivery_new(&event);
     if (delivery == NULL) return NULL;
     delivery->public_first = feed->public_head;
     delivery->total = &feed->queued;
@@ -70,7 +72,7 @@ static void offer(struct broadcast *broadcast, struct room_subscription *subscri
         (kind == ROOM_EVENT_UPDATED && !wants_updates) ||
         (kind == ROOM_EVENT_TYPING && !wants_typing(subscription, broadcast)))
         return;
-    // A new message needs no lookup. If it has a reaction already, its update notice follows.
+    // A new message needs no lookup of reactions. If it has one already, its update notice follows.
     bool annotated = wants_updates && (kind == ROOM_EVENT_UPDATED || kind == ROOM_EVENT_EDITED);
     struct delivery **delivery = annotated ? &broadcast->annotated : &broadcast->plain;
     if (*delivery == NULL) *delivery = create_delivery(broadcast, annotated);
@@ -223,6 +225,7 @@ static int read_snapshot(struct room_feed *feed, struct err *err) {
     struct store *store = feed->seats.store;
     struct history_state history;
     if (store_history_state(store, &history, err) != 0) return -1;
+    feed->has_files = history.files > 0;
     feed->public_head = reel_head(feed->listeners->reel);
     if (feed->generation != feed->seats.generation || history.last_id < feed->id) {
         for (struct room_subscription *each = feed->all; each != NULL; each = each->next_all)

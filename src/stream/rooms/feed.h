@@ -35,10 +35,11 @@ struct room_feed {
     // How far the database has been read:
     uint64_t commits, read_told; // proposer_commits and `told` at the last read
     uint64_t generation, id, markers, changes;
-    bool general;  // herald.general is on.
-    bool backlog;  // The last read stopped before the end.
-    bool full;     // A queue should be sent before it grows further.
-    size_t queued; // bytes of the feed's deliveries that are still referenced
+    bool general;   // herald.general is on.
+    bool has_files; // The server had a file at the last read.
+    bool backlog;   // The last read stopped before the end.
+    bool full;      // A queue should be sent before it grows further.
+    size_t queued;  // bytes of the feed's deliveries that are still referenced
     reel_pos public_head;
     // How far the live ring buffer has been read:
     reel_pos live_position;
