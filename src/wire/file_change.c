@@ -35,6 +35,7 @@ void file_change_code(struct coder *coder, struct change *change) {
         code_value(coder, &change->value, FILE_HEADER_SIZE);
         coder_require(coder,
                       coder->status != 0 || file_header_decode(change->value, &(struct file_header){0}));
+        change->message.restricted = code_flag(coder, change->message.restricted);
     } else if (change->kind == CHANGE_FILE_WRITE) {
         change->file_offset = code_natural(coder, change->file_offset, 8);
         code_value(coder, &change->value, FILE_CHUNK_MAX);

@@ -5,8 +5,9 @@
 // credential version or 0. The outcome is CREDENTIAL if that account is disabled, deleted or has another version. A
 // change with `machine` comes from a merge: its uploader need not exist, and no limit or quota applies.
 //
-//   FILE_ADD     value (see file_header_encode). Reserves the file's size. It may have a `request` with an idempotency
-//                key. answer.account.uuid is the file's ID, which for a repeated request is that of the first one.
+//   FILE_ADD     value (see file_header_encode), message.restricted. Reserves the file's size. It may have a `request`
+//                with an idempotency key. answer.account.uuid is the file's ID, which for a repeated request is that of
+//                the first one.
 //                  REPEATED  The uploader has a file with this ID. TAKEN: another account has.
 //                  FULL      A limit of store/files/files.h is reached, or with answer.over_quota a quota.
 //                            answer.refusal names it.

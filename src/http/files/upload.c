@@ -45,6 +45,7 @@ static struct change *begin_change(struct call *call, enum change_kind kind) {
     change->uuid = call->target;
     change->member = call->account.uuid;
     change->credential = call->account.credential_version;
+    change->message.restricted = kind != CHANGE_FILE_WRITE && file_call_is_restricted(call);
     return change;
 }
 
@@ -292,7 +293,6 @@ bool file_prepare_delete(struct call *call) {
     struct change *change = file_read_id(call) ? begin_change(call, CHANGE_FILE_DELETE) : NULL;
     if (change == NULL) return false;
     change->message.now_us = (uint64_t)clock_wall_us();
-    change->message.restricted = file_call_is_restricted(call);
     return true;
 }
 

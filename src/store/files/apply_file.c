@@ -26,6 +26,7 @@ int file_insert(struct store *store, const struct stored_file *file, struct err 
     row_put_natural(&row, file->size);
     row_put_number(&row, file->role);
     row_put_number(&row, file->created_ms);
+    row_put_number(&row, file->confidential);
     // A merge can bring back an ID whose bytes still wait to be unlinked.
     if (row_run(&row, err) != 0 || store_run_with_id(store, STATEMENT_DELETED_FILE_DROP, &file->id, err) != 0)
         return -1;
@@ -133,8 +134,11 @@ enum outcome apply_file_add(struct store *store, const struct change *change, st
         return uuid_equal(&file.uploader, &change->member) ? OUTCOME_REPEATED : OUTCOME_TAKEN;
     }
     (void)file_header_decode(change->value, &header); // The encoding of the change guarantees it.
-    file = (struct stored_file){
-        .id = change->uuid, .uploader = change->member, .size = header.size, .created_ms = change->at_ms};
+    file = (struct stored_file){.id = change->uuid,
+                                .uploader = change->member,
+                                .size = header.size,
+                                .created_ms = change->at_ms,
+                                .confidential = !change->message.restricted};
     (void)str_copy(header.name, file.name, sizeof file.name);
     if (!change->machine) outcome = permit_upload(store, &file, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;

@@ -47,6 +47,7 @@ int store_readable_file(struct store *store, const struct uuid *reader, bool res
     int found = store_file(store, id, file, err);
     if (found == 1) found = room_user_find(store, reader, 0, &user, err);
     if (found != 1) return found;
+    if (restricted && file->confidential) return 0;
     if (file->role != FILE_ATTACHED)
         return file->role == FILE_UNATTACHED && uuid_equal(&file->uploader, reader);
     return message_find_readable(store, &user, restricted, file->message, &message, err);

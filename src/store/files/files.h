@@ -29,7 +29,9 @@ struct stored_file {
     enum file_role role;
     uint64_t message; // The ID of the message to which the file is attached, or 0.
     int64_t created_ms;
-    bool confidential; // The message is in a direct room or a private user room.
+    // The message is in a direct room or a private user room. An unattached file may be meant for one, so it is
+    // confidential unless restricted credentials have uploaded it.
+    bool confidential;
 };
 typedef bool file_callback(const struct stored_file *file, void *context);
 

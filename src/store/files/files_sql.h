@@ -2,7 +2,8 @@
 #pragma once
 
 // `role` is an enum file_role, and `place` orders the files of a message. `since_ms` is the elapsed time from which
-// the file ages. It is NULL until the next tick, because that tick also adds the time before the upload.
+// the file ages. It is NULL until the next tick, because that tick also adds the time before the upload. `confidential`
+// applies only while the file is unattached.
 //
 // `deleted_files` is local to a node. It names the files whose bytes have yet to be unlinked.
 #define FILES_MIGRATION                                                                                      \
@@ -14,6 +15,7 @@
     "  received INTEGER NOT NULL DEFAULT 0,"                                                                 \
     "  crc INTEGER NOT NULL DEFAULT 0,"                                                                      \
     "  role INTEGER NOT NULL,"                                                                               \
+    "  confidential INTEGER NOT NULL DEFAULT 1,"                                                             \
     "  message INTEGER,"                                                                                     \
     "  place INTEGER,"                                                                                       \
     "  created_ms INTEGER NOT NULL,"                                                                         \
@@ -37,9 +39,11 @@
     "SELECT * FROM files ORDER BY id", "SELECT * FROM file_usage ORDER BY uploader",                         \
         "SELECT files, file_bytes FROM history"
 
+// The messages of a deleted room await their removal, so a room counts as confidential unless it is known not to be.
 #define FILE_IS_CONFIDENTIAL                                                                                 \
-    "EXISTS (SELECT 1 FROM messages m WHERE m.id = f.message AND (m.room < 0 OR "                            \
-    "EXISTS (SELECT 1 FROM user_rooms u WHERE u.id = m.room AND u.private_since > 0)))"
+    "iif(f.role = 0, f.confidential, EXISTS (SELECT 1 FROM messages m WHERE m.id = f.message "               \
+    "AND m.room <> 0 AND NOT EXISTS (SELECT 1 FROM groups g WHERE g.created = m.room) "                      \
+    "AND NOT EXISTS (SELECT 1 FROM user_rooms u WHERE u.id = m.room AND u.private_since = 0)))"
 #define FILE_COLUMNS                                                                                         \
     "f.id, f.uploader, f.name, f.size, f.received, f.crc, f.role, f.message, "                               \
     "f.created_ms, " FILE_IS_CONFIDENTIAL " "
@@ -62,7 +66,8 @@
     X(FILE_EXPIRED, false, FILE_SELECT "WHERE role = ?1 AND since_ms <= ?2 ORDER BY since_ms, id LIMIT 1")   \
     X(FILES_START_AGEING, false, "UPDATE files SET since_ms = ?2 WHERE role = ?1 AND since_ms IS NULL")      \
     X(FILE_ADD, false,                                                                                       \
-      "INSERT INTO files (id, uploader, name, size, role, created_ms) VALUES (?1, ?2, ?3, ?4, ?5, ?6)")      \
+      "INSERT INTO files (id, uploader, name, size, role, created_ms, confidential) "                        \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")                                                                 \
     X(FILE_ADVANCE, false, "UPDATE files SET received = ?2, crc = ?3 WHERE id = ?1")                         \
     X(FILE_ATTACH, false,                                                                                    \
       "UPDATE files SET role = 1, message = ?3, place = ?4, since_ms = NULL "                                \

@@ -123,9 +123,12 @@ def test_a_token_without_direct_messages_reaches_neither_their_files_nor_those_o
     backend = control(school.server, command="token_add", label="app", act_for="7b")["token"]
     app = Files(school.server, school["x"], token=access_token(school, "x", backend))
     own = app.upload(b"own")
+    assert app.download(own).body == x.download(own).body == b"own"
     app.attach("to=7b", own)
     for room in "with=y", UserRoom.create(school, "x", "plot", private=True).to:
         file = x.upload(b"secret")
+        assert app.download(file).code == app.put(file, 0, b"").code == app.delete(file).code == "file_absent"
+        assert app.ids() == [own]
         assert app.post(room, file).status in (403, 404)
         x.attach(room, file)
         assert app.put(file, 0, b"").code == app.delete(file).code == "file_absent"

@@ -333,9 +333,9 @@ const struct kind_sample kind_samples[] = {
      "00000000000000000000430000000000000000000000000000000000020000007b7d"},
     {12, CHANGE_QUEUE_FILES, AUDIENCE_NO_EVENT,
      {.kind = CHANGE_FILE_ADD, .at_ms = 1, .uuid = {{0x21}}, .member = {{0x28}}, .credential = 0x13,
-      .value = BYTES("\5\0\0\0\0\0\0\0a")},
+      .value = BYTES("\5\0\0\0\0\0\0\0a"), .message.restricted = true},
      "0350000100000000000000002100000000000000000000000000000028000000000000000000000000000000130000000000"
-     "000009000000050000000000000061"},
+     "00000900000005000000000000006101"},
     {12, CHANGE_QUEUE_FILES, AUDIENCE_NO_EVENT,
      {.kind = CHANGE_FILE_WRITE, .at_ms = 1, .uuid = {{0x21}}, .member = {{0x28}}, .credential = 0x13,
       .file_offset = 0x51, .value = BYTES("a")},

@@ -1,5 +1,6 @@
 // Files in the database: uploads, quotas, attachments, readers, and every way in which a file is removed.
 #include "file_changes.h"
+#include "user_room_changes.h"
 
 #include "base/atomic_file.h"
 
@@ -168,6 +169,32 @@ static void exactly_the_readers_of_a_message_read_its_files(void **state) {
     assert_int_equal(can_read(store, BOB, SECOND, false), 0);
 }
 
+static void restricted_credentials_reach_only_the_unattached_files_that_they_uploaded(void **state) {
+    struct store *store = store_of(state);
+    struct change own = announcing(ANN, FIRST, 0), deletion = file_change(CHANGE_FILE_DELETE, ANN, SECOND);
+    own.message.restricted = deletion.message.restricted = true;
+    done(store, own);
+    upload(store, ANN, SECOND, "draft");
+    assert_true(can_read(store, ANN, FIRST, true) == 1 && can_read(store, ANN, SECOND, true) == 0);
+    expect(store, deletion, OUTCOME_ABSENT);
+    done(store, attaching(ANN, direct_room(BOB), FIRST, ""));
+    done(store, attaching(ANN, general_room(), SECOND, ""));
+    assert_true(can_read(store, ANN, FIRST, true) == 0 && can_read(store, ANN, SECOND, true) == 1);
+}
+
+static void the_files_of_a_deleted_private_room_stay_confidential_until_their_removal(void **state) {
+    enum { PLOT = 500 };
+    struct store *store = store_of(state);
+    struct stored_file file;
+    struct uuid id = uuid_of(FIRST);
+    done(store, creating_room(ANN, PLOT, "plot", true));
+    flood(store, ANN, group_room(PLOT), "x", 1100); // more than one change removes
+    share(store, ANN, group_room(PLOT), FIRST);
+    done(store, about_member(CHANGE_USER_ROOM_DELETE, 0, PLOT, 0));
+    assert_int_equal(store_file(store, &id, &file, NULL), 1);
+    assert_true(file.confidential);
+}
+
 static void deleting_a_file_announces_its_message(void **state) {
     struct store *store = store_of(state);
     uint64_t id = share(store, ANN, direct_room(BOB), FIRST);
@@ -283,6 +310,8 @@ int main(void) {
         CHAT_TEST(an_upgraded_database_refuses_uploads_until_an_admin_sets_a_size),
         CHAT_TEST(the_uploader_attaches_a_complete_file_once),
         CHAT_TEST(exactly_the_readers_of_a_message_read_its_files),
+        CHAT_TEST(restricted_credentials_reach_only_the_unattached_files_that_they_uploaded),
+        CHAT_TEST(the_files_of_a_deleted_private_room_stay_confidential_until_their_removal),
         CHAT_TEST(deleting_a_file_announces_its_message),
         CHAT_TEST(an_admin_deletes_the_files_of_an_uploader_in_bounded_steps),
         CHAT_TEST(every_way_of_deleting_a_message_deletes_its_files),
