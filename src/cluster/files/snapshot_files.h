@@ -16,7 +16,7 @@ struct snapshot_files {
     const char *directory;    // the data directory
     const char *snapshot;     // the path of a snapshot that has passed store_image_check
     struct file_peers *peers; // The snapshot's sender comes first.
-    // The old database is an earlier state of the snapshot. Otherwise the files that only it names are kept.
+    // The old database is an earlier state of the snapshot. Otherwise it may have files that the cluster never had.
     bool continues;
     bool (*is_stopping)(void *context);
     void *context;

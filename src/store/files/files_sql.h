@@ -81,6 +81,7 @@
       "INSERT INTO file_usage (uploader, count, bytes) VALUES (?1, ?2, ?3) "                                 \
       "ON CONFLICT (uploader) DO UPDATE SET count = count + ?2, bytes = bytes + ?3")                         \
     X(FILE_USAGE_DROP, false, "DELETE FROM file_usage WHERE uploader = ?1 AND count = 0")                    \
+    X(FILE_MESSAGE_TIME, true, "SELECT at_ms FROM messages WHERE id = ?1")                                   \
     X(DELETED_FILES, true, "SELECT id FROM deleted_files WHERE id > ?1 ORDER BY id LIMIT ?2")                \
     X(FILE_IS_KNOWN, true,                                                                                   \
       "SELECT 1 FROM files WHERE id = ?1 UNION ALL SELECT 1 FROM deleted_files WHERE id = ?1")               \

@@ -47,17 +47,33 @@ static int add_pending(struct store *snapshot, struct store *local, struct err *
     return 0;
 }
 
-static int add_named(struct store *snapshot, struct store *local, struct err *err) {
+// Returns false if the database lacks the message. A deleted message keeps its row.
+static bool find_time(struct store *store, uint64_t message, int64_t *at_ms) {
+    struct row row = row_begin(store, STATEMENT_FILE_MESSAGE_TIME);
+    row_put_natural(&row, message);
+    return row_take_number(&row, at_ms, NULL) == 1;
+}
+
+// A database that has the file's message has had the file too.
+static bool has_message_of(struct store *snapshot, struct store *local, const struct stored_file *file) {
+    int64_t here_ms, there_ms;
+    return file->role == FILE_ATTACHED && find_time(snapshot, file->message, &there_ms) &&
+           find_time(local, file->message, &here_ms) && here_ms == there_ms;
+}
+
+static int add_named(struct store *snapshot, struct store *local, bool continues, struct err *err) {
     struct stored_file file = {0};
     while (store_next_file(local, &file, NULL) == 1)
-        if (delete_unless_named(snapshot, &file.id, err) != 0) return -1;
+        if ((continues || has_message_of(snapshot, local, &file)) &&
+            delete_unless_named(snapshot, &file.id, err) != 0)
+            return -1;
     return 0;
 }
 
 int snapshot_rows_add_deletions(struct store *snapshot, struct store *local, bool continues,
                                 struct err *err) {
     if (store_exec(snapshot, "BEGIN", err) != 0 || add_pending(snapshot, local, err) != 0 ||
-        (continues && add_named(snapshot, local, err) != 0))
+        add_named(snapshot, local, continues, err) != 0)
         return -1;
     return store_exec(snapshot, "COMMIT", err);
 }

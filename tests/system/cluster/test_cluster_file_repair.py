@@ -15,6 +15,7 @@ from herald_harness.file_folder import await_files, await_missing, count_missing
 from herald_harness.files import CHUNK, PUT_MAX, Files, contents, path_on_disk
 from herald_harness.places import Volume
 from herald_harness.replicas import compact_log
+from herald_harness.room_requests import path_of
 from herald_harness.rooms import School
 
 pytestmark = [needs_etcd, pytest.mark.long]
@@ -228,6 +229,8 @@ def test_after_a_recovery_a_node_takes_the_new_files_and_keeps_its_own(start, tm
     """Each side finishes the same upload with other bytes."""
     site = Site(start, tmp_path, 3)
     site.upload(CHUNK)
+    deleted = site.upload(CHUNK)
+    message = site.ann().post("to=team", deleted).json["name"]
     prefix, ends = contents(CHUNK), [contents(CHUNK, 1), contents(CHUNK, 2)]
     contested, longer = site.ann().begin(2 * CHUNK), site.ann().begin(2 * CHUNK)
     for file in contested, longer:
@@ -236,18 +239,21 @@ def test_after_a_recovery_a_node_takes_the_new_files_and_keeps_its_own(start, tm
     for file in contested, longer:
         site.ann(1).write(file, CHUNK, ends[1])
     abandoned = site.ann(1).upload(b"only in the old cluster")
+    site.ann(1).attach("to=team", abandoned)
     site.kill(1)
     site.kill(2)
     site.back(0)
     recover(site, 0)
     site.ann().write(contested, CHUNK, ends[0])
+    assert site.ann().request("DELETE", path_of(message)).status == 204
+    del site.files[deleted]
     site.upload(CHUNK)
 
     node = site.back(1)
     eventually(lambda: site.status(node)["id"] == site.status()["id"] and site.is_ready(node), node.log_text, 60)
     saved = node.wait_log(msg="kept the differing local copy of a file under a new ID").fields["new_id"]
-    assert files_of(node) == site.files | {contested: prefix + ends[0], saved: prefix + ends[1], longer: prefix + ends[1],
-                                           abandoned: b"only in the old cluster"}
+    await_files(node, site.files | {contested: prefix + ends[0], saved: prefix + ends[1], longer: prefix + ends[1],
+                                    abandoned: b"only in the old cluster"})
     assert node.wait_log("does not name").fields["files"] == "2" and count_missing(node) == 0
 
 
