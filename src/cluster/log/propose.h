@@ -104,9 +104,6 @@ bool proposer_public_stream(struct proposer *proposer);
 // Advances a read marker without reporting the result. Returns false if the marker cannot be accepted now. Like
 // a proposed READ change, it waits for up to a second (marker_queue.h). Any thread may call this.
 bool proposer_mark_read(struct proposer *proposer, const struct read_marker *marker);
-// Reports how many bytes the replicated log occupies (propose_space.h). Any thread may call this.
-void proposer_note_log_size(struct proposer *proposer, uint64_t bytes);
-uint64_t proposer_log_size(struct proposer *proposer); // Returns that size. Any thread may call this.
 // Reports the latest wall clock time among the other online nodes, or 0 (propose_ids.h). Any thread may call this.
 void proposer_note_time(struct proposer *proposer, uint64_t wall_ms);
 // Returns a number that grows with every commit and installed snapshot, before watchers and proposals learn of

@@ -12,6 +12,10 @@
 #define SPACE_UPLOAD_LOG_BYTES (256u << 20)
 #define SPACE_LOG_BYTES        (384u << 20)
 
+// Reports how many bytes the replicated log occupies. Any thread may call this.
+void proposer_note_log_size(struct proposer *proposer, uint64_t bytes);
+uint64_t proposer_log_size(struct proposer *proposer); // Returns that size. Any thread may call this.
+
 // If space is short, removes the proposals that would store a message body from the list *batch, and returns
 // them with *why set to the cause and its remedy. Otherwise returns NULL. `log_bytes` is the size of the
 // replicated log, or 0 on a single server. Call it on the storage thread, outside a transaction.

@@ -72,7 +72,11 @@ enum step_result file_refuse_change(struct call *call) {
     else if (failed && proposal->err.code == ERR_LIMIT)
         call_problem(call, PROBLEM_STORAGE_FULL, proposal->err.text, NULL);
     else if (failed && proposal->err.code == ERR_BUSY)
-        call_problem(call, PROBLEM_BUSY, proposal->err.text, NULL);
+        call_problem(call, PROBLEM_BUSY,
+                     proposal->err.text[0] != '\0'
+                         ? proposal->err.text
+                         : "the other nodes did not respond in time; repeat the request",
+                     NULL);
     else if (answer->outcome == OUTCOME_UNKNOWN)
         call_problem(call, PROBLEM_UNKNOWN,
                      "the change may have been applied; it is safe to repeat the request", NULL);

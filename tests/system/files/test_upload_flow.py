@@ -132,12 +132,12 @@ def test_an_online_node_that_is_short_of_space_stops_uploads_everywhere(start, t
     cluster.await_ready()
     school = School(node, TEAM)
     ann = Files(node, school["ann"])
-    file = ann.begin(2 * CHUNK)
+    file, probe = ann.begin(2 * CHUNK), ann.begin(CHUNK)
     assert ann.create(100 * MIB).status == 201
     assert is_full(ann.create(100 * MIB), "node s2")
 
     leave_for_files(disk.inside(small), -MIB)
-    eventually(lambda: is_full(ann.create(0), "node s2"), "the other node learns of the shortage")
+    eventually(lambda: is_full(ann.put(probe, stored(node, probe), b"x"), "node s2"), "the other node learns of the shortage")
     for server in (node, small):
         assert is_full(ann.at(server).put(file, 0, bytes(CHUNK)), "node s2")
         chat(server, ann.person)
@@ -208,7 +208,8 @@ def test_an_upload_gets_503_without_quorum_and_continues_afterwards(cluster):
     cluster.kill(1)
     cluster.kill(2)
     with ThreadPoolExecutor() as pool:
-        assert [answer.status for answer in pool.map(lambda file: ann.put(file, 0, data), files)] == [503] * 3
+        for answer in pool.map(lambda file: ann.put(file, 0, data), files):
+            assert answer.status == 503 and answer.json["detail"]
     other = cluster.back(1)
     for file in files:
         assert ann.at(other).write(file, 0, data) == len(data) and bytes_on_disk(other, file) == data

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/log/order.h"
 #include "cluster/log/propose_private.h"
+#include "slow_order.h"
 #include "store/store.h"
 
 #include <errno.h>
@@ -192,45 +193,6 @@ static void who_was_together_may_come_alone_again(void **state) {
         wait_for(world, 4 + i);
         assert_int_equal(alone[i].proposal.answer.outcome, OUTCOME_DONE);
     }
-}
-
-// An order in which each batch takes its time, so that those who were answered are waited for (PAUSE_MAX_US).
-static struct slow {
-    struct order_ops ops;
-    const struct order_ops *alone;
-    _Atomic unsigned batches, turns; // turns: with a batch, when it comes, or without
-    atomic_bool held, noisy;         // noisy: each turn brings news of the next one
-    struct proposer *proposer;
-} slow;
-
-static void append_slowly(struct order *order, struct batch *batch) {
-    if (batch->first == NULL) { // The replica appends an empty batch by itself after the order has changed.
-        slow.alone->append(order, batch);
-        return;
-    }
-    slow.batches++;
-    slow.turns++;
-    do (void)poll(NULL, 0, 12);
-    while (slow.held);
-    slow.alone->append(order, batch);
-}
-
-static uint64_t count_step(struct order *order, uint64_t now_ms) {
-    slow.turns++;
-    if (slow.noisy) proposer_news(slow.proposer);
-    return slow.alone->step(order, now_ms);
-}
-
-static struct order *open_slow(void *context, struct proposer *proposer, struct err *err) {
-    struct order *order = order_alone_open();
-    (void)context, (void)err;
-    slow.proposer = proposer;
-    slow.alone = order->ops;
-    slow.ops = *order->ops;
-    slow.ops.append = append_slowly;
-    slow.ops.step = count_step;
-    order->ops = &slow.ops;
-    return order;
 }
 
 static void await_more(const _Atomic unsigned *count, unsigned than) {
