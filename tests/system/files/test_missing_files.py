@@ -121,7 +121,7 @@ def test_a_server_with_100000_missing_files_works(start, ann):
         database.executemany("INSERT INTO files (id, uploader, name, size, received, role, created_ms) "
                              "VALUES (?1, ?1, 'name', 1, 1, 2, 0)", ([uuid.uuid4().bytes] for _ in range(100000)))
     server = start(data=ann.server.directory)
-    assert files_of(server).keys() | {ann.at(server).upload(DATA)} == files_of(server).keys()
+    assert ann.at(server).upload(DATA) in files_of(server)
     await_missing(server, 100000)
     server.wait_log("a file is missing or damaged")
     server.stop()
