@@ -9,7 +9,7 @@
 #define ROOM group_room(CLASS)
 #define HOUR 3600000u
 
-enum { FIRST = 1000, SECOND };
+enum { USER_ROOM = 500, FIRST = 1000, SECOND, THIRD };
 
 static int64_t ask(struct store *store, const char *sql) {
     int64_t number;
@@ -37,6 +37,7 @@ static const char *path_of(struct store *store, unsigned number) {
 static void assert_bytes(struct store *store, unsigned number, const char *expected) {
     struct buf bytes = {0};
     assert_int_equal(atomic_file_read(path_of(store, number), true, &bytes, NULL), 0);
+    assert_int_equal(bytes.len, strlen(expected)); // A hole reads as zeros, which would end the text.
     assert_text(&bytes, expected);
 }
 
@@ -169,6 +170,19 @@ static void exactly_the_readers_of_a_message_read_its_files(void **state) {
     assert_int_equal(can_read(store, BOB, SECOND, false), 0);
 }
 
+static void the_files_of_an_imported_message_are_hidden_from_members_who_joined_later(void **state) {
+    struct store *store = store_of(state);
+    struct change imported = attaching(ANN, ROOM, FIRST, "");
+    imported.kind = CHANGE_IMPORT;
+    assert_true(message_change_set_name(&imported, STR("other.rooms"), 1));
+    imported.message.sent_us = NOW_US;
+    imported.message.clock = clock_of(store);
+    upload(store, ANN, FIRST, "a");
+    done(store, joining(ROOM, CEM));
+    done(store, imported);
+    assert_true(can_read(store, BOB, FIRST, false) == 1 && can_read(store, CEM, FIRST, false) == 0);
+}
+
 static void restricted_credentials_reach_only_the_unattached_files_that_they_uploaded(void **state) {
     struct store *store = store_of(state);
     struct change own = announcing(ANN, FIRST, 0), deletion = file_change(CHANGE_FILE_DELETE, ANN, SECOND);
@@ -178,19 +192,21 @@ static void restricted_credentials_reach_only_the_unattached_files_that_they_upl
     assert_true(can_read(store, ANN, FIRST, true) == 1 && can_read(store, ANN, SECOND, true) == 0);
     expect(store, deletion, OUTCOME_ABSENT);
     done(store, attaching(ANN, direct_room(BOB), FIRST, ""));
-    done(store, attaching(ANN, general_room(), SECOND, ""));
+    done(store, creating_room(ANN, USER_ROOM, "lunch", false));
+    done(store, attaching(ANN, group_room(USER_ROOM), SECOND, ""));
+    share(store, ANN, general_room(), THIRD);
+    assert_int_equal(can_read(store, ANN, THIRD, true), 1);
     assert_true(can_read(store, ANN, FIRST, true) == 0 && can_read(store, ANN, SECOND, true) == 1);
 }
 
 static void the_files_of_a_deleted_private_room_stay_confidential_until_their_removal(void **state) {
-    enum { PLOT = 500 };
     struct store *store = store_of(state);
     struct stored_file file;
     struct uuid id = uuid_of(FIRST);
-    done(store, creating_room(ANN, PLOT, "plot", true));
-    flood(store, ANN, group_room(PLOT), "x", 1100); // more than one change removes
-    share(store, ANN, group_room(PLOT), FIRST);
-    done(store, about_member(CHANGE_USER_ROOM_DELETE, 0, PLOT, 0));
+    done(store, creating_room(ANN, USER_ROOM, "plot", true));
+    flood(store, ANN, group_room(USER_ROOM), "x", 1100); // more than one change removes
+    share(store, ANN, group_room(USER_ROOM), FIRST);
+    done(store, about_member(CHANGE_USER_ROOM_DELETE, 0, USER_ROOM, 0));
     assert_int_equal(store_file(store, &id, &file, NULL), 1);
     assert_true(file.confidential);
 }
@@ -310,6 +326,7 @@ int main(void) {
         CHAT_TEST(an_upgraded_database_refuses_uploads_until_an_admin_sets_a_size),
         CHAT_TEST(the_uploader_attaches_a_complete_file_once),
         CHAT_TEST(exactly_the_readers_of_a_message_read_its_files),
+        CHAT_TEST(the_files_of_an_imported_message_are_hidden_from_members_who_joined_later),
         CHAT_TEST(restricted_credentials_reach_only_the_unattached_files_that_they_uploaded),
         CHAT_TEST(the_files_of_a_deleted_private_room_stay_confidential_until_their_removal),
         CHAT_TEST(deleting_a_file_announces_its_message),
