@@ -105,6 +105,7 @@ def test_the_site_is_named_and_its_chat_is_configured(window, server):
                 "Harbour <b>School")
     assert [setting(server, f"herald.{key}") for key in ("direct", "history.size", "history.age", "general")] == [
         "shared", "512MiB", None, None]
+    window.reads("Saved.")  # The title changes before the form is drawn again.
     look(window, "settings")
     choose(window, "Storage for all messages", "1 GiB (default)")
     window.press("Save")
