@@ -5,7 +5,7 @@
 #     docker compose up -d           # the first run builds Herald, which takes a few minutes
 #     docker compose exec herald herald admin link
 #
-# `docker compose down --volumes` deletes the accounts, the messages and the backups.
+# `docker compose down --volumes` deletes the accounts, the messages, the uploaded files and the backups.
 name: herald-production
 
 services:
