@@ -24,11 +24,11 @@ struct proposal *space_take_refused(struct proposal **batch, struct store *store
 
 #define SPACE_NAME_SIZE 64
 
-struct cluster_space {              // It is all zeros on a single server.
-    char own_name[SPACE_NAME_SIZE]; // of this node
-    char
-        other_name[SPACE_NAME_SIZE]; // Among the other online nodes, this node has the least space for files.
-    struct file_space other;         // what that node has reported
+// `other` is the report of the node that has the least space for files among the other online nodes. The struct is
+// all zeros on a single server.
+struct cluster_space {
+    char own_name[SPACE_NAME_SIZE], other_name[SPACE_NAME_SIZE];
+    struct file_space other;
 };
 // Tells the proposer about the other nodes' disks. Any thread may call this.
 void proposer_note_space(struct proposer *proposer, const struct cluster_space *space);

@@ -168,8 +168,6 @@ def test_uploaders_take_turns_at_the_rate_and_waiting_is_no_timeout(start, tmp_p
         answers = pool.map(lambda file: ann.put(file, 0, bytes(2 * CHUNK)), many)
         eventually(lambda: total() > 4 * CHUNK, "the uploads are waiting for the rate")
         before = total()
-        for _ in range(10):
-            chat(node, ann.person)
         assert bob.put(own, 0, bytes(2 * CHUNK)).status == 200
         assert total() - before <= 8 * CHUNK
         assert [answer.status for answer in answers] == [200] * len(many)
@@ -178,7 +176,7 @@ def test_uploaders_take_turns_at_the_rate_and_waiting_is_no_timeout(start, tmp_p
 
 @needs_etcd
 @pytest.mark.long
-def test_a_waiting_chunk_delays_neither_a_new_rate_nor_a_stop(start, tmp_path):
+def test_a_waiting_chunk_delays_no_message_no_new_rate_and_no_stop(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     node = cluster.found()
     cluster.await_ready()
@@ -189,6 +187,9 @@ def test_a_waiting_chunk_delays_neither_a_new_rate_nor_a_stop(start, tmp_path):
         school.set("herald.files.rate", "1")
         answer = pool.submit(ann.put, file, 0, data[:2 * CHUNK])
         eventually(lambda: stored(node, file) == CHUNK, "the first chunk has used up the rate")
+        for _ in range(10):
+            chat(node, ann.person)
+        assert stored(node, file) == CHUNK
         school.set("herald.files.rate", "1MiB")
         assert answer.result().status == 200
         school.set("herald.files.rate", "1")
@@ -225,16 +226,18 @@ def test_a_slow_node_and_a_briefly_offline_node_catch_up_from_the_log(start, tmp
     school = School(node, TEAM)
     school.set("herald.files.rate", "1GiB")
     ann, data = Files(node, school["ann"]), contents(40 * MIB)
+
+    def assert_caught_up(server, file):
+        # The bytes alone prove nothing, because a node fetches a snapshot's files before it installs the snapshot.
+        ann.at(server).begin(1)
+        assert bytes_on_disk(server, file) == data
+        assert server.count_log(msg=SNAPSHOT) == 0
     with frozen(other, "storage"):
         first = ann.upload(data)
-    eventually(lambda: stored(other, first) == len(data), "the slow node has caught up")
-    assert other.count_log(msg=SNAPSHOT) == 0
+    assert_caught_up(other, first)
     cluster.kill(1)
     second = ann.upload(data)
-    other = cluster.back(1)
-    eventually(lambda: stored(other, second) == len(data), "the offline node has caught up")
-    assert other.count_log(msg=SNAPSHOT) == 0
-    assert bytes_on_disk(other, first) == bytes_on_disk(other, second) == data
+    assert_caught_up(cluster.back(1), second)
 
 
 def request_snapshot(cluster):
@@ -260,11 +263,16 @@ def test_uploads_pause_during_a_snapshot_while_chat_continues_and_resume_by_them
         school.set(f"herald.files.{name}", "1GiB")
     ann, part = Files(node, school["ann"]), contents(PUT_MAX)
     file, offset = ann.begin(GIB), 0
-    while (answer := ann.put(file, offset, part)).status == 200:
+
+    def progress():
+        """A write that has timed out on a busy machine also gets 503, and is repeated."""
+        answer = ann.put(file, offset, part)
+        return [answer] if answer.status != 503 or "256 MiB" in answer.json["detail"] else None
+    while (answer := eventually(progress, "the write is stored or paused")[0]).status == 200:
         offset += PUT_MAX
         assert offset <= 256 * MIB
         request_snapshot(cluster)
-    assert answer.status == 503 and answer.header("retry-after") and "256 MiB" in answer.json["detail"]
+    assert answer.status == 503 and answer.header("retry-after")
     assert offset > 200 * MIB
     for _ in range(20):
         chat(node, ann.person)
