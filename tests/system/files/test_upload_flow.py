@@ -221,7 +221,11 @@ def test_an_upload_gets_503_without_quorum_and_continues_afterwards(cluster):
 def test_a_slow_node_and_a_briefly_offline_node_catch_up_from_the_log(start, tmp_path):
     """The file is much larger than the batches that a node buffers, and than one response from etcd."""
     cluster = Cluster(start, tmp_path)
-    node, other = cluster.found(), cluster.join()
+    cluster.found()
+    other = cluster.join()
+    cluster.await_ready()
+    cluster.kill(0)  # The first node would otherwise keep the whole log for a minute, because it has sent a snapshot.
+    node = cluster.back(0)
     cluster.await_ready()
     school = School(node, TEAM)
     school.set("herald.files.rate", "1GiB")
