@@ -1,7 +1,10 @@
 // Merges the files of an abandoned database's messages. Rule numbers refer to merge_files.h.
 #include "cluster/merge/merge_files.h"
 
+#include "store/directory/directory.h"
 #include "store/files/file_bytes.h"
+#include "store/files/file_check.h"
+#include "store/messages/user_rooms.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -120,7 +123,7 @@ static enum upload emit_chunks(const struct file_step *step, const struct stored
     file_path(step->merge->data, &file->id, path);
     char *chunk = malloc(FILE_CHUNK_MAX);
     int fd = chunk != NULL ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
+    if (fd < 0 && file_error_is_transient(errno)) {
         (void)err_system(step->err, errno, "cannot open %s", path);
         free(chunk);
         return UPLOAD_FAILED;
@@ -166,11 +169,21 @@ static bool note_file(const struct stored_file *file, void *context) {
     return files->count < sizeof files->ids / sizeof *files->ids;
 }
 
+// Returns 1 if the database has the message's room, 0 if not, or -1.
+static int has_room(struct store *store, const struct stored_message *message, struct err *err) {
+    struct group group;
+    struct user_room room;
+    if (uuid_is_nil(&message->group) || room_is_general(&message->group)) return 1;
+    int found = store_group(store, &message->group, &group, err);
+    return found != 0 ? found : store_user_room(store, &message->group, &room, err);
+}
+
 int file_merge_begin(struct file_merge *merge, const struct stored_message *row, const struct change *import,
                      struct err *err) {
     merge->files.count = 0;
     if (store_message_files(merge->had, row->id, note_file, &merge->files, err) < 0) return -1;
-    if (merge->files.count == 0) return 0;
+    int wanted = merge->files.count > 0 ? has_room(merge->has, row, err) : 0; // rule 4
+    if (wanted != 1) return wanted;
     // Rule 1: if an earlier attempt has imported the message, the cluster may since have deleted its files.
     const struct message_identity identity = {row->author, row->at_ms};
     int known = has_message(merge->has, row->origin, row->number, &identity, err);

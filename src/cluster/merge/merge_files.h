@@ -10,6 +10,8 @@
 //  1. A file that either side has deleted stays deleted.
 //  2. A file that cannot be read, or whose CRC is wrong, is left out of its message.
 //  3. Files that no message has are not merged.
+//  4. The files of a room that the cluster lacks are not uploaded. Deleting them after the refused IMPORT would unlink
+//     the only copy, which the saved database still names.
 #pragma once
 
 #include "cluster/merge/merge_messages.h"
@@ -38,8 +40,8 @@ void file_merge_fini(struct file_merge *merge);
 // the end, and -1 on error.
 int file_merge_deletions(struct file_merge *merge, merge_emit *emit, void *context, struct err *err);
 
-// Takes over the IMPORT of a row of the abandoned database if that row has files. Returns 1 if it has, 0 if the caller
-// must emit the change itself, and -1 on error. It may be called from a message_callback.
+// Takes over the IMPORT of a row of the abandoned database if that row has files to merge. Returns 1 if so, 0 if the
+// caller must emit the change itself, and -1 on error. It may be called from a message_callback.
 int file_merge_begin(struct file_merge *merge, const struct stored_message *row, const struct change *import,
                      struct err *err);
 // Returns true from then on until file_merge_step has finished that message.

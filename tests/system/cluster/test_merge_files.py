@@ -34,12 +34,10 @@ def test_the_files_of_both_sides_are_merged_and_deletions_win(start, tmp_path):
         assert alone.delete(deleted_here).status == majority.delete(deleted_there).status == 204
         cluster.come_together()
 
-        expected = {new: large, begun: small, theirs: small, deleted_here: None, unreadable: None}
+        expected = {new: large, begun: small, theirs: small, deleted_here: None, deleted_there: None, unreadable: None}
         for server in cluster.living():
             eventually(lambda server=server: all(bytes_on_disk(server, file) == data for file, data in expected.items()),
                        lambda server=server: server.log_text())
             listed = majority.at(server).page()["files"]
             assert {file["id"] for file in listed if "message" in file} == {new, begun, theirs} and len(listed) == 3
-        # The rejoined node cannot tell the other side's deletion from a loss, so it keeps those bytes for 30 days.
-        assert alone.download(deleted_there).code == "file_absent" and bytes_on_disk(majority.server, deleted_there) is None
         assert alone.server.count_log("were not merged, because they are missing or damaged") == 1

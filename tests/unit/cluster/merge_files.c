@@ -2,6 +2,7 @@
 #include "cluster/merge/merge_files.h"
 
 #include "../store/file_changes.h"
+#include "../store/user_room_changes.h"
 #include "base/clock.h"
 #include "cluster/log/order.h"
 #include "cluster/merge/conflicts.h"
@@ -9,6 +10,7 @@
 #include "store/backup/compare.h"
 #include "store/backup/image.h"
 #include "store/files/file_bytes.h"
+#include "store/files/files_private.h"
 
 #define LARGE_SIZE (40 * FILE_CHUNK_MAX + 5) // more than two steps of the merge
 
@@ -219,15 +221,24 @@ static void a_deletion_of_a_file_on_either_side_wins(void **state) {
     ASSERT_ATTACHED(52, 53);
 }
 
-static void the_files_of_a_message_that_the_cluster_refuses_do_not_stay(void **state) {
+// The saved database keeps such messages, and this node has the only copy of their files.
+static void the_files_of_a_room_that_the_cluster_lacks_are_neither_uploaded_nor_unlinked(void **state) {
+    enum { CONTESTED = 70, MERGED, RIVAL };
+    struct uuid unlinked;
     (void)state;
     split();
-    upload_now(50, "homeless");
+    act(creating_room(ANN, CONTESTED, "lunch", false));
+    act(creating_room(ANN, MERGED, "dinner", false));
+    for (unsigned i = 50; i <= 52; i++) upload_now(i, "contents");
     attach(50, 50);
+    act(attaching(ANN, group_room(CONTESTED), 51, ""));
+    act(attaching(ANN, group_room(MERGED), 52, ""));
     rejoin();
     act(change_of(CHANGE_GROUP_DELETE, CLASS));
-    assert_int_equal(merge((struct faults){0}).messages_left, 1);
-    assert_attached(NULL, 0);
+    act(creating_room(BOB, RIVAL, "lunch", false));
+    assert_int_equal(merge((struct faults){0}).messages_left, 2);
+    ASSERT_ATTACHED(52);
+    assert_int_equal(deleted_files_list(store, &(struct uuid){0}, &unlinked, 1, NULL), 0);
 }
 
 static void missing_truncated_and_damaged_files_are_left_out_of_their_message(void **state) {
@@ -255,7 +266,7 @@ int main(void) {
         TEST(an_interrupted_merge_resumes_its_upload_and_brings_back_no_deleted_file),
         TEST(an_upload_from_before_the_split_is_completed_unless_the_cluster_deleted_it),
         TEST(a_deletion_of_a_file_on_either_side_wins),
-        TEST(the_files_of_a_message_that_the_cluster_refuses_do_not_stay),
+        TEST(the_files_of_a_room_that_the_cluster_lacks_are_neither_uploaded_nor_unlinked),
         TEST(missing_truncated_and_damaged_files_are_left_out_of_their_message),
     };
     if (secret_init(NULL) != 0) return 1;
