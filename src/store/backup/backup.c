@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "store/backup/image.h"
 #include "store/damage.h"
+#include "store/files/file_check.h"
 #include "store/files/file_unlink.h"
 #include "store/internal.h"
 
@@ -135,9 +136,8 @@ static int append_stream(const struct backup_request *request, struct backup_str
                 rc = report_no_space(err);
         }
         if (rc == 0 && atomic_file_write_all(fd, buf_str(&piece)) != 0)
-            rc = errno == ENOSPC || errno == EDQUOT || errno == EFBIG
-                     ? report_no_space(err)
-                     : err_system(err, errno, "cannot write %s", request->path);
+            rc = file_error_is_full(errno) ? report_no_space(err)
+                                           : err_system(err, errno, "cannot write %s", request->path);
     }
     buf_free(&piece);
     return rc;

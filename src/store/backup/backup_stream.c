@@ -2,6 +2,7 @@
 #include "store/backup/backup_stream.h"
 
 #include "store/files/file_bytes.h"
+#include "store/files/file_check.h"
 #include "store/files/missing_files.h"
 #include "store/internal.h"
 
@@ -48,9 +49,8 @@ static void count_missing(struct backup_stream *stream, const struct uuid *id) {
 
 static int plan_file(struct backup_stream *stream, const struct backup_record *record, struct err *err) {
     char path[FILE_PATH_SIZE];
-    struct stat found;
     file_path(stream->directory, &record->id, path);
-    if (lstat(path, &found) == 0 && S_ISREG(found.st_mode) && (uint64_t)found.st_size >= record->size) {
+    if (file_length(path) >= record->size) {
         stream->contents.size += BACKUP_RECORD_SIZE + record->size;
         return 0;
     }
@@ -182,8 +182,7 @@ static ssize_t read_record(struct backup_stream *stream, char *bytes, struct err
     }
     file_path(stream->directory, &stream->record.id, path);
     stream->fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    // A lack of resources says nothing about the file.
-    if (stream->fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
+    if (stream->fd < 0 && file_error_is_transient(errno))
         return err_system(err, errno, "cannot open %s", path);
     stream->at = stream->crc = 0;
     stream->part = PART_CONTENTS;
