@@ -64,6 +64,10 @@ struct downloads *downloads_open(const char *directory, struct err *err) {
     return NULL;
 }
 
+bool downloads_submit(struct downloads *downloads, struct job *job) {
+    return downloads->pool != NULL && pool_submit(downloads->pool, job);
+}
+
 void downloads_stop(struct downloads *downloads) {
     if (downloads == NULL) return;
     pool_close(downloads->pool);
@@ -122,7 +126,7 @@ static bool start_step(struct download *download, void (*done)(struct mail *mail
         (struct job){.home = download->conn->worker->mailbox, .work = run_step, .mail.deliver = done};
     download->result = READ_FAILED; // A pool that closes returns the step without running it.
     download->reader.errnum = ECANCELED;
-    download->body.busy = download->all->pool != NULL && pool_submit(download->all->pool, &download->job);
+    download->body.busy = downloads_submit(download->all, &download->job);
     return download->body.busy;
 }
 

@@ -9,6 +9,7 @@
 
 #include "http/api_section.h"
 #include "http/files/download_headers.h"
+#include "net/pool.h"
 #include "store/files/files.h"
 
 // A download that needs only one step does not count, and is sent like any other response.
@@ -26,6 +27,8 @@ extern const struct api_section download_api; // GET /v1/files/ID
 
 // The state that all downloads share. `directory` must outlive it.
 struct downloads *downloads_open(const char *directory, struct err *err);
+// Runs a job on the threads that read files. Returns false if the server is stopping.
+bool downloads_submit(struct downloads *downloads, struct job *job);
 // Returns the waiting steps to their workers as failed. Call it after the worker threads have ended. Accepts NULL.
 void downloads_stop(struct downloads *downloads);
 void downloads_close(struct downloads *downloads); // Call it after the connections are closed. Accepts NULL.

@@ -5,12 +5,14 @@
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
+#include "http/files/download.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "store/files/file_unlink.h"
 #include "wire/json_writer.h"
 
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,7 +62,8 @@ struct backup *backups_begin(struct backups *backups, struct call *call, bool pa
                       BACKUPS_MOST);
         return NULL;
     }
-    backup->sent = 0;
+    backup->more = 1;
+    backup->unsent = (struct str){0};
     backup->call = call;
     backup->papers = papers;
     backup->files = files;
@@ -84,6 +87,7 @@ void backups_end(struct backup *backup) {
     join(backup); // Does not block: the backup thread is about to exit.
     backup_stream_close(backup->stream);
     backup->stream = NULL;
+    buf_free(&backup->piece);
     if (backup->files) file_unlink_release();
     atomic_store(&backup->taken, false);
 }
@@ -152,25 +156,49 @@ static void release(struct conn_body *body) {
     backups_end((struct backup *)body);
 }
 
-// Sends about one block in each iteration of the event loop, so that other connections are not starved.
+static struct backup *backup_of(void *job) {
+    return (struct backup *)((char *)job - offsetof(struct backup, job));
+}
+
+static void read_piece(struct job *job) {
+    struct backup *backup = backup_of(job);
+    buf_truncate(&backup->piece, 0);
+    do backup->more = backup_stream_read(backup->stream, &backup->piece, &backup->err);
+    while (backup->more == 1 && backup->piece.len < BACKUP_BLOCK);
+    if (backup->more < 0) log_error(L_MSG("backup failed"), L_STR("why", backup->err.text));
+}
+
+static void on_piece(struct mail *mail, void *context) {
+    (void)context;
+    struct backup *backup = backup_of(mail);
+    backup->body.busy = false;
+    backup->unsent = buf_str(&backup->piece);
+    if (backup->more < 0) backup->conn->doomed = true;
+    conn_settle(backup->conn);
+}
+
+// Returns false if the server is stopping.
+static bool start_piece(struct backup *backup) {
+    struct http_worker *worker = backup->conn->worker;
+    backup->job = (struct job){.home = worker->mailbox, .work = read_piece, .mail.deliver = on_piece};
+    backup->more = -1; // A pool that closes returns the job without running it.
+    backup->body.busy = downloads_submit(worker->server->downloads, &backup->job);
+    return backup->body.busy;
+}
+
 static void send_more(struct conn_body *body) {
     struct backup *backup = (struct backup *)body;
     struct conn *conn = backup->conn;
-    struct buf *out = connection_output(&conn->transport);
-    size_t start = out->len;
-    int more = 1;
-    while (more == 1 && out->len - start < BACKUP_BLOCK)
-        more = backup_stream_read(backup->stream, out, &backup->err);
-    backup->sent += out->len - start;
-    if (more < 0) log_error(L_MSG("backup failed"), L_STR("why", backup->err.text));
-    if (more < 0 || connection_flush(&conn->transport) != 0) {
+    if (connection_send(&conn->transport, &backup->unsent) != 0) {
         conn->doomed = true;
-    } else if (backup->sent < backup->made.bytes) {
-        body->blocked = true; // Wait until the socket is writable, also if it has taken all of this block.
-    } else {
+    } else if (backup->unsent.len > 0) {
+        body->blocked = true;
+    } else if (backup->more == 0) {
         backups_warn_of_missing(&backup_stream_contents(backup->stream)->files);
         conn_end_body(conn);
         conn_finish(conn);
+    } else if (conn->transport.out.len == 0) {
+        conn->doomed = !start_piece(backup);
     }
 }
 

@@ -5,12 +5,13 @@
 //
 // The snapshot of the database has a name in the data directory only while it is being written. If the server is
 // killed during that time, the next start deletes the file. Uploaded files are sent from where they lie, and none is
-// unlinked meanwhile.
+// unlinked meanwhile. The threads for downloads (files/download.h) read each piece of the response.
 #pragma once
 
 #include "base/buf.h"
 #include "base/err.h"
 #include "http/proto/conn.h"
+#include "net/pool.h"
 #include "store/backup/backup.h"
 
 #include <pthread.h>
@@ -27,7 +28,6 @@ struct backup {
     struct conn *conn;
     struct backup_stream *stream; // It is NULL after a failure, which `err` describes.
     struct store_backup made;
-    uint64_t sent; // bytes
     struct err err;
 
     // Private to backups.c.
@@ -36,6 +36,11 @@ struct backup {
     bool papers, files, threaded;
     atomic_bool taken;
     pthread_t thread;
+    // `stream`, `err`, `piece` and `more` belong to the job while body.busy is set.
+    struct job job;
+    struct buf piece;
+    int more;          // the last result of backup_stream_read
+    struct str unsent; // the rest of `piece`
 };
 
 // The state of scheduled backups. Times are wall clock times.

@@ -1,7 +1,9 @@
 """Backups with uploaded files: the commands, the route, the schedule, and disks that are too small."""
 
+import fcntl
 import os
 import shutil
+import signal
 import subprocess
 
 import pytest
@@ -129,6 +131,21 @@ def test_unlinking_waits_for_a_running_backup_but_not_for_a_stalled_one(start, h
         begin_download(http, server)
         assert ann.delete(files[1]).status == 204
         eventually(lambda: bytes_on_disk(server, files[1]) is None, "the stalled backup is aborted")
+
+
+def test_a_backup_that_waits_for_the_disk_delays_no_other_request_and_can_be_abandoned(start):
+    server = start(shards=1)
+    ann = uploader(server)
+    slow, other = ann.upload(b"slow"), ann.upload(b"other")
+    with path_on_disk(server, slow).open("rb") as held, Http(server) as http:
+        # With this lease, opening the file blocks, as a hung disk would. The kernel's notice is a harmless signal.
+        fcntl.fcntl(held, fcntl.F_SETSIG, signal.SIGURG)
+        fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        begin_download(http, server)
+        eventually(lambda: fcntl.fcntl(held, fcntl.F_GETLEASE) != fcntl.F_WRLCK, "the backup opens the file")
+        assert ann.delete(other).status == 204
+        assert bytes_on_disk(server, other) == b"other"
+    eventually(lambda: bytes_on_disk(server, other) is None, "the abandoned backup no longer keeps deleted files")
 
 
 @pytest.mark.long
