@@ -306,6 +306,7 @@ static void start(struct backup_schedule *schedule) {
     int errnum = schedule->threaded ? 0 : thread_start(&schedule->thread, "backup", run, schedule);
     schedule->threaded = errnum == 0;
     if (schedule->threaded) {
+        schedule->seen_ms = clock_monotonic_ms();
         timer_start(schedule->timer, LOOK_MS, LOOK_MS);
         return;
     }

@@ -26,11 +26,12 @@ DAY, YEAR = 86400, 365 * 86400
 
 # While the file $FAULT exists, its first letter decides what happens to an unfinished backup: with s its writes stall,
 # with h its sync hangs, and with c its sync corrupts it. With m, the directory `backups` hangs like a dead network mount.
-# With l, its writes stall and the monotonic clock skips eleven minutes.
+# With l, its writes stall and the monotonic clock skips eleven minutes. With o, its creation hangs.
 FAULTY_DISK = r"""
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <poll.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,6 +67,15 @@ ssize_t pwrite64(int fd, const void *bytes, size_t len, off64_t at) {
         poll(NULL, 0, 10);
     }
     return syscall(SYS_pwrite64, fd, bytes, len, at);
+}
+
+int open64(const char *path, int flags, ...) {
+    va_list rest;
+    va_start(rest, flags);
+    int mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, int) : 0;
+    va_end(rest);
+    while (strstr(path, "-unfinished-") && fault() == 'o') poll(NULL, 0, 10);
+    return (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
 }
 
 int access(const char *path, int mode) {
@@ -435,6 +445,19 @@ def test_a_backup_that_stalls_for_ten_minutes_is_aborted_and_no_longer_keeps_del
     file.write_text("")
     eventually(lambda: "stalled for ten minutes" in str(problem(server)), "the backup is aborted")
     assert not names(folder)
+
+
+@pytest.mark.long
+def test_a_first_backup_that_begins_slowly_is_not_aborted(start, folder, fault):
+    (file, env), server = fault, start()
+    School(server, {"team": ["ann"]})
+    server.stop()
+    file.write_text("o")
+    server = start(data=server.directory, backup_dir=folder, backup_every="1s", env=env)
+    assert "has not finished" in str(await_problem(server))
+    file.write_text("")
+    server.wait_log(msg="backup created")
+    assert "stalled for ten minutes" not in server.log_text()
 
 
 @pytest.mark.long
