@@ -99,7 +99,8 @@ static int attempt_merge(struct faults faults, struct merger_sum *sum) {
             assert_int_equal(change_decode(buf_str(&encoded), &change), 0);
             bool is_upload = change.kind == CHANGE_FILE_ADD || change.kind == CHANGE_FILE_WRITE;
             bytes += change.value.len;
-            if (is_upload && uploads++ < faults.busy_until && uploads % 7 == 1) {
+            uploads += is_upload;
+            if (is_upload && uploads <= faults.busy_until && uploads % 7 == 1) {
                 wanted->answer.outcome = OUTCOME_FAILED;
                 (void)err_set(&wanted->err, ERR_BUSY, "etcd is too large");
             } else {
