@@ -15,9 +15,9 @@ BINARY = "application/vnd.sqlite3"
 
 
 def check_example(content):
-    """Checks the first media type. Any other media types are aliases with the same schema."""
+    """Checks the first media type. Any other media types are aliases with the same schema. Binary bodies have no example."""
     media, body = next(iter(content.items()))
-    if media != BINARY:
+    if media != BINARY and body["schema"].get("format") != "binary":
         schema = {**body["schema"], "components": openapi()["components"]}
         jsonschema.Draft202012Validator(schema).validate(body["example"])
 
