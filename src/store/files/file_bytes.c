@@ -9,16 +9,11 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
 void file_path(const char *directory, const struct uuid *id, char path[FILE_PATH_SIZE]) {
     char name[UUID_TEXT_SIZE];
     uuid_format(id, name);
     (void)snprintf(path, FILE_PATH_SIZE, "%s/" FILES_FOLDER "/%s", directory, name);
-}
-
-uint32_t file_crc_add(uint32_t crc, struct str bytes) {
-    return bytes.len == 0 ? crc : (uint32_t)crc32_z(crc, (const Bytef *)bytes.ptr, bytes.len);
 }
 
 int file_folder_create(const char *directory) {
