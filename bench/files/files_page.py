@@ -31,7 +31,7 @@ A new server receives one file, and sends it with and without TLS. The figures a
 ABOUT_POSTING = """\
 One user posts {posts} room messages a second for {posting_seconds:g} s, while {uploaders} other users upload files as fast as the
 server accepts them. In the cluster, each node has one uploader, and `herald.files.rate` has its default. The delay runs from
-a message's scheduled time to its acknowledgement. A refused message fails the run."""
+a message's scheduled time to its acknowledgement. A run fails if the server refuses a message, or accepts no upload."""
 
 
 def download_ratios(figures: Figures, case: str) -> list[float]:

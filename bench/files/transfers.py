@@ -75,11 +75,13 @@ def cpu_use(pids: Sequence[int]) -> Iterator[dict[str, float]]:
 # --- uploading and downloading ------------------------------------------------------------------------------
 
 def upload(api: Api, data: bytes, stop: threading.Event | None = None) -> tuple[str, int]:
-    """Uploads until the file is complete or `stop` is set. Returns the file's ID and the bytes that the server has."""
+    """Uploads until the file is complete or `stop` is set, but tries at least one request.
+
+    Returns the file's ID and the bytes that the server has."""
     stop = stop or threading.Event()
     file, received = json.loads(api.send("POST", "/v1/files", {"name": "video.mp4", "size": len(data)}))["id"], 0
     headers = api.headers | {"Content-Type": "application/octet-stream"}
-    while received < len(data) and not stop.is_set():
+    while True:
         api.connection.request("PUT", f"/v1/files/{file}?offset={received}", memoryview(data)[received:received + MIB], headers)
         response = api.connection.getresponse()
         body = response.read()
@@ -89,7 +91,8 @@ def upload(api: Api, data: bytes, stop: threading.Event | None = None) -> tuple[
             received = json.loads(body)["received"]
         else:
             raise Failed(f"an upload got status {response.status}: {body!r}")
-    return file, received
+        if received == len(data) or stop.is_set():
+            return file, received
 
 
 @dataclasses.dataclass
@@ -154,7 +157,7 @@ def post(api: Api, seconds: float) -> list[float]:
 
 
 def keep_uploading(api: Api, data: bytes, stop: threading.Event) -> int:
-    total = 0
+    total = upload(api, data, stop)[1]
     while not stop.is_set():
         total += upload(api, data, stop)[1]
     return total
@@ -182,5 +185,7 @@ def posting(site: Site, uploaders: int, data: bytes, seconds: float) -> dict[str
                 stop.set()
         uploaded = sum(one.result() for one in uploads)
         delete_uploads(site, others)
+    if others and uploaded == 0:
+        raise Failed("the server accepted no upload during the run")
     percentiles = statistics.quantiles(delays, n=100, method="inclusive")
     return used | {"p50_ms": percentiles[49], "p99_ms": percentiles[98], "mib_per_second": uploaded / MIB / used["seconds"]}

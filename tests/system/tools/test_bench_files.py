@@ -30,6 +30,12 @@ def test_every_case_of_a_single_server_reaches_the_page(servers):
     assert files_page.targets(results).count("not measured") == 1
 
 
+def test_posting_fails_if_the_server_accepts_no_upload(servers, monkeypatch):
+    monkeypatch.setattr(transfers, "keep_uploading", lambda *_: 0)
+    with pytest.raises(Failed, match="accepted no upload"):
+        servers.measure(HERALD, "single", "uploads", 0.02)
+
+
 def test_a_download_with_other_bytes_fails(servers):
     servers.download = dataclasses.replace(servers.download, data=servers.data[::-1])
     with pytest.raises(Failed, match="differs from the file"):
