@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "store/files/file_bytes.h"
+#include "store/files/file_check.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define VERIFY_BUFFER ((size_t)64 * 1024)
+#define VERIFY_BUFFER ((size_t)256 * 1024)
 
 static uint64_t lesser(uint64_t a, uint64_t b) {
     return a < b ? a : b;
@@ -46,7 +47,8 @@ static void remember_verified(const struct file_reader *reader) {
 
 static enum read_result fail(struct file_reader *reader, int errnum) {
     reader->errnum = errnum;
-    return errnum == ENOENT ? READ_ABSENT : errnum == EIO ? READ_DAMAGED : READ_FAILED;
+    if (file_error_is_transient(errnum)) return READ_FAILED;
+    return errnum == ENOENT ? READ_ABSENT : READ_DAMAGED;
 }
 
 static enum read_result read_exactly(struct file_reader *reader, int fd, char *bytes, size_t len,
@@ -127,13 +129,19 @@ static enum read_result fill_piece(struct file_reader *reader, int fd) {
     return READ_OK;
 }
 
+// The error number of sendfile does not say whether the file or the socket has failed, so this reads the file again.
+static enum read_result find_cause(struct file_reader *reader, int fd) {
+    char byte;
+    enum read_result result = read_exactly(reader, fd, &byte, 1, reader->range.start);
+    return result == READ_OK ? READ_SOCKET_LOST : result;
+}
+
 static enum read_result write_to_socket(struct file_reader *reader, int fd) {
     size_t len = deliverable(reader, DOWNLOAD_STEP);
     off_t offset = (off_t)reader->range.start;
     if (len == 0) return READ_OK;
     ssize_t sent = sendfile(reader->socket, fd, &offset, len);
-    if (sent < 0 && errno == EAGAIN) return READ_SOCKET_FULL;
-    if (sent < 0) return errno == EIO ? fail(reader, errno) : READ_SOCKET_LOST;
+    if (sent < 0) return errno == EAGAIN ? READ_SOCKET_FULL : find_cause(reader, fd);
     if (sent == 0) return READ_ABSENT;
     reader->range.start += (uint64_t)sent;
     return (size_t)sent < len ? READ_SOCKET_FULL : READ_OK;

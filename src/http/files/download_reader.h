@@ -7,7 +7,7 @@
 //   0 ───────────── range.start ───────────── checked ───────────── size
 //     sent or skipped        may be sent              not read yet
 //
-// The CRC costs several times as much as the sending. The server therefore remembers a verified file for a while.
+// Reading a file for its CRC costs about as much as sending it. The server therefore remembers a verified file for a while.
 #pragma once
 
 #include "http/files/download_headers.h"
@@ -49,7 +49,7 @@ enum read_result {
     READ_SOCKET_FULL,
     READ_SOCKET_LOST,
     READ_ABSENT,  // The file does not exist, or is too short.
-    READ_DAMAGED, // Its CRC is wrong, or the disk cannot read it.
+    READ_DAMAGED, // Its CRC is wrong, or it cannot be opened or read.
     READ_CHANGED, // It was modified or replaced since the first step.
     READ_FAILED,  // `errnum` is the cause, which says nothing about the file.
 };

@@ -1,10 +1,14 @@
 """GET /v1/files/ID: permissions, headers, ranges, slow clients, and files that are missing or damaged."""
 
+import concurrent.futures
+import contextlib
 import os
 import resource
 import signal
 import socket
 import ssl
+import struct
+import zlib
 from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import unquote
@@ -23,6 +27,7 @@ from herald_harness.veil import trusting
 PIECE = 128 * 1024  # A larger download needs several steps.
 STEP = 4 << 20  # The server verifies this much before it sends the head.
 LARGE = 6 << 20  # more than the sockets hold
+UNFINISHED = LARGE + STEP  # A step that has already begun cannot send the rest of such a file.
 PNG = b"\x89PNG\r\n\x1a\n" + bytes(20)
 UNKNOWN_ID = "8d1f6a0e-3c5b-4f7a-9b21-6e4d0c9a7f13"
 both_transports = pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
@@ -75,6 +80,25 @@ def body_of(http):
     except (ConnectionResetError, ssl.SSLEOFError):
         pass
     return bytes(body)
+
+
+def await_close(server, http):
+    """Waits without reading, which would let the download continue."""
+    established = f":{server.http_port:04X} 0100007F:{http.sock.getsockname()[1]:04X} 01 "
+    eventually(lambda: established not in Path("/proc/net/tcp").read_text(), "the server closes the connection")
+
+
+@contextlib.contextmanager
+def hung(server, file):
+    """Replaces a file with a pipe. Opening it blocks, as a hung disk would. Afterwards the file is absent."""
+    path = path_on_disk(server, file)
+    os.mkfifo(path.with_name("pipe"))
+    path.with_name("pipe").rename(path)
+    try:
+        yield
+    finally:
+        with open(path, "r+b", buffering=0):
+            path.unlink()
 
 
 def damage(server, file, offset):
@@ -148,6 +172,7 @@ def test_only_images_are_inline_and_a_name_is_never_a_header_or_a_path(school):
             assert answer.header("content-security-policy") == "sandbox"
             assert answer.header("cache-control") == "private, no-cache"
             assert answer.header("accept-ranges") == "bytes"
+            assert answer.header("herald-checksum") == str(zlib.crc32(data))
         assert answer.header("content-length") == str(len(data))
     header = x.download(x.upload(b"text", '../"Grüße";\\a.txt')).header("content-disposition")
     assert unquote(header) == "attachment; filename=\"_.__Gr__e___a.txt\"; filename*=UTF-8''_._\"Grüße\";_a.txt"
@@ -157,7 +182,7 @@ def test_a_script_of_an_allowed_origin_can_read_the_name(start):
     (x,) = users(new_school(start, allow_origin="https://app.example"), "x")
     answer = x.download(x.upload(b"text"), Origin="https://app.example")
     exposed = ", ".join(value for name, value in answer.headers if name == "access-control-expose-headers")
-    assert {"Content-Disposition", "Content-Range", "ETag"} <= set(exposed.split(", "))
+    assert {"Content-Disposition", "Content-Range", "ETag", "Herald-Checksum"} <= set(exposed.split(", "))
 
 
 def test_ranges_and_conditions(school):
@@ -203,16 +228,10 @@ def test_a_download_that_waits_for_the_disk_delays_no_other_request(start):
     school = new_school(start, shards=1)
     (x,) = users(school, "x")
     slow, quick = x.upload(b"slow"), x.upload(b"quick")
-    path = path_on_disk(school.server, slow)
-    path.unlink()
-    os.mkfifo(path)  # Opening it blocks, as a hung disk would.
     with Http(school.server) as http:
-        http.send(request_of(x, slow))
-        try:
+        with hung(school.server, slow):
+            http.send(request_of(x, slow))
             assert [x.download(quick).body for _ in range(3)] == [b"quick"] * 3
-        finally:
-            with open(path, "r+b", buffering=0):
-                path.unlink()
         assert http.answer().code == "file_missing"
 
 
@@ -222,8 +241,7 @@ def test_a_client_that_stops_reading_is_disconnected(start, tls):
     school = new_school(start, http_idle_timeout="1s")
     (y,), (file, _) = users(school, "y"), posted(school, contents(LARGE))
     http = stalled(start, y, file, tls)
-    port = f":{school.server.http_port:04X} 0100007F:{http.sock.getsockname()[1]:04X} 01 "
-    eventually(lambda: port not in Path("/proc/net/tcp").read_text(), "the server closes the connection")
+    await_close(school.server, http)
     assert len(body_of(http)) < LARGE
 
 
@@ -252,13 +270,25 @@ def test_slow_downloads_are_limited_and_hold_neither_the_file_nor_its_descriptor
     ("disable", False), *(pytest.param(change, tls, marks=pytest.mark.long)
                           for change, tls in [("disable", True), ("remove", False), ("delete", True), ("unrelated", False)])])
 def test_a_download_ends_when_the_user_loses_access(start, school, change, tls):
-    (x, y), data = users(school, "x", "y"), contents(LARGE)
+    (x, y), data = users(school, "x", "y"), contents(UNFINISHED)
     file, _ = posted(school, data)
     http = stalled(start, y, file, tls)
     {"disable": lambda: school.change("y", disabled=True), "remove": lambda: school.take_out("y", "7b"),
      "delete": lambda: x.delete(file), "unrelated": lambda: school.take_out("x", "7b")}[change]()
     body = body_of(http)
-    assert data.startswith(body) and (len(body) == LARGE) == (change == "unrelated")
+    assert data.startswith(body) and (len(body) == len(data)) == (change == "unrelated")
+
+
+@pytest.mark.long
+def test_clients_that_reset_their_downloads_disturb_no_other_download(start, school):
+    """Each reset races with a step that writes to the socket, and the next connection gets the same descriptor."""
+    (y,), data = users(school, "y"), contents(LARGE)
+    file, _ = posted(school, data)
+    for turn in range(40):
+        http = stalled(start, y, file, tls=turn % 4 == 0)
+        http.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        http.close()
+        assert y.download(file, Range=f"bytes={turn}-{turn + PIECE}").body == data[turn:turn + PIECE + 1]
 
 
 @pytest.mark.long
@@ -285,6 +315,19 @@ def test_a_stopping_server_finishes_a_download_but_does_not_wait_for_a_stalled_c
 
 
 @pytest.mark.long
+def test_a_stopping_server_keeps_a_socket_open_while_a_step_may_write_to_it(start, school):
+    (y,), server = users(school, "y"), school.server
+    (file, _), (other, _) = posted(school, contents(UNFINISHED)), posted(school, contents(LARGE))
+    waiting, witness = stalled(start, y, file), stalled(start, y, other)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, hung(server, file):
+        body = pool.submit(body_of, waiting)
+        server.signal(signal.SIGTERM)
+        await_close(server, witness)  # The server has now given up on all its connections.
+    assert len(body.result()) < UNFINISHED
+    assert server.wait_exit() == 0
+
+
+@pytest.mark.long
 def test_downloads_pass_through_nginx(start, school, tmp_path):
     (y,), data = users(school, "y"), contents(LARGE)
     file, _ = posted(school, data)
@@ -300,13 +343,14 @@ def test_downloads_pass_through_nginx(start, school, tmp_path):
 
 # --- missing and damaged files --------------------------------------------------------------------------------------
 
-@pytest.mark.parametrize("fault", ["absent", "short", "damaged"])
+@pytest.mark.parametrize("fault", ["absent", "short", "damaged", "unreadable"])
 def test_a_missing_or_damaged_file_gets_503_even_if_it_was_just_verified(school, fault):
     (x,), server = users(school, "x"), school.server
     file = x.upload(contents(2 * PIECE))
     assert x.download(file).status == 200
-    {"absent": path_on_disk(server, file).unlink, "short": lambda: os.truncate(path_on_disk(server, file), 2 * PIECE - 1),
-     "damaged": lambda: damage(server, file, 5)}[fault]()
+    path = path_on_disk(server, file)
+    {"absent": path.unlink, "short": lambda: os.truncate(path, 2 * PIECE - 1), "damaged": lambda: damage(server, file, 5),
+     "unreadable": lambda: path.symlink_to(path.rename(path.with_name("moved")))}[fault]()
     refusal = x.download(file)
     assert (refusal.code, refusal.header("retry-after")) == ("file_missing", "1")
     assert x.download(file, Range="bytes=0-0").code == "file_missing"
@@ -328,11 +372,11 @@ def test_the_end_of_a_large_damaged_file_is_never_sent(start, school, tls, more)
 
 @pytest.mark.long
 def test_a_download_ends_when_its_verified_file_is_modified(start, school):
-    (y,), (file, _) = users(school, "y"), posted(school, contents(LARGE))
-    assert len(body_of(stalled(start, y, file))) == LARGE
+    (y,), (file, _) = users(school, "y"), posted(school, contents(UNFINISHED))
+    assert len(body_of(stalled(start, y, file))) == UNFINISHED
     http = stalled(start, y, file)
-    damage(school.server, file, LARGE - 1)
-    assert len(body_of(http)) < LARGE
+    damage(school.server, file, UNFINISHED - 1)
+    assert len(body_of(http)) < UNFINISHED
 
 
 @pytest.mark.long
