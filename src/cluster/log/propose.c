@@ -67,14 +67,20 @@ static void note_health(struct proposer *proposer, const char *trouble) {
     pthread_mutex_unlock(&proposer->mutex);
 }
 
+// Returns a proposal to its caller, and counts it under that outcome.
+static void hand_back(struct proposer *proposer, struct proposal *proposal, enum outcome counted,
+                      uint64_t ended_us) {
+    proposal->committed_us = ended_us - proposal->proposed_us - proposal->waited_us;
+    atomic_fetch_add_explicit(&proposer->outcomes[counted], 1, memory_order_relaxed);
+    mailbox_post(proposal->home ? proposal->home : proposer->home, &proposal->mail);
+}
+
 // From here on the proposals are their callers' again.
 static void answer(struct proposer *proposer, struct proposal *answered) {
     uint64_t ended_us = now_us();
     while (answered) {
         struct proposal *next = answered->next;
-        answered->committed_us = ended_us - answered->proposed_us - answered->waited_us;
-        atomic_fetch_add_explicit(&proposer->outcomes[answered->answer.outcome], 1, memory_order_relaxed);
-        mailbox_post(answered->home ? answered->home : proposer->home, &answered->mail);
+        hand_back(proposer, answered, answered->answer.outcome, ended_us);
         answered = next;
     }
 }
@@ -322,7 +328,11 @@ static void refuse_upload(struct proposer *proposer, struct proposal **batch, ui
         proposer->upload_warning_us = began_us + SPACE_WARNING_US;
     }
     *batch = NULL;
-    fail(proposer, chunk, err.code, err.text);
+    chunk->answer = (struct answer){.outcome = OUTCOME_FAILED, .kind = chunk->change.kind};
+    chunk->err = err;
+    // It counts like an upload above a quota, because failures raise alerts and users can cause this at will.
+    bool lacks_space = err.code == ERR_LIMIT || err.code == ERR_BUSY;
+    hand_back(proposer, chunk, lacks_space ? OUTCOME_FULL : OUTCOME_FAILED, began_us);
 }
 
 // Passes a batch to the replica, without the messages and the chunk for which there is no space.

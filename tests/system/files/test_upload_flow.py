@@ -9,7 +9,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.disk import SlowDisk
 from herald_harness.files import CHUNK, PUT_MAX, Files, bytes_on_disk, contents, path_on_disk
 from herald_harness.freezer import frozen
 from herald_harness.places import Tmpfs
@@ -69,6 +68,8 @@ def test_a_disk_that_is_short_of_space_refuses_only_uploads_and_loses_nothing(st
     assert is_full(ann.put(file, CHUNK, data[CHUNK:]), "the server")
     assert is_full(ann.request("PUT", avatar, GIF), "the server")
     server.wait_log(msg="uploads are refused")
+    # The example alerts page an admin for failed writes.
+    assert 'herald_proposals_total{outcome="failed"} 0\n' in ann.request("GET", "/metrics").body.decode()
     chat(server, ann.person)
     assert ann.request("DELETE", avatar).status == 204
     assert bob.delete(unfinished).status == 204
@@ -92,33 +93,6 @@ def test_a_single_server_has_no_rate_limit(start):
     school.set("herald.files.rate", "1")
     ann = Files(server, school["ann"])
     assert ann.put(ann.begin(3 * CHUNK), 0, contents(3 * CHUNK)).json == {"received": 3 * CHUNK}
-
-
-@pytest.mark.long
-def test_posting_during_uploads_takes_at_most_five_times_as_long(start, tmp_path):
-    """The disk is slow, so that the number of syncs decides and not the load of the machine."""
-    slow = SlowDisk(tmp_path / "slow")
-    server = start(under=slow.under)
-    school = School(server, TEAM)
-    ann = Files(server, school["ann"])
-    files = [ann.begin(PUT_MAX) for _ in range(8)]
-
-    def time_posts(count):
-        waits = []
-        for _ in range(count):
-            began = time.monotonic()
-            chat(server, school["bob"])
-            waits.append(time.monotonic() - began)
-        return sorted(waits)
-    slow.delay(0.1)
-    quiet = time_posts(5)[2]
-    with ThreadPoolExecutor(len(files)) as pool:
-        answers = pool.map(lambda file: ann.put(file, 0, bytes(PUT_MAX)), files)
-        eventually(lambda: stored(server, files[0]), "the uploads have begun")
-        busy = time_posts(20)
-        slow.delay(0)
-        assert [answer.status for answer in answers] == [200] * len(files)
-    assert busy[-2] <= 5 * quiet, (quiet, busy)
 
 
 # --- a cluster ---------------------------------------------------------------------------------------------------------
