@@ -70,9 +70,11 @@ int space_permit_upload(const struct change *change, struct store *store, const 
     uint64_t bytes;
     if (change->value.len == 0) return 0; // It removes an avatar or the logo.
     const struct file_space own = store_file_space(store);
-    if (count_needed_bytes(change, store, &bytes, err) != 0 ||
-        check_disk(&own, cluster->own_name, bytes, err) != 0 ||
-        check_disk(&cluster->other, cluster->other_name, bytes, err) != 0)
+    // A merge repeats a failed change without a pause, and merges no room message until that change has succeeded.
+    bool is_merged_avatar = change->kind == CHANGE_AVATAR_PUT && change->machine;
+    if (!is_merged_avatar && (count_needed_bytes(change, store, &bytes, err) != 0 ||
+                              check_disk(&own, cluster->own_name, bytes, err) != 0 ||
+                              check_disk(&cluster->other, cluster->other_name, bytes, err) != 0))
         return -1;
     if (log_bytes <= SPACE_UPLOAD_LOG_BYTES) return 0;
     return err_set(err, ERR_BUSY,

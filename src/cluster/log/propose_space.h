@@ -37,6 +37,7 @@ void proposer_note_space(struct proposer *proposer, const struct cluster_space *
 // with one of these error codes:
 //   ERR_LIMIT    The disk of this node or of another online node would be short of space (store/files/file_space.h).
 //                A new file counts with its declared size, plus the bytes that unfinished uploads have yet to write.
+//                An avatar that is merged after a split may use the space that the nodes keep free.
 //   ERR_BUSY     `log_bytes` is above SPACE_UPLOAD_LOG_BYTES.
 //   another one  The database cannot be read.
 int space_permit_upload(const struct change *change, struct store *store, const struct cluster_space *cluster,

@@ -59,6 +59,15 @@ static void a_large_log_pauses_uploads_but_not_messages_or_removals(void **state
     assert_null(space_take_refused(&batch, store, GIB, &why));
 }
 
+static void a_full_disk_refuses_a_new_avatar_but_not_a_merged_one(void **state) {
+    struct store *store = store_of(state);
+    struct change avatar = {.kind = CHANGE_AVATAR_PUT, .value = STR("image")};
+    assert_int_equal(check(store, avatar, 0, 0), ERR_LIMIT);
+    avatar.machine = true;
+    assert_int_equal(check(store, avatar, 0, 0), ERR_NONE);
+    assert_int_equal(check(store, avatar, 0, GIB), ERR_BUSY);
+}
+
 // --- the nodes' reports -----------------------------------------------------------------------------------
 
 static void add_report(struct roster *roster, unsigned number, struct file_space space) {
@@ -171,6 +180,7 @@ int main(void) {
         CHAT_TEST(a_new_file_needs_its_size_and_what_unfinished_uploads_have_yet_to_write),
         CHAT_TEST(the_own_disk_counts_too),
         CHAT_TEST(a_large_log_pauses_uploads_but_not_messages_or_removals),
+        CHAT_TEST(a_full_disk_refuses_a_new_avatar_but_not_a_merged_one),
         cmocka_unit_test(the_online_node_with_the_least_space_counts),
         cmocka_unit_test(uploads_keep_flowing_through_gigabytes_and_changes_of_the_coordinator),
         cmocka_unit_test(uploads_pause_for_a_snapshot_and_resume_under_a_new_coordinator),
