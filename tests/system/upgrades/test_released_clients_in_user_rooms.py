@@ -1,4 +1,4 @@
-"""The clients of release 0.1.0c keep working while user rooms, reactions, pins, typing and bots are in use."""
+"""The clients of release 0.1.0c keep working while user rooms, reactions, pins, typing, bots and avatars are in use."""
 
 import json
 import runpy
@@ -7,6 +7,7 @@ from itertools import takewhile
 from types import SimpleNamespace
 
 import pytest
+from herald_harness.avatars import avatar_path, png
 from herald_harness.clock import Deadline, eventually
 from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import DONE, Command, herald_run, url
@@ -134,3 +135,20 @@ def test_the_command_follows_groups_reads_user_rooms_and_copies_bots(start, site
     run("backup", tmp_path / "herald.backup")
     monkeypatch.delenv("HERALD")
     run("restore", tmp_path / "herald.backup", "--data", tmp_path / "restored")
+
+
+@pytest.mark.long
+def test_the_command_exports_mirrors_and_imports_an_account_with_an_avatar(start, site, home, tmp_path, monkeypatch):
+    monkeypatch.setenv("HERALD", str(earlier(LEVEL_6, "herald")))
+    site.ask("PUT", avatar_path(site["bob"].uuid), png())
+    other, export = start(), tmp_path / "accounts.jsonl"
+
+    def run(server, *words):
+        token = control(server, command="token_add", label=words[0])["token"]
+        done = herald_run(home, *words, HERALD_SERVERS=url(server), HERALD_TOKEN=token)
+        assert done.returncode == DONE, done
+        return done
+    run(site.server, "export", export)
+    run(site.server, "mirror", tmp_path / "mirror", "--once")
+    assert '"avatar":' in export.read_text() and (tmp_path / "mirror" / "accounts.jsonl").read_text() == export.read_text()
+    assert run(other, "import", export).stdout.startswith("created 6, there already 0, refused 0")
