@@ -24,7 +24,7 @@ const TABS = [
   { id: "setup", title: "Setup", under: "settings", load: () => import("./admin/setup.js") },
   { id: "servers", title: "Servers", load: () => import("./admin/servers.js") },
   { id: "health", title: "Health", load: () => import("./admin/health.js") },
-  { id: "account", title: "Account", all: true, under: "account", load: () => import("./account/account_page.js") },
+  { id: "account", title: "Account settings", all: true, under: "account", load: () => import("./account/account_page.js") },
 ];
 
 const GUEST_CHECK_MS = 30_000;

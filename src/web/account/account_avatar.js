@@ -1,11 +1,23 @@
 // The section of the account page in which users choose their avatar.
+import { avatarOf } from "../avatar.js";
+import { make } from "../dom.js";
 import { avatarEditor } from "../image_editor.js";
 import { section } from "./account_section.js";
 import { mayEditProfile } from "./signin.js";
 
+/** @param {Person} user */
+const readOnlyAvatar = (user) =>
+  make(
+    "div",
+    "image-editor",
+    make("div", "current-image", avatarOf(user)),
+    make("p", "grow soft", "On this server, only an admin can change your avatar."),
+  );
+
+// There is no section while uploads are off, unless the user has an avatar.
 /** @param {import("./account_section.js").AccountState} state */
 export async function ownAvatar({ page: { herald } }) {
-  if (!(await mayEditProfile(herald))) return null;
-  const editor = await avatarEditor(herald, await herald.request("GET", `/v1/identities/${herald.me?.uuid}`));
-  return editor && section("Avatar", editor);
+  const user = await herald.request("GET", `/v1/identities/${herald.me?.uuid}`),
+    editor = await avatarEditor(herald, user);
+  return editor && section("Avatar", (await mayEditProfile(herald)) ? editor : readOnlyAvatar(user));
 }

@@ -30,7 +30,7 @@ const SECTIONS = [applicationNotice, adminNotice, ownAvatar, emailAddress, authe
 /** @type {Tab} */
 export const open = (root, page) => {
   const { herald } = page;
-  const heading = make("h1", { tabIndex: -1 }, "Account"),
+  const heading = make("h1", { tabIndex: -1 }, "Account settings"),
     body = make("div", "form"),
     back = make("a");
   root.className = "admin";

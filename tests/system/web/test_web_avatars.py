@@ -14,6 +14,7 @@ from herald_harness.user_room_page import RoomChat, chat, driver, team
 __all__ = ["chat", "driver", "team"]
 
 BLUE, CLEAR = (30, 30, 200, 255), (0, 0, 0, 0)
+ADMINS_ONLY = "only an admin can change your avatar"
 LOADED = "document.querySelector(a[0])?.querySelector('.shield:has(image):not(:has(text))')"
 # Returns the size of the stored image, and the colours in its left and right top corner.
 INSPECT = """const done = arguments[1];
@@ -84,7 +85,8 @@ def converse(team, count):
 
 
 def test_a_photo_is_turned_upright_cropped_previewed_and_saved_as_the_avatar(team, chat, tmp_path):
-    chat.visit("ann")
+    team.post("ann", "7b", "hello")
+    chat.visit("ann", "7b").receives("hello")
     photo, path = rotated(base64.b64decode(chat.run(PHOTO))), avatar_path(team["ann"].uuid)
     assert len(photo) > IMAGE_MAX
     open_account_menu(chat)
@@ -97,6 +99,8 @@ def test_a_photo_is_turned_upright_cropped_previewed_and_saved_as_the_avatar(tea
     chat.wait(LOADED, ".image-editor")
     assert inspect(chat, path) == [256, 256, "blue", "red"]
     assert b"Exif" not in send(team.server, "GET", path, token=team.token).body
+    chat.press("Back to chat")
+    chat.wait(LOADED, ".message-avatar")
 
 
 @pytest.mark.long
@@ -174,15 +178,30 @@ def test_an_admin_replaces_and_removes_an_avatar_by_keyboard_and_is_told_of_erro
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("options, size, shown", [({}, "1GiB", ["Avatar", "Your files"]), ({}, "0", []),
-                                                  ({"self_service": "password"}, "1GiB", ["Your files"])])
+@pytest.mark.parametrize("options, size, shown", [
+    ({}, "1GiB", ["Choose avatar…", "Your files"]), ({}, "0", []),
+    ({"self_service": "password"}, "1GiB", [ADMINS_ONLY, "Your files"]), ({"self_service": "password"}, "0", [])])
 def test_the_account_page_offers_only_what_the_server_allows(start, driver, options, size, shown):
     team = Team(start(**options))
     team.set("herald.files.size", size)
     chat = RoomChat(start.keep(driver.open("about:blank")), team)
     open_page(chat, "ann", "account")
     chat.wait("document.querySelector('.usage-list .foot').textContent")
-    assert [title for title in ("Avatar", "Your files") if title in chat.text()] == shown
+    assert [text for text in ("Choose avatar…", ADMINS_ONLY, "Your files") if text in chat.text()] == shown
+
+
+@pytest.mark.long
+def test_an_open_page_stops_offering_an_avatar_when_the_server_becomes_private(team, chat):
+    team.ask("PUT", avatar_path(team["ann"].uuid), png())
+    chat.visit("ann", "General").reads("can create an account")
+    team.await_subscriptions(1)  # An earlier change would not reach the page.
+    team.set("herald.private", "on")
+    chat.wait("!document.body.innerText.includes('can create an account')")
+    chat.go(f"{team.address}#account")
+    chat.reads(ADMINS_ONLY)
+    chat.wait(LOADED, ".image-editor")
+    assert "avatar…" not in chat.text()
+    chat.check_screen("avatar-private")
 
 
 @pytest.mark.long
