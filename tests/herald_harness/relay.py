@@ -36,14 +36,15 @@ class Line:
     def hold(self):
         self.flows.clear()
 
-    def cut(self):
+    def cut(self, keep_holding=False):
         for here, there, cut in self.ends:
             cut.set()
             for end in (here, there):
                 with contextlib.suppress(OSError):
                     end.shutdown(socket.SHUT_RDWR)
         self.ends.clear()
-        self.flows.set()
+        if not keep_holding:
+            self.flows.set()
 
     def close(self):
         self.listener.close()

@@ -384,7 +384,9 @@ def test_fifty_megabytes_pass_nginx_with_its_default_limits_across_a_cut_connect
 
         chat.wait("window.proceed && document.querySelector('.pending progress').value > 0.25")
         line.hold()
-        chat.run("proceed()")
+        failures = chat.run("proceed(); return failures")
+        # Chromium repeats a request by itself if a reused connection breaks, so one cut would not reach herald.js.
+        eventually(lambda: line.cut(keep_holding=True) or chat.run("return failures") > failures, "a failed request")
         line.cut()
         chat.wait("Boolean(window.proceed)")
         team.server.kill()
