@@ -16,7 +16,7 @@ const KEYS_MAX = 5000;
 const REFRESH_MS = 300;
 // The number of messages that are requested before the room list has arrived.
 const PREFETCHED = 50;
-// A page of history waits this long for the code that shows its files.
+// The timeline waits this long for the code that shows files.
 const ATTACHMENTS_MS = 5000;
 
 /**
@@ -59,6 +59,8 @@ export class ChatState {
   attachments;
   /** @type {Promise<unknown> | undefined} */
   #attachmentsLoaded;
+  /** @type {Promise<unknown> | null | undefined} It is null once the wait is over. */
+  #attachmentsWait;
   /** @type {Set<string>} */
   #received = new Set();
   /** @type {Set<string>} */
@@ -130,6 +132,17 @@ export class ChatState {
         (why) => toast(why.message),
       )
       .then(this.#observer.changed));
+  }
+
+  // Returns null if the messages can be drawn with their final height, and otherwise the wait for the code that shows files.
+  /** @param {ChatMessage[]} messages */
+  waitForAttachments(messages) {
+    if (this.attachments || this.#attachmentsWait === null || !messages.some(({ id }) => this.marks.files(id).length))
+      return null;
+    return (this.#attachmentsWait ??= Promise.race([this.loadAttachments(), pause(ATTACHMENTS_MS)]).then(() => {
+      this.#attachmentsWait = null;
+      this.#observer.changed();
+    }));
   }
 
   close() {
@@ -384,9 +397,6 @@ export class ChatState {
       live,
     );
     for (const message of all) if (this.isOwn(message)) this.outbox.delivered(message);
-    // The rows get their final height when they are first drawn.
-    if (all.some(({ id }) => this.marks.files(id).length > 0))
-      await Promise.race([this.loadAttachments(), pause(ATTACHMENTS_MS)]);
     return {
       messages: direction === "before" ? all.slice(-limit) : all.slice(0, limit),
       more: next !== null || all.length > limit || detached,

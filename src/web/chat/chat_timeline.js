@@ -140,6 +140,7 @@ export class Timeline {
     return this.#load(async () => {
       if (!id || !this.#messages.some((message) => message.id === id))
         await this.#loadAround(id ? id - 1 : unread > 0 ? read : Infinity);
+      await this.#state.waitForAttachments(this.#messages);
       this.#following = !id && !unread;
       this.#draw();
       const found = this.#messages.find((message) => message.id >= id),
@@ -156,6 +157,7 @@ export class Timeline {
     if (this.#jump === document.activeElement) this.#scroller.focus();
     return this.#load(async () => {
       if (this.#hasNewer || !this.#ready) await this.#loadAround(Infinity);
+      await this.#state.waitForAttachments(this.#messages);
       this.#following = true;
       this.#passed = Math.max(this.#room.last, ...this.#messages.map(({ id }) => id));
       this.#draw();
@@ -194,6 +196,7 @@ export class Timeline {
     this.#loading++;
     return (this.#loads = this.#loads
       .then(task)
+      .then(() => this.#state.waitForAttachments(this.#messages))
       .then(
         () => "",
         (why) => why.message,
@@ -311,7 +314,7 @@ export class Timeline {
   // --- rendering ---
 
   render() {
-    if (this.element.offsetParent === null) return;
+    if (this.element.offsetParent === null || this.#state.waitForAttachments(this.#messages)) return;
     this.#draw();
     this.#scrolled();
     const news = this.#unannounced.splice(0),

@@ -25,7 +25,8 @@ def requested(team):
     return {request.removeprefix(GET) for request, _ in team.proxy.log if request.startswith(GET)}
 
 
-@pytest.mark.parametrize("width", [1440, pytest.param(360, marks=pytest.mark.long)])
+@pytest.mark.long
+@pytest.mark.parametrize("width", [1440, 360])
 def test_the_timeline_does_not_move_when_its_code_and_its_images_load_or_fail(team, chat, width):
     ann = team.files("ann")
     sizes = [(300, 200), (10, 900), (1e308, 1e-308), (-5, "9px; position: fixed"), (None, {}), (1, 10**15)]
@@ -46,6 +47,32 @@ def test_the_timeline_does_not_move_when_its_code_and_its_images_load_or_fail(te
     tiles = chat.run("return Array.from(document.querySelectorAll('.file-tile'), (one) => [one.offsetWidth, one.offsetHeight])")
     assert all(100 <= across <= 360 and 80 <= down <= 280 for across, down in tiles)
     assert abs(tiles[0][0] / tiles[0][1] - 1.5) < 0.02
+
+
+@pytest.mark.long
+def test_the_first_live_message_with_files_appears_with_its_final_height(team, chat):
+    chat.visit("bob", "7b").run(RECORD_HEIGHTS)
+    team.await_subscriptions(1)
+    team.share("ann", "The map", team.files("ann").upload(png(300, 200), "map.png"))
+    chat.shows_images(1)
+    assert chat.run("return Object.values(heights).map((seen) => seen.size)") == [1]
+
+
+@pytest.mark.long
+def test_a_message_that_is_deleted_while_the_code_for_files_loads_is_not_shown(team, chat):
+    ann = team.files("ann")
+    mistake = team.share("ann", "Wrong room", ann.upload(b"x"))
+    team.share("ann", "The notes", ann.upload(b"x"))
+    chat.visit("bob", "General")
+    team.await_subscriptions(1)
+    with team.holding("GET /web/chat_attachments"):
+        chat.click(f".sidebar a[href$='{team.key('7b')}']")
+        chat.wait("document.querySelector('link[href*=chat_files]')")
+        team.request("ann", "DELETE", f"/v1/activities/log.rooms/{mistake}")
+        team.post("ann", "10a", "a later event")
+        chat.wait("document.querySelector(`.sidebar a[href$='${a[0]}'] .count`)", team.key("10a"))
+    chat.lists_names(CARDS, "notes.txt")
+    chat.shows("The notes")
 
 
 @pytest.mark.long
