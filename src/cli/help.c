@@ -137,10 +137,10 @@ static void help_lines(enum cli_command command, struct buf *out) {
 }
 
 static void help_all(struct buf *out) {
-    buf_append_text(
-        out, "herald is the command-line client for Herald, a server for user accounts and messaging.\n\n"
-             "use: herald COMMAND [OPTION...]\n"
-             "     herald [-u USER [-s PASSWORD]] [-rh HOST] [-rp PORT]\n");
+    buf_append_text(out, "herald is the command-line client for Herald,\n"
+                         "a server for user accounts, single sign-on and messaging.\n\n"
+                         "use: herald COMMAND [OPTION...]\n"
+                         "     herald [-u USER [-s PASSWORD]] [-rh HOST] [-rp PORT]\n");
     for (unsigned i = 0; i < CLI_course; i++) {
         if (headings[i]) buf_printf(out, "\n%s:\n", headings[i]);
         help_lines(i, out);

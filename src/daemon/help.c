@@ -77,7 +77,7 @@ void config_help(struct buf *out) {
     struct config defaults;
     config_defaults(&defaults);
     buf_append_text(out,
-                    "heraldd is a server for user accounts and real-time messaging.\n\n"
+                    "heraldd is a server for user accounts, single sign-on and messaging.\n\n"
                     "use: heraldd [OPTION...]        defaults and permitted ranges are in parentheses\n\n");
     for (size_t i = 0; i < FLAG_COUNT; i++)
         if (flags[i].help) help_flag(&flags[i], out);
