@@ -5695,6 +5695,8 @@ paths:
       responses:
         "200":
           description: OK.
+          headers:
+            Herald-Checksum: {$ref: '#/components/headers/Checksum'}
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -5708,6 +5710,8 @@ paths:
               schema: {type: string, format: binary}
         "206":
           description: Partial Content.
+          headers:
+            Herald-Checksum: {$ref: '#/components/headers/Checksum'}
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -5867,6 +5871,8 @@ paths:
       responses:
         "200":
           description: OK.
+          headers:
+            Herald-Checksum: {$ref: '#/components/headers/Checksum'}
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -5880,6 +5886,8 @@ paths:
               schema: {type: string, format: binary}
         "206":
           description: Partial Content.
+          headers:
+            Herald-Checksum: {$ref: '#/components/headers/Checksum'}
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -6024,6 +6032,8 @@ paths:
       responses:
         "200":
           description: OK.
+          headers:
+            Herald-Checksum: {$ref: '#/components/headers/Checksum'}
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -6037,6 +6047,8 @@ paths:
               schema: {type: string, format: binary}
         "206":
           description: Partial Content.
+          headers:
+            Herald-Checksum: {$ref: '#/components/headers/Checksum'}
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -6163,6 +6175,9 @@ components:
     Away:
       description: The offline nodes. Sent together with Herald-Copies.
       schema: {type: string}
+    Checksum:
+      description: The CRC-32 of the whole file, even for a range.
+      schema: {type: integer, format: int64, minimum: 0}
   responses:
     Problem:
       description: An error, with its cause and remedy.

@@ -151,6 +151,9 @@ static int put_answer(struct buf *out, const struct route *route, unsigned statu
                                  "            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}\n"
                                  "            Herald-Copies: {$ref: '#/components/headers/Copies'}\n"
                                  "            Herald-Away: {$ref: '#/components/headers/Away'}\n");
+    else if (str_equal_text(schema, "FileContents"))
+        rc |= buf_append_text(out, "          headers:\n"
+                                   "            Herald-Checksum: {$ref: '#/components/headers/Checksum'}\n");
     return rc | (schema.len > 0 ? put_content(out, "          ", route, schema) : 0);
 }
 
@@ -310,6 +313,9 @@ int http_server_openapi(struct buf *out) {
                                "    Away:\n"
                                "      description: The offline nodes. Sent together with Herald-Copies.\n"
                                "      schema: {type: string}\n"
+                               "    Checksum:\n"
+                               "      description: The CRC-32 of the whole file, even for a range.\n"
+                               "      schema: {type: integer, format: int64, minimum: 0}\n"
                                "  responses:\n"
                                "    Problem:\n"
                                "      description: An error, with its cause and remedy.\n"
