@@ -501,7 +501,10 @@ static void say_next(const struct api *api, const struct ask *ask) {
     needs_person |=
         (CLI_IN(room) | CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow)) &&
         ask->status == 403;
-    needs_person |= command == CLI_file && strncmp(ask->path, "/v1/files", strlen("/v1/files")) == 0;
+    bool is_about_files = strncmp(ask->path, "/v1/files", strlen("/v1/files")) == 0;
+    if (is_about_files && ask->status == 403 && api->is_token && !api->is_access_token)
+        say("an admin token has no files; use --user LOGIN, or an access token from herald token LOGIN");
+    needs_person |= is_about_files;
     needs_person |= command == CLI_webhook && str_equal_text(value_member_text(problem, "field"), "as");
     if (api->is_access_token && ask->status == 401) return;
     if (command == CLI_group && !api->is_admin && str_equal_text(code, "forbidden")) {

@@ -26,6 +26,7 @@ struct download {
 static bool take_bytes(struct ask *ask, struct str bytes) {
     struct download *download = ask->context;
     const struct client_request *response = &ask->request;
+    if (response->crc < 0) return false; // verify() reports it.
     // A proxy may ignore the range, and send the whole file again.
     if (response->taken == 0) download->start = response->status == 206 ? download->written : 0;
     uint64_t known = download->written - download->start - response->taken;
@@ -55,8 +56,12 @@ static bool retries(struct download *download) {
 // resumes at another node has a good end, but the damaged start.
 static enum exits verify(const struct download *download) {
     int64_t expected = download->ask.request.crc;
-    if (expected < 0 || expected == download->crc) return EXIT_DONE;
-    say("the downloaded data is damaged, because its checksum is wrong; run the command again");
+    if (expected == download->crc) return EXIT_DONE;
+    if (expected < 0) // A captive portal, for example, responds to every request with its own page.
+        say("the response is not the file, because it lacks the header Herald-Checksum; check the server's "
+            "address, and any proxy in between");
+    else
+        say("the downloaded data is damaged, because its checksum is wrong; run the command again");
     return EXIT_REFUSED;
 }
 
