@@ -1352,21 +1352,17 @@ function crc32(parts) {
 /** One upload or download. It repeats each request that can succeed later, until it is cancelled. */
 class Transfer {
   #herald;
-  #running;
+  #stop;
   #options;
-  #stop = new AbortController();
   #failures = 0;
   #reported = "";
   #piece = PIECE_FIRST; // The bytes of the next request.
   #pieceMax = PIECE_MAX;
 
-  /**
-   * @param {Herald} herald @param {Set<AbortController>} running Holds a controller that stops the transfer, while it runs.
-   * @param {TransferOptions & UploadOptions} options
-   */
-  constructor(herald, running, options) {
+  /** @param {Herald} herald @param {AbortController} stop @param {TransferOptions & UploadOptions} options */
+  constructor(herald, stop, options) {
     this.#herald = herald;
-    this.#running = running;
+    this.#stop = stop;
     this.#options = options;
   }
 
@@ -1376,12 +1372,10 @@ class Transfer {
     const cancel = () => this.#stop.abort(signal?.reason);
     if (signal?.aborted) cancel();
     signal?.addEventListener("abort", cancel);
-    this.#running.add(this.#stop);
     try {
       return await work();
     } finally {
       signal?.removeEventListener("abort", cancel);
-      this.#running.delete(this.#stop);
     }
   }
 
@@ -1398,7 +1392,10 @@ class Transfer {
       this.#reported = String(why);
       report(this.#herald, why);
     }
-    await abortable(new Promise((next) => setTimeout(next, backoff(why, this.#failures - 1, RETRY_MAX_MS))), signal);
+    /** @type {ReturnType<typeof setTimeout>} */
+    let timer;
+    const delay = new Promise((next) => (timer = setTimeout(next, backoff(why, this.#failures - 1, RETRY_MAX_MS))));
+    await abortable(delay, signal).finally(() => clearTimeout(timer));
   }
 
   /** @template T @param {() => Promise<T>} attempt @returns {Promise<T>} */
@@ -1426,16 +1423,18 @@ class Transfer {
     if (!id && !name) throw new TypeError("The file needs a name. Pass the option `name`.");
     /** @type {Promise<OwnFile> | undefined} Cancelling does not abort this request, because the cleanup needs its result. */
     let created;
+    /** @type {OwnFile | undefined} The file of the option `id`. An earlier process may have attached it already. */
+    let resumed;
     return this.#run(async () => {
       try {
         if (!id) await this.#requireUploads();
         const headers = { "Idempotency-Key": newId() };
         const create = () => (created = herald.request("POST", "/v1/files", { name, size: blob.size }, headers));
-        const file = id ? await this.#unfinished(id, blob) : await this.#persist(create);
+        const file = id ? (resumed = await this.#unfinished(id, blob)) : await this.#persist(create);
         await this.#send(blob, file);
         return { id: file.id, name: file.name, size: file.size };
       } catch (why) {
-        const abandoned = id && this.#stop.signal.aborted ? Promise.resolve({ id }) : created;
+        const abandoned = resumed && !resumed.message && this.#stop.signal.aborted ? Promise.resolve(resumed) : created;
         const deleted = abandoned?.then((file) => herald.deleteFile(file.id));
         // If this fails too, the server deletes the file after a day.
         if (deleted) await abortable(deleted, AbortSignal.timeout(CLEANUP_MS)).catch(() => {});
@@ -1445,7 +1444,8 @@ class Transfer {
   }
 
   async #requireUploads() {
-    const { features } = await this.#persist(() => this.#herald.request("GET", "/v1/features")).catch((why) => {
+    const ask = () => this.#herald.request("GET", "/v1/features", undefined, {}, this.#stop.signal);
+    const { features } = await this.#persist(ask).catch((why) => {
       if (why instanceof Refused && why.status === 404) return { features: [] };
       throw why;
     });
@@ -1876,20 +1876,34 @@ export class Herald {
   // --- Files and avatars ---
 
   /**
+   * Runs a transfer that close() can end, also while its code is still loading.
+   * @template T @param {TransferOptions} options @param {(transfer: Transfer) => Promise<T>} work
+   */
+  async #transfer(options, work) {
+    const stop = new AbortController();
+    this.#transfers.add(stop);
+    try {
+      return await work(new (await abortable(loadTransfer(), stop.signal))(this, stop, options));
+    } finally {
+      this.#transfers.delete(stop);
+    }
+  }
+
+  /**
    * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
    * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.
    * @param {Blob} blob @param {TransferOptions & UploadOptions} [options] @returns {Promise<StoredFile>}
    */
-  async upload(blob, options = {}) {
-    return new (await loadTransfer())(this, this.#transfers, options).upload(blob);
+  upload(blob, options = {}) {
+    return this.#transfer(options, (transfer) => transfer.upload(blob));
   }
 
   /**
    * Downloads a file, and resumes by itself after network failures and restarts.
    * @param {string} id @param {TransferOptions} [options] @returns {Promise<Blob>}
    */
-  async download(id, options = {}) {
-    return new (await loadTransfer())(this, this.#transfers, options).download(id);
+  download(id, options = {}) {
+    return this.#transfer(options, (transfer) => transfer.download(id));
   }
 
   /**

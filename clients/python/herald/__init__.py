@@ -490,6 +490,8 @@ def _opened(source: Source) -> contextlib.AbstractContextManager[IO[bytes]]:
 @contextlib.contextmanager
 def _replacing(path: str | os.PathLike[str]) -> Iterator[IO[bytes]]:
     """Yields a temporary file, which replaces `path` if the block succeeds."""
+    if os.path.exists(path) and not os.path.isfile(path):  # Even /dev/null would be replaced.
+        raise ValueError(f"{os.fspath(path)} is not a regular file; name a file, or pass a binary file object")
     temporary = os.path.join(os.path.dirname(path), f".herald-{uuid.uuid4().hex}.part")
     try:
         with open(temporary, "xb") as file:
@@ -577,7 +579,7 @@ class _Upload(_Transfer):
         with contextlib.suppress(Refused, OSError, Closed):
             if not file and self.creation:  # Its key makes the repeated request return the ID.
                 file = yield from self.fetch("POST", "/v1/files", *self.creation)
-            if file:
+            if file and "message" not in file:  # An earlier process may have attached it already.
                 yield from self.fetch("DELETE", _file_path(file["id"]))
 
     def create(self, name: str) -> _Steps[Any]:

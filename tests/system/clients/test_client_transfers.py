@@ -81,8 +81,8 @@ class Client:
 
 
 @pytest.fixture
-def setup(start):
-    return Setup(start)
+def setup(request, start):
+    return Setup(start, **getattr(request, "param", {}))
 
 
 @pytest.fixture(params=["command", "javascript", "blocking", "asyncio"])
@@ -93,6 +93,11 @@ def client(request, setup, tmp_path):
 
 def own(setup):
     return Files(setup.server, setup["ann"])
+
+
+def by_token(setup):
+    """Uploads with a backend's access token, because such a token reaches no unattached file of other credentials."""
+    return Files(setup.server, setup["ann"], token=setup.access_token("ann"))
 
 
 def posted(setup):
@@ -223,7 +228,7 @@ def test_the_error_names_the_limit_or_says_that_uploads_are_off(start, setup, cl
 
 
 def test_a_download_resumes_where_it_was_cut_even_if_a_proxy_ignores_the_range(setup, client):
-    file = own(setup).upload(DATA)
+    file = by_token(setup).upload(DATA)
     # Without Range, the same first part would arrive each time.
     setup.proxy.rule = lambda request: "partial" if request.startswith(GET) else "pass"
     assert client.get(file) == DATA
@@ -233,7 +238,7 @@ def test_a_download_resumes_where_it_was_cut_even_if_a_proxy_ignores_the_range(s
 
 
 def test_a_resumed_download_does_not_keep_a_damaged_start(setup, client):
-    file = own(setup).upload(DATA)
+    file = by_token(setup).upload(DATA)
     setup.proxy.fail_once(GET, "damage")
     with pytest.raises(Failed, match="data is damaged"):
         client.get(file)
@@ -241,10 +246,53 @@ def test_a_resumed_download_does_not_keep_a_damaged_start(setup, client):
 
 
 def test_a_download_of_an_absent_or_missing_file_fails_at_once(setup, client):
-    file = own(setup).upload(DATA)
+    file = by_token(setup).upload(DATA)
     path_on_disk(setup.server, file).unlink()
     with pytest.raises(Failed, match="missing"):
         client.get(file)
     with pytest.raises(Failed, match="cannot read a file"):
         client.get(Files(setup.server, setup["bob"]).upload(b"private"))
     assert (setup.proxy.count(GET), [path.name for path in client.folder.iterdir()]) == (2, ["home"])
+
+
+def test_a_download_never_saves_the_page_of_a_captive_portal(setup, client):
+    file = by_token(setup).upload(DATA)
+    for faults in (["portal"], ["partial", "portal"]):
+        setup.proxy.fail_once(GET, *faults)
+        if client.kind == "command":
+            with pytest.raises(Failed, match="not the file"):
+                client.get(file)
+            assert [path.name for path in client.folder.iterdir()] == ["home"]
+        else:
+            assert client.get(file) == DATA
+
+
+@pytest.mark.parametrize("setup", [{"private": "yes"}], indirect=True, ids=["private"])
+def test_a_transfer_reaches_only_what_its_credentials_cover(setup, client):
+    client.post(b"minutes")
+    [file] = own(setup).ids()
+    assert client.get(file) == b"minutes"
+    (client.folder / "saved").unlink()
+
+    # A backend's access token does not cover direct messages.
+    own(setup).attach("with=bob", direct := own(setup).upload(b"for bob"))
+    with pytest.raises(Failed, match="cannot read a file"):
+        client.get(direct)
+
+    client.token = setup.backend  # An admin token acts as no user.
+    remedy = "use --user LOGIN" if client.kind == "command" else "login and password"
+    with pytest.raises(Failed, match=remedy):
+        client.post(b"minutes")
+    with pytest.raises(Failed, match=remedy):
+        client.get(file)
+    assert setup.proxy.count(PUT) == 1
+
+
+def test_transfers_end_when_the_account_is_disabled(setup, client):
+    file = by_token(setup).upload(DATA)
+    before_request(setup, PUT, 2, lambda: setup.change("ann", disabled=True))
+    with pytest.raises(Failed, match="token"):
+        client.post()
+    with pytest.raises(Failed, match="token"):
+        client.get(file)
+    assert (setup.proxy.count(PUT), setup.proxy.count(GET), setup.messages()) == (2, 1, [])

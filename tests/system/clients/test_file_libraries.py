@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+import os
 import tracemalloc
 from concurrent.futures import ThreadPoolExecutor
 
@@ -34,9 +35,14 @@ def own(setup):
     return Files(setup.server, setup["ann"])
 
 
+def by_token(setup):
+    """Uploads with a backend's access token, because such a token reaches no unattached file of other credentials."""
+    return Files(setup.server, setup["ann"], token=setup.access_token("ann"))
+
+
 def unfinished(setup):
     """Returns the ID of an upload of DATA that has its first chunk."""
-    file = own(setup).begin(len(DATA), "left.bin")
+    file = by_token(setup).begin(len(DATA), "left.bin")
     own(setup).write(file, 0, DATA[:CHUNK])
     return file
 
@@ -110,12 +116,38 @@ def test_python_gives_up_after_a_time_without_progress(setup, connect):
 @pytest.mark.long
 def test_python_does_not_retry_a_failure_of_the_local_disk(setup, connect):
     with open("/dev/full", "wb", buffering=0) as full, pytest.raises(OSError, match="No space"):
-        connect("ann").download(own(setup).upload(DATA), full)
+        connect("ann").download(by_token(setup).upload(DATA), full)
+
+
+@pytest.mark.long
+def test_python_replaces_only_a_regular_file(setup, connect, tmp_path):
+    os.mkfifo(pipe := tmp_path / "pipe")
+    for target in (pipe, tmp_path):
+        with pytest.raises(ValueError, match="not a regular file"):
+            connect("ann").download(by_token(setup).upload(b"x"), target)
+    assert pipe.is_fifo() and setup.proxy.count("GET /v1/files/") == 0
+
+
+@pytest.mark.long
+def test_cancelling_a_repeated_upload_keeps_the_file_of_a_message(setup, connect):
+    def cancel(*_):
+        raise RuntimeError("cancelled")
+    own(setup).attach("to=7b", file := by_token(setup).upload(b"sent"))
+    with pytest.raises(RuntimeError, match="cancelled"):
+        connect("ann").upload(b"sent", id=file, progress=cancel)
+    assert own(setup).ids() == [file]
+    setup.node("""
+        const ann = await signedIn("ann"), signal = AbortSignal.abort(new Error("cancelled")), stop = new AbortController();
+        await assert.rejects(ann.upload(new Blob(["sent"]), { id, signal }), /cancelled/);
+        await assert.rejects(ann.upload(new Blob([new Uint8Array(200_000)]),
+          { id: left, signal: stop.signal, onProgress: () => stop.abort(signal.reason) }), /cancelled/);""",
+               id=file, left=unfinished(setup))
+    assert own(setup).ids() == [file]
 
 
 @pytest.mark.long
 def test_closing_a_python_client_ends_its_transfers(setup, connect):
-    ann, file = connect("ann"), own(setup).upload(DATA)
+    ann, file = connect("ann"), by_token(setup).upload(DATA)
     setup.proxy.rule = lambda request: "stall" if "/v1/files/" in request else "pass"
     with ThreadPoolExecutor() as pool:
         transfers = [pool.submit(ann.upload, DATA, "x"), pool.submit(ann.download, file, io.BytesIO())]
@@ -216,6 +248,24 @@ def test_javascript_deletes_a_cancelled_upload(setup):
         globalThis.fetch = (url, options) => (options.method === "POST" && early.abort(reason), real(url, options));
         await assert.rejects(ann.upload(blob, { signal: early.signal }), reason);
         assert.deepEqual([await act("count", "POST /v1/files"), await ids()], [3, []]);""")
+
+
+@pytest.mark.long
+def test_javascript_close_ends_a_transfer_that_has_not_begun_and_leaves_no_timer(setup):
+    setup.node("""
+        const ann = await signedIn("ann"), early = [ann.upload(new File(["x"], "x")), ann.download(id)];
+        ann.close();
+        await Promise.all(early.map((transfer) => assert.rejects(transfer, /closed/)));
+        assert.equal(await act("count", "GET /v1/f"), 0);
+
+        const timers = () => process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
+        const failed = new Promise((next) => (ann.onError = next));
+        await act("fail_once", "GET /v1/files/", "502", "502");
+        const before = timers(), waiting = ann.download(id);
+        await failed;
+        ann.close();
+        await assert.rejects(waiting, /closed/);
+        assert.equal(timers(), before);""", id=by_token(setup).upload(b"x"))
 
 
 @pytest.mark.long
