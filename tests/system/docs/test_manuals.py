@@ -11,6 +11,7 @@ import os
 import re
 import shlex
 import subprocess
+import uuid
 from pathlib import Path
 
 import pytest
@@ -162,8 +163,13 @@ def test_heraldd_8_has_every_variable_of_the_environment():
 
 
 def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
+    data = tmp_path / "data"
+    data.mkdir(mode=0o700)
+    (data / "files").mkdir(mode=0o700)
+    (data / "files" / str(uuid.uuid4())).write_text("The database does not name this file.")
     with contextlib.closing(MailServer(tmp_path)) as smtp:
-        server = start(tls="auto", secret=None, under=JOURNAL, backup_dir=tmp_path, **smtp.options())
+        server = start(data=data, tls="auto", secret=None, under=JOURNAL, backup_dir=tmp_path, **smtp.options())
+        eventually((data / "unnamed_files").exists, "the server has checked its files")
         server.register()
         server.wait_log(msg="backup created")
         site = Provider(server)
