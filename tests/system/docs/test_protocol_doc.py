@@ -205,7 +205,7 @@ COMMANDS = dict(re.findall(r"X\((\w+), (\w+)\)", MESSAGE_H))  # command: the sid
 TYPES = {"TEXT": "string", "PORT": "port", "LOAD": "load", "VERSION": "whole number", "OBJECT": "object",
          "OBJECT_OR_TEXT": "object or a string that holds one", "ORIGIN": "string", "SEQUENCE": "whole number",
          "GREETING": "object", "HINTS": "array", "RUNS": "array", "FLAG": "boolean", "NAME": "array", "MISSED": "array",
-         "STORED": "whole number or false", "FILES": "array"}
+         "STORED": "whole number or false", "FILES": "array", "ATTACHED": "array"}
 
 
 def section(title, text):
