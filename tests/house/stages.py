@@ -50,7 +50,8 @@ THREADED = ["tests/conformance/test_activities.py", "tests/system/rooms/test_roo
             "tests/system/server/test_scheduled_backups.py", "tests/system/server/test_certificate_renewal.py",
             "tests/system/server/test_problems.py", "tests/system/server/test_private_switch.py",
             "tests/system/signin/test_forward_auth_cache.py", "tests/system/webhooks/test_outgoing_webhooks.py",
-            "tests/system/rooms/test_push.py", "tests/system/rooms/test_reactions.py", "tests/system/files/test_downloads.py"]
+            "tests/system/rooms/test_push.py", "tests/system/rooms/test_reactions.py", "tests/system/files/test_downloads.py",
+            "tests/system/files/test_missing_files.py", "tests/system/files/test_uploads.py"]
 # Unit tests of floors with threads that start none, and take long.
 UNTHREADED = ["cluster batch", "etcd wal", "stream listen", "stream reader", "stream reel", "stream reel_keep"]
 # What a single server does, once more by a member of a cluster (herald_harness/server.py).

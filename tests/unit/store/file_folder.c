@@ -80,6 +80,19 @@ static void a_hold_delays_unlinking_and_a_file_that_is_added_again_stays(void **
     assert_true(!exists(store, FIRST) && exists(store, SECOND));
 }
 
+// After a failed sync, the next sync needs a complete checkpoint, which an older reader prevents.
+static void no_file_is_unlinked_before_its_deletion_is_synced(void **state) {
+    struct store *store = store_of(state), *reader = store_open_reader(store->directory, NULL);
+    upload(store, ANN, FIRST, "abc");
+    assert_int_equal(store_exec(reader, "BEGIN; SELECT * FROM files", NULL), 0);
+    done(store, file_change(CHANGE_FILE_DELETE, ANN, FIRST));
+    store->doubted = true;
+    assert_true(step_now(store) && exists(store, FIRST));
+    store_close(reader);
+    finish_unlinking(store);
+    assert_false(exists(store, FIRST));
+}
+
 static void a_file_that_cannot_be_unlinked_is_retried_and_delays_no_other(void **state) {
     struct store *store = store_of(state);
     upload(store, ANN, FIRST, "");
@@ -214,6 +227,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(unlinking_takes_bounded_steps_and_then_rests),
         CHAT_TEST(a_hold_delays_unlinking_and_a_file_that_is_added_again_stays),
+        CHAT_TEST(no_file_is_unlinked_before_its_deletion_is_synced),
         CHAT_TEST(a_file_that_cannot_be_unlinked_is_retried_and_delays_no_other),
         CHAT_TEST(unnamed_files_go_after_30_days_and_foreign_names_never),
         CHAT_TEST(the_wait_begins_again_with_a_further_file_another_epoch_or_a_clock_that_was_set),
