@@ -2,10 +2,12 @@
 
 import contextlib
 import json
+import os
 import re
 import sqlite3
 import subprocess
-from typing import Any
+from pathlib import Path
+from typing import Any, BinaryIO
 
 from .clock import Deadline, eventually
 from .cluster import Cluster
@@ -87,3 +89,11 @@ def compact_log(node: Server) -> None:
         (revision,) = database.execute("SELECT revision FROM journal").fetchone()
     varint = bytes(revision >> shift & 0x7f | 0x80 for shift in (0, 7, 14, 21)) + b"\0"
     assert call_etcd(node, "KV/Compact", b"\x08" + varint)
+
+
+def stall_download(data: Path) -> BinaryIO:
+    """Replaces the file of the next snapshot with a pipe, which takes only its first 64 KiB. Returns the pipe."""
+    data.mkdir(0o700, exist_ok=True)
+    (data / "cluster").mkdir(0o700, exist_ok=True)
+    os.mkfifo(data / "cluster" / "image.taken")
+    return open(os.open(data / "cluster" / "image.taken", os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0)

@@ -130,13 +130,30 @@ static int check_image(const struct member *member, struct image_minimum minimum
                    "the other node's snapshot is older than this database, or from another generation");
 }
 
-// One attempt to replace the database.
+// One attempt to replace the database. It has its own copy of what this node knows about the others, because the
+// cluster thread keeps updating that during the download.
 struct replacement {
     struct member *member;
-    struct proposer *proposer; // NULL during startup
-    bool continues;            // The snapshot is a later state of the local database.
-    struct buf skipped;        // see snapshot_files_fetch
+    struct source {
+        char address[STATE_ADDRESS_SIZE];
+        bool may_send; // It may send the snapshot. Every node may send files.
+        struct image_minimum minimum;
+    } sources[STATE_OTHERS];
+    size_t count;
+    bool continues;     // The snapshot is a later state of the local database.
+    struct buf skipped; // see snapshot_files_fetch
 };
+
+// The snapshot must not be older than the revision of `proposer`, which is NULL during startup.
+static struct replacement plan_replacement(struct member *member, struct proposer *proposer) {
+    struct replacement replacement = {.member = member, .count = member->state.count};
+    for (size_t i = 0; i < replacement.count; i++) {
+        struct source *source = &replacement.sources[i];
+        memcpy(source->address, member->state.others[i].address, sizeof source->address);
+        source->may_send = member_may_take_from(member, proposer, source->address, &source->minimum);
+    }
+    return replacement;
+}
 
 static int take_files(struct replacement *replacement, const char *sender, struct err *err) {
     struct member *member = replacement->member;
@@ -144,7 +161,7 @@ static int take_files(struct replacement *replacement, const char *sender, struc
     char path[4200];
     file_of(member, path);
     file_peers_add(&peers, sender);
-    for (size_t i = 0; i < member->state.count; i++) file_peers_add(&peers, member->state.others[i].address);
+    for (size_t i = 0; i < replacement->count; i++) file_peers_add(&peers, replacement->sources[i].address);
     const struct snapshot_files how = {.directory = member->data,
                                        .snapshot = path,
                                        .peers = &peers,
@@ -158,25 +175,25 @@ static int take_files(struct replacement *replacement, const char *sender, struc
     return rc;
 }
 
-// Tries to download a database snapshot and its files from each other node in turn. The snapshot must not be older
-// than the proposer's revision. Whatever the result, end_replacement must follow.
+// Tries to download a database snapshot and its files from each other node in turn. Whatever the result,
+// end_replacement must follow.
 static int take_any(struct replacement *replacement, struct err *err) {
     struct member *member = replacement->member;
     struct err more;
     bool asked = false;
     file_unlink_hold(); // The snapshot may name a file that the local database has deleted.
     (void)err_set(err, ERR_ABSENT, "no other node can provide a database snapshot");
-    for (size_t i = 0; i < member->state.count; i++) {
-        const char *address = member->state.others[i].address;
+    for (size_t i = 0; i < replacement->count; i++) {
+        const struct source *source = &replacement->sources[i];
         // Keep the first error, because the nodes that are tried later may belong to the cluster from before
         // or after a recovery.
         struct err *why = asked ? &more : err;
-        struct image_minimum minimum;
-        if (!member_may_take_from(member, replacement->proposer, address, &minimum)) continue;
+        if (!source->may_send) continue;
         if (!asked) log_info(L_MSG("downloading a database snapshot from another node"));
         asked = true;
-        if (take_from(member, address, minimum, why) == 0 && check_image(member, minimum, why) == 0 &&
-            take_files(replacement, address, why) == 0)
+        if (take_from(member, source->address, source->minimum, why) == 0 &&
+            check_image(member, source->minimum, why) == 0 &&
+            take_files(replacement, source->address, why) == 0)
             return 0;
     }
     return -1;
@@ -222,7 +239,7 @@ static bool tell_conflicts(const struct member *member) {
 }
 
 struct fetch {
-    struct member *member;
+    struct replacement replacement;
     struct proposer *proposer;
     atomic_bool done;
     int rc;
@@ -231,29 +248,29 @@ struct fetch {
 
 static void *download_and_install(void *context) {
     struct fetch *fetch = context;
-    struct replacement replacement = {.member = fetch->member,
-                                      .proposer = fetch->proposer,
-                                      .continues = !member_has_diverged(fetch->member)};
     char path[4200];
-    file_of(fetch->member, path);
-    fetch->rc = take_any(&replacement, &fetch->err);
+    file_of(fetch->replacement.member, path);
+    fetch->rc = take_any(&fetch->replacement, &fetch->err);
     if (fetch->rc == 0) fetch->rc = proposer_take_image(fetch->proposer, path, &fetch->err);
-    end_replacement(&replacement, fetch->rc == 0);
+    end_replacement(&fetch->replacement, fetch->rc == 0);
     atomic_store(&fetch->done, true);
     return NULL;
 }
 
-// A large snapshot takes minutes, and a node that stops reporting for that long loses its vote. Another thread
-// therefore does the work while the cluster thread reports. Reporting changes nothing that the work reads.
-static int fetch_while_reporting(struct member *member, struct proposer *proposer, struct err *err) {
+// A snapshot with many files takes hours, during which the cluster needs this node's vote. Another thread therefore
+// does the work, while the cluster thread keeps the node online.
+static int fetch_while_online(struct member *member, struct proposer *proposer, struct err *err) {
     const struct timespec pause = {.tv_nsec = 10 * 1000000};
-    struct fetch fetch = {.member = member, .proposer = proposer};
+    struct fetch fetch = {.replacement = plan_replacement(member, proposer), .proposer = proposer};
     pthread_t thread;
+    fetch.replacement.continues = !member_has_diverged(member);
     int errnum = pthread_create(&thread, NULL, download_and_install, &fetch);
     if (errnum != 0) return err_system(err, errnum, "cannot start a thread");
-    while (!atomic_load(&fetch.done)) {
+    for (uint64_t due_ms = clock_monotonic_ms() + MEMBER_TURN_MS; !atomic_load(&fetch.done);) {
         (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
-        if (member->etcd) member_report(member, proposer, clock_monotonic_ms());
+        if (clock_monotonic_ms() < due_ms) continue;
+        member_stay_online(member, proposer, clock_monotonic_ms());
+        due_ms = clock_monotonic_ms() + MEMBER_TURN_MS;
     }
     (void)pthread_join(thread, NULL);
     *err = fetch.err;
@@ -262,7 +279,7 @@ static int fetch_while_reporting(struct member *member, struct proposer *propose
 
 void member_fetch_image(struct member *member, struct proposer *proposer) {
     struct err err;
-    int rc = fetch_while_reporting(member, proposer, &err);
+    int rc = fetch_while_online(member, proposer, &err);
     // No other node has a snapshot as recent as this database yet.
     if (rc != 0 && err.code == ERR_ABSENT) return;
     if (rc == 0)
@@ -288,7 +305,7 @@ int member_first_image(struct member *member, struct err *err) {
     int rc = store_journal(store, &journal, err);
     bool another = rc == 0 && strcmp(journal.identity, member->state.journal) != 0;
     if (another) {
-        struct replacement replacement = {.member = member};
+        struct replacement replacement = plan_replacement(member, NULL);
         rc = take_any(&replacement, err);
         if (rc == 0) rc = store_image_take(store, path, err);
         end_replacement(&replacement, rc == 0);
@@ -305,7 +322,7 @@ static int put_image(void *context, struct store *store, struct err *err) {
 }
 
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err) {
-    struct replacement replacement = {.member = member, .proposer = proposer};
+    struct replacement replacement = plan_replacement(member, proposer);
     int rc = take_any(&replacement, err);
     if (rc == 0) rc = proposer_change_order(proposer, member_order, put_image, member, err);
     end_replacement(&replacement, rc == 0);

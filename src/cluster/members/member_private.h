@@ -171,8 +171,9 @@ struct member_papers member_papers(const struct member *member); // this node's 
 // Queues the write `made` for the cluster thread to send to etcd. Frees it on failure.
 int member_note(struct member *member, struct member_write *made, struct err *err);
 
-// member_thread.c: writes this node's status report to etcd or renews its lease, if that is due.
-void member_report(struct member *member, struct proposer *proposer, uint64_t now_ms);
+// member_thread.c: the part of an iteration that continues while another thread downloads a snapshot. It supervises
+// etcd, reads the roster, adopts this node's role and reports. It changes neither the database nor the generation.
+void member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
 // member_address.c
 struct standing;

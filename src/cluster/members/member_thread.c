@@ -268,7 +268,8 @@ static void write_report(struct member *member, const struct roster_member *repo
     buf_free(&value);
 }
 
-void member_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+// Writes this node's status report to etcd or renews its lease, if that is due.
+static void send_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *own = own_of(member);
     if (!own || now_ms - member->last.reported_ms < MEMBER_REPORT_MS) return;
     struct roster_member now = *own;
@@ -362,11 +363,9 @@ static void note_reach(struct member *member, bool reached, const struct err *er
     if (!reached) atomic_store(&member->term_ms, 0);
 }
 
-static void turn(struct member *member, struct proposer *proposer) {
+// Supervises etcd and reads the roster. Returns true if a quorum has responded.
+static bool observe(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     struct err err = {0};
-    uint64_t now_ms = clock_monotonic_ms();
-    member->hurries = false;
-    if (member->gone) return;
     tend_child(member, now_ms);
     member_check_links(member);
     member_check_clocks(member);
@@ -391,6 +390,21 @@ static void turn(struct member *member, struct proposer *proposer) {
     if (proposer) note_reach(member, reached, &err);
     if (proposer) member_check_lag(member, proposer, now_ms);
     if (reached) member->reach.last_ms = now_ms;
+    return reached;
+}
+
+void member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    if (member->gone || !observe(member, proposer, now_ms) || has_left(member) || member_has_twin(member))
+        return;
+    play_role(member);
+    if (member->etcd) send_report(member, proposer, now_ms);
+}
+
+static void turn(struct member *member, struct proposer *proposer) {
+    uint64_t now_ms = clock_monotonic_ms();
+    member->hurries = false;
+    if (member->gone) return;
+    bool reached = observe(member, proposer, now_ms);
     if (proposer && (!reached || member->moves)) member_renew(member, proposer, now_ms);
     if (!reached || member->moves || has_left(member) || member_has_twin(member)) return;
     if (proposer && member_give_way(member, proposer, now_ms)) return;
@@ -402,7 +416,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     play_role(member);
     member_judge_etcd(member, now_ms);
     if (own_of(member)) member_tell_address(member, own_of(member));
-    member_report(member, proposer, now_ms);
+    send_report(member, proposer, now_ms);
     if (proposer) member_read_election(member, proposer);
     if (proposer) member_look_after_coordinator(member, now_ms);
     if (proposer) coordinate(member, proposer, now_ms);

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import shutil
+import signal
 import sqlite3
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -10,11 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import goes_on, recover
+from herald_harness.cluster_admin import goes_on, recover, remove
 from herald_harness.file_folder import await_files, await_missing, count_missing, files_of, flip_bit, read_folder
 from herald_harness.files import CHUNK, PUT_MAX, Files, contents, path_on_disk
 from herald_harness.places import Volume
-from herald_harness.replicas import compact_log
+from herald_harness.replicas import compact_log, stall_download
 from herald_harness.room_requests import path_of
 from herald_harness.rooms import School
 
@@ -257,9 +258,8 @@ def test_after_a_recovery_a_node_takes_the_new_files_and_keeps_its_own(start, tm
     assert node.wait_log("does not name").fields["files"] == "2" and count_missing(node) == 0
 
 
-def test_a_diverged_node_keeps_the_files_that_only_its_database_named(start, tmp_path):
-    site = Site(start, tmp_path, 3)
-    file = site.upload(CHUNK)
+def diverge(site, file):
+    """Gives the file another ID at the third node, which therefore downloads a snapshot. Returns that ID."""
     site.await_files()
     node, own = site.members[2], "0" * 7 + "1" + file[8:]
     with contextlib.closing(sqlite3.connect(node.directory / "state.db", timeout=20)) as database, database:
@@ -267,9 +267,31 @@ def test_a_diverged_node_keeps_the_files_that_only_its_database_named(start, tmp
     path_on_disk(node, file).rename(path_on_disk(node, own))
     site.kill(1)
     site.back(1)  # The nodes compare their databases after a node has started.
+    return own
+
+
+def test_a_diverged_node_keeps_the_files_that_only_its_database_named(start, tmp_path):
+    site = Site(start, tmp_path, 3)
+    node, file = site.members[2], site.upload(CHUNK)
+    own = diverge(site, file)
     node.wait_log(msg=INSTALLED, seconds=60)
     node.wait_log("does not name")
     assert files_of(node) == site.files | {own: site.files[file]}
+
+
+def test_a_node_restarts_its_etcd_and_notices_its_removal_during_a_long_download(start, tmp_path):
+    site = Site(start, tmp_path, 3)
+    node = site.members[2]
+    with stall_download(node.directory) as pipe:
+        diverge(site, site.upload(CHUNK))
+        eventually(lambda: pipe.read(1), "the download has begun", 60)
+        (etcd,) = node.children()
+        os.kill(etcd, signal.SIGKILL)
+        eventually(lambda: set(node.children()) - {etcd}, lambda: f"etcd is restarted\n{node.log_text()[-3000:]}")
+        remove(site, site.told(2)["name"])
+        node.wait_log("was removed from the cluster")
+        (node.directory / "cluster" / "image.taken").unlink()
+    assert node.wait_exit() == 0
 
 
 # --- full disks ------------------------------------------------------------------------------------------------------

@@ -16,6 +16,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import recover
 from herald_harness.command import herald_run
 from herald_harness.freezer import threads
+from herald_harness.replicas import stall_download
 
 pytestmark = needs_etcd
 
@@ -31,14 +32,6 @@ def early_port(node):
 def request(server, method, path, tls=None, **more):
     with Http(server, tls=tls) as http:
         return http.request(method, path, **more)
-
-
-def stall_download(data):
-    """Replaces the file of the next snapshot with a pipe, which takes only its first 64 KiB. Returns the pipe."""
-    data.mkdir(0o700, exist_ok=True)
-    (data / "cluster").mkdir(0o700, exist_ok=True)
-    os.mkfifo(data / "cluster" / "image.taken")
-    return open(os.open(data / "cluster" / "image.taken", os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0)
 
 
 def has_drained(node):

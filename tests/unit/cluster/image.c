@@ -51,13 +51,13 @@ int __wrap_member_client_ask(struct member_client *ask, const char *method, cons
                              size_t most, struct buf *answer, unsigned *status, struct member_whole *whole,
                              struct err *err);
 int __wrap_proposer_take_image(struct proposer *proposer, const char *path, struct err *err);
-void __wrap_member_report(struct member *member, struct proposer *proposer, uint64_t now_ms);
+void __wrap_member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms);
 // NOLINTEND(bugprone-reserved-identifier)
 
 static atomic_uint reports;
 static atomic_bool reported_while_installing;
 
-void __wrap_member_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+void __wrap_member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     (void)member, (void)proposer, (void)now_ms;
     reports++;
 }
@@ -299,8 +299,7 @@ static void a_snapshot_that_lacks_messages_of_the_requester_is_replaced(void **s
 static void a_node_keeps_reporting_while_it_installs_a_snapshot(void **state) {
     struct member *node = &world.taker.member;
     (void)state;
-    node->etcd = (struct etcd *)&world; // It is only compared with NULL.
-    node->moves = true;                 // Any log revision will do.
+    node->moves = true; // Any log revision will do.
     member_fetch_image(node, world.giver.member.proposer);
     assert_true(reported_while_installing);
 }

@@ -22,7 +22,7 @@ test('cluster state', # it stops the machine between two writes
 # Between two members there is no network, and time goes as fast as the test says.
 wrapped = []
 foreach name : ['member_client_open', 'member_client_ask', 'member_client_close', 'clock_monotonic_ms', 'proposer_revision', 'proposer_clock',
-                'proposer_take_image', 'member_report']
+                'proposer_take_image', 'member_stay_online']
   wrapped += '-Wl,--wrap=' + name
 endforeach
 test('cluster image', executable('cluster_image', 'image.c', link_args: wrapped, dependencies: [cluster, cmocka]),
