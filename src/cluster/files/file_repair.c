@@ -63,9 +63,21 @@ static uint64_t scan(struct file_repair *repair) {
     struct err err;
     struct store *reader = store_open_reader(repair->directory, &err);
     int rc = reader != NULL ? find_missing(repair, reader, &err) : -1;
-    if (rc == 0) rc = unnamed_files_sweep(reader, clock_wall_ms(), &repair->stop, &err);
     store_close(reader);
-    if (rc < 0) warn(repair, "cannot compare the folder files with the database", &err);
+    if (rc < 0) warn(repair, "cannot look for missing files", &err);
+    return rc == 0 ? UINT64_MAX : clock_monotonic_ms() + RETRY_MS;
+}
+
+// Returns the monotonic time of the next look at the unnamed files, or UINT64_MAX.
+static uint64_t sweep(struct file_repair *repair) {
+    struct err err;
+    // Until a node has caught up, its folder can have files that the rest of the log will name.
+    if (!proposer_is_current(repair->proposer) || proposer_needs_image(repair->proposer))
+        return clock_monotonic_ms() + ROUND_MS;
+    struct store *reader = store_open_reader(repair->directory, &err);
+    int rc = reader != NULL ? unnamed_files_sweep(reader, clock_wall_ms(), &repair->stop, &err) : -1;
+    store_close(reader);
+    if (rc < 0) warn(repair, "cannot look for unnamed files", &err);
     return rc == 0 ? UINT64_MAX : clock_monotonic_ms() + (rc < 0 ? RETRY_MS : SWEEP_MS);
 }
 
@@ -194,13 +206,15 @@ static void wait_until(struct file_repair *repair, uint64_t until_ms, bool for_n
 
 static void *repair_thread(void *context) {
     struct file_repair *repair = context;
-    uint64_t scan_ms = 0;
+    uint64_t scan_ms = 0, sweep_ms = 0;
     staged_clear((struct staging){repair->directory, STAGING_REPAIR});
     while (!atomic_load(&repair->stop)) {
-        if (missing_files_take_scan_request() || clock_monotonic_ms() >= scan_ms) scan_ms = scan(repair);
+        if (missing_files_take_scan_request()) scan_ms = sweep_ms = 0;
+        if (clock_monotonic_ms() >= scan_ms) scan_ms = scan(repair);
+        if (clock_monotonic_ms() >= sweep_ms) sweep_ms = sweep(repair);
         if (missing_files_count(NULL) > 0) run_round(repair);
-        uint64_t count = missing_files_count(NULL);
-        wait_until(repair, count > 0 ? clock_monotonic_ms() + ROUND_MS + count / 10 : scan_ms, count == 0);
+        uint64_t count = missing_files_count(NULL), due_ms = scan_ms < sweep_ms ? scan_ms : sweep_ms;
+        wait_until(repair, count > 0 ? clock_monotonic_ms() + ROUND_MS + count / 10 : due_ms, count == 0);
     }
     return NULL;
 }

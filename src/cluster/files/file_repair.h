@@ -1,6 +1,7 @@
 // The repair thread, which keeps DATA/files in line with the database on a single server and on a cluster node.
 //
-//   at startup and after a snapshot   compare each file's size with its row, and look for unnamed files
+//   at startup and after a snapshot   compare each file's size with its row
+//   once the node has caught up       look for unnamed files
 //   while files are missing           verify the local copy if it has changed, or else fetch one from another node
 //
 // It lists its findings in store/files/missing_files.h. It replaces a file only with a verified copy, and it leaves that

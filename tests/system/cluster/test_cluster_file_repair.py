@@ -6,6 +6,7 @@ import shutil
 import signal
 import sqlite3
 import threading
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -129,6 +130,17 @@ def test_a_node_that_fell_behind_fetches_new_files_and_unlinks_deleted_ones(star
     assert site.files.items() <= files_of(node).items()
     site.await_files()
     assert path_on_disk(node, kept).stat().st_ino == inode and not node.count_log("does not name")
+
+
+def test_a_node_does_not_warn_about_files_that_the_log_has_yet_to_name(start, tmp_path):
+    """A crash or a power failure can leave the folder ahead of the database."""
+    site = Site(start, tmp_path, 2)
+    site.members[1].stop()
+    site.upload(CHUNK)
+    folder = site.options[1]["data"] / "files"
+    shutil.copytree(site.options[0]["data"] / "files", folder)
+    (folder / str(uuid.uuid4())).write_bytes(b"unnamed")
+    assert site.back(1).wait_log("does not name").fields["files"] == "1"
 
 
 def test_a_second_snapshot_needs_only_the_newer_files(start, tmp_path):
