@@ -1,5 +1,5 @@
 sqlite = dependency('sqlite3', version: '>=3.43')
-zlib = dependency('zlib')
+deflate = dependency('libdeflate')
 store_lib = static_library('herald-store',
   files(
     'apply.c',
@@ -41,7 +41,6 @@ store_lib = static_library('herald-store',
     'files/avatars.c',
     'files/file_bytes.c',
     'files/file_check.c',
-    'files/file_crc.c',
     'files/file_space.c',
     'files/file_unlink.c',
     'files/files.c',
@@ -79,5 +78,5 @@ store_lib = static_library('herald-store',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [wire, sqlite, zlib])
-store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, sqlite, zlib])
+  dependencies: [wire, sqlite, deflate])
+store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, sqlite, deflate])

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libdeflate.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -41,6 +42,10 @@ int file_write_at(int fd, uint64_t offset, struct str bytes) {
         if (put > 0) at += (size_t)put;
     }
     return 0;
+}
+
+uint32_t file_crc_add(uint32_t crc, struct str bytes) {
+    return bytes.len == 0 ? crc : libdeflate_crc32(crc, bytes.ptr, bytes.len);
 }
 
 static int report_failure(const char *directory, int errnum, struct err *err) {
