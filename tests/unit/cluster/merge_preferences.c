@@ -134,7 +134,7 @@ static void show_avatar(struct split *split, unsigned account, unsigned file, co
     struct uuid id = id_of(file);
     apply(split->abandoned, by(account, CHANGE_AVATAR_PUT, file, str_of(image)));
     assert_int_equal(file_writer_put(&writer, split->sides.scratch.directory, &id, 0, str_of(image), NULL),
-                     0);
+                     1);
     file_writer_discard(&writer);
 }
 
