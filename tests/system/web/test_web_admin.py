@@ -35,7 +35,7 @@ def test_the_import_asks_about_digests_and_offers_to_keep_the_entry_uuid(window,
     file.write_text(f"dn: uid={login}\nuid: {login}\nuserPassword: Kp4/tWn8.xZbM\nentryUUID: {old}\n")
     window.press("Users")
     window.press("Import users")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.press("These are the real passwords")
     window.press("Keep each user’s entryUUID")
     window.wait("!document.body.innerText.includes('Keep each user')")
@@ -51,7 +51,7 @@ def test_the_user_file_of_authelia_is_previewed_and_imported_with_its_identifier
                     f"---\nidentifiers:\n  - {{username: {login}, identifier: {sub}}}\n")
     window.press("Users")
     window.press("Import users")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.reads("Ida Moss")
     look(window, "import-authelia")
     window.press("Keep each user’s sub")
@@ -67,7 +67,7 @@ def test_the_import_asks_which_of_several_columns_is_the_username(window, tmp_pa
     for number, heading in enumerate(["Portal Login", "Email"]):
         file = tmp_path / f"{number}.csv"
         file.write_text(f"ID,{heading}\n17,{new_name()}@x.example\n")
-        window.type("input[type=file]", str(file))
+        window.type("[type=file]:not([hidden])", str(file))
         window.reads("More than one column could be the username.")
         assert "No username column" not in window.text()
         window.run("""const one = document.querySelectorAll('.picks select')[1];
@@ -83,7 +83,7 @@ def test_a_list_is_seen_and_then_its_people_are_made_and_exported(window, roll, 
                      f"{bo};=Bo;;P;\r\n{here};Here;;P;\r\nvan der Berg;Jan;;P;\r\n".encode("cp1252"))
     window.press("Users")
     window.press("Import users")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.reads("No username column found.")
     look(window, "import-choice")
     window.run("""const one = document.querySelector('.picks select');
@@ -261,7 +261,7 @@ def test_first_and_last_names_are_previewed_imported_and_edited(window, roll, tm
     file.write_text(f"login,full name,first name,last name\n{login},Dr. V,Nora,van der Veen\n")
     show(window, "people")
     window.press("Import users")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.reads("van der Veen")
     look(window, "import-names")
     window.press("Import 1 user")

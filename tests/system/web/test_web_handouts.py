@@ -40,7 +40,7 @@ def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(wi
     file.write_text(f"login,name,email,groups\n{teacher},Eva Keller,,{group}\n{pupil}0,=1+1,{pupil}@school.example,{group}\n"
                     + "".join(f"{pupil}{n},Pupil {n},,{group}\n" for n in range(1, 14)))
     show(window, "import")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.reads("the login is already taken by Eva Keler")
     tick(window, "Update existing users")
     window.reads('the full name changes from "Eva Keler" to "Eva Keller"')
@@ -84,7 +84,7 @@ def test_the_import_of_one_user_is_described_in_the_singular(window, tmp_path):
     file = tmp_path / "one.csv"
     file.write_text(f"login\n{new_name('solo')}\n")
     show(window, "import")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.reads("of them has no password")
     assert "First 1 of 1" not in window.text()
     window.press("Import 1 user")
@@ -270,7 +270,7 @@ def test_an_import_asks_before_it_gives_a_self_registered_account_access(window,
     file.write_text(f"login,groups\n{login},{group}\n")
     show(window, "people")
     show(window, "import")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.reads("this account is self-registered, and the application mail admits")
     look(window, "import-self-registered")
     tick(window, "Allow self-registered accounts")

@@ -77,7 +77,7 @@ def test_an_admin_invites_imported_users_and_sees_the_state_of_the_mail_server(d
     window, stem, file = signed_in(driver, server), new_name("s"), tmp_path / "class.csv"
     file.write_text(f"login,email\n{stem}x,\n" + "".join(f"{stem}{n},{stem}{n}@example.org\n" for n in range(3)))
     show(window, "import")
-    window.type("input[type=file]", str(file))
+    window.type("[type=file]:not([hidden])", str(file))
     window.press("Import 4 users")
     window.press("Create passwords or send invitations…")
     tick(window, "Invitation e-mails")
