@@ -18,8 +18,9 @@
 #include "http/messaging/features.h"
 #include "http/signin/credentials.h"
 #include "store/files/missing_files.h"
-#include "store/messages/rooms.h"
+#include "store/messages/messages.h"
 #include "wire/json_writer.h"
+#include "wire/value.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -300,6 +301,73 @@ bool file_prepare_delete(struct call *call) {
     return true;
 }
 
+// Returns the file that an entry of `object.attachment`, or its preview, names. Otherwise it returns the nil UUID.
+static struct uuid described_file(const struct value *entry) {
+    struct str prefix = STR("/v1/files/"), url = value_member_text(entry, "url");
+    struct uuid id;
+    bool names_file = url.len > prefix.len && str_equal((struct str){url.ptr, prefix.len}, prefix) &&
+                      uuid_parse((struct str){url.ptr + prefix.len, url.len - prefix.len}, &id);
+    return names_file ? id : (struct uuid){0};
+}
+
+// `attachment` is an array of entries or a single entry. Returns NULL if it does not describe the file.
+static const struct value *find_entry(const struct value *attachment, const struct uuid *file) {
+    struct value_walk walk = value_walk(value_kind(attachment) == VALUE_ARRAY ? attachment : NULL);
+    for (const struct value *entry = attachment; entry != NULL; entry = value_next(&walk)) {
+        struct uuid described = described_file(entry);
+        if (uuid_equal(&described, file)) return entry;
+    }
+    return NULL;
+}
+
+struct preview_search {
+    struct parser *parser;
+    struct uuid file, preview; // `preview` stays nil if the file has none.
+    bool failed;
+    struct err err;
+};
+
+static bool note_preview(const struct stored_message *message, void *context) {
+    struct preview_search *search = context;
+    const struct value *activity = value_read(search->parser, message->body, &search->err);
+    const struct value *attachment = value_member(value_member(activity, "object"), "attachment");
+    struct uuid preview = described_file(value_member(find_entry(attachment, &search->file), "preview"));
+    search->failed = activity == NULL && search->err.code == ERR_MEMORY;
+    // Clients show a file that has an entry of its own, so it is more than a preview.
+    if (uuid_is_nil(&preview) || find_entry(attachment, &preview) == NULL) search->preview = preview;
+    parser_forget(search->parser);
+    return true;
+}
+
+// Points the change at the file's preview, or jumps if there is none. The preview is deleted first, so that a repeated
+// request still finds the file and finishes the job.
+static enum step_result step_find_preview(struct call *call) {
+    struct store *store = worker_store(call->worker);
+    struct preview_search search = {.parser = call->worker->parser, .file = call->target};
+    struct stored_file file, preview;
+    int found = store_file(store, &call->target, &file, &search.err);
+    if (found == 1 && (file.role != FILE_ATTACHED || !uuid_equal(&file.uploader, &call->account.uuid)))
+        return STEP_JUMP;
+    if (found == 1) found = store_message(store, STR(""), file.message, note_preview, &search, &search.err);
+    if (found == 1 && !search.failed) found = store_file(store, &search.preview, &preview, &search.err);
+    if (found < 0 || search.failed) {
+        call_broken(call, &search.err);
+        return STEP_OVER;
+    }
+    if (found != 1 || preview.message != file.message) return STEP_JUMP;
+    call->edit->proposal.change.uuid = preview.id;
+    return STEP_DONE;
+}
+
+// Points the change at the file again. Another request may have deleted the preview in the meantime.
+static enum step_result step_check_preview(struct call *call) {
+    struct proposal *proposal = &call->edit->proposal;
+    if (!has_succeeded(&proposal->answer) && proposal->answer.outcome != OUTCOME_ABSENT)
+        return file_refuse_change(call);
+    proposal->change.uuid = call->target;
+    return STEP_DONE;
+}
+
 static enum step_result step_respond_deleted(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
     if (!has_succeeded(answer)) return file_refuse_change(call);
@@ -307,9 +375,18 @@ static enum step_result step_respond_deleted(struct call *call) {
     return STEP_OVER;
 }
 
+static const struct step last_deletion_steps[] = {STEP(step_propose), STEP(step_copies),
+                                                  STEP(step_respond_deleted)};
+
+// step_current lets a node that lags learn of the file's message.
 const struct step file_delete_steps[] = {
-    AUTHENTICATION_STEPS, STEP(step_change),          STEP(step_propose),
-    STEP(step_copies),    STEP(step_respond_deleted),
+    AUTHENTICATION_STEPS,
+    STEP(step_current),
+    STEP(step_change),
+    STEP_OR(step_find_preview, last_deletion_steps),
+    STEP(step_propose),
+    STEP(step_check_preview),
+    STEP_GOTO(last_deletion_steps),
 };
 
 // --- deleting all files of an uploader -----------------------------------------------------------------------

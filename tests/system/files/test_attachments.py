@@ -81,6 +81,27 @@ def test_a_message_whose_files_cannot_be_attached_is_not_published(start, school
     assert x.request("PUT", f"/v1/activities/log.rooms/{posted}?files={file}", {}).code == "parameter_invalid"
 
 
+def test_deleting_a_file_also_deletes_its_preview_and_no_other_file(school, x):
+    def described(file, preview):
+        return {"url": f"/v1/files/{file}", "preview": {"url": f"/v1/files/{preview}"}}
+
+    def share(attachment, *files):
+        x.attach("to=7b", *files, activity={"type": "Create", "object": {"type": "Note", "attachment": attachment}})
+
+    photo, preview, single, small, late, gone, cover, shown, stray, elsewhere, itself = (x.begin(0) for _ in range(11))
+    share(described(single, small), single, small)
+    share([None, {"url": 7}, described(photo, preview), described(late, gone), described(cover, shown), described(shown, "x"),
+           described(stray, elsewhere), described(itself, itself)], photo, preview, late, gone, cover, shown, stray, itself)
+    share([], elsewhere)
+    assert Files(school.server, school["y"]).delete(photo).status == 404
+    remaining = set(x.ids())
+    assert len(remaining) == 11
+    for deleted in [photo, preview], [single, small], [gone], [late], [cover], [stray], [itself]:
+        assert x.delete(deleted[0]).status == 204
+        remaining -= set(deleted)
+        assert set(x.ids()) == remaining
+
+
 def test_an_idempotency_key_covers_twenty_files(x):
     files = [x.begin(0) for _ in range(20)]
     first, second = (x.post("with=y", *files, Idempotency_Key="key") for _ in range(2))
