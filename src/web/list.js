@@ -64,8 +64,9 @@ const opens = (link) => link?.hash.match(/open=[^&]*/)?.[0];
  * Renders the rows from `ask` into `body`. `ask` receives the query parameter for the next page. `load` reloads the list; calls during a request are merged into one further request.
  * @param {HTMLElement} body @param {(after: string) => Promise<Part>} ask @param {(row: any) => HTMLElement} show
  * @param {(count: number) => Content} end Returns the footer of a complete list.
+ * @param {number} most The maximum number of rows. A list without a search passes Infinity.
  */
-export function list(body, ask, show, end) {
+export function list(body, ask, show, end, most = MOST) {
   const foot = make("div", { className: "foot soft", role: "status" });
   let again = false,
     count = 0;
@@ -89,7 +90,7 @@ export function list(body, ask, show, end) {
           .find((one) => opens(one) === focus)
           ?.focus();
       if (!next) fill(foot, ...end(count));
-      else if (count < MOST)
+      else if (count < most)
         fill(
           foot,
           `Showing the first ${count}`,

@@ -1,7 +1,7 @@
 // The section of the account page that lists the files that the user has uploaded, largest first.
 import { byteSize } from "../byte_size.js";
 import { fill, make, name, toast } from "../dom.js";
-import { date, list, rowButton } from "../list.js";
+import { list, rowButton } from "../list.js";
 import { confirmAction } from "../panel.js";
 import { usageMeter } from "../usage.js";
 import { section } from "./account_section.js";
@@ -10,6 +10,10 @@ import { section } from "./account_section.js";
 
 /** @param {OwnFile} file */
 const stateOf = ({ size, received, message }) => (received < size ? "Upload not finished" : message ? "" : "Not sent");
+
+// The time tells files with the same name and size apart.
+/** @param {OwnFile} file */
+const timeOf = (file) => new Date(file.created_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
 
 /** @param {OwnFile} file */
 const confirmDeletion = (file) =>
@@ -46,7 +50,7 @@ export async function ownFiles({ page: { herald } }) {
         file.received < file.size
           ? name(file.name)
           : make("a", { href: herald.fileUrl(file.id), download: file.name }, name(file.name)),
-        make("span", "soft small line", [byteSize(file.size), date(file.created_at), stateOf(file)].filter(Boolean).join(" · ")),
+        make("span", "soft small line", [byteSize(file.size), timeOf(file), stateOf(file)].filter(Boolean).join(" · ")),
       ),
       rowButton("Delete", file.name, async () => {
         if (!(await confirmDeletion(file))) return false;
@@ -56,9 +60,9 @@ export async function ownFiles({ page: { herald } }) {
         toast("File deleted.");
       }),
     );
-  const files = list(rows, page, row, (count) => [!count && "You have not uploaded any files."]);
+  const files = list(rows, page, row, (count) => [!count && "You have not uploaded any files."], Infinity);
   const whole = section("Your files", meter, make("div", "usage-list", rows, files.foot));
   whole.hidden = !(await herald.supports("files"));
-  files.load();
+  await files.load();
   return whole;
 }

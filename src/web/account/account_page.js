@@ -1,5 +1,5 @@
 // The account page (#account), on which users manage their avatar, how they sign in, and their files.
-// Each section has its own function.
+// Each section has its own function. #account?files scrolls to the files.
 import { ownAvatar } from "./account_avatar.js";
 import { emailAddress } from "./account_email.js";
 import { adminNotice, appPasswords, authenticatorApp, passkeys } from "./account_factors.js";
@@ -56,10 +56,13 @@ export const open = (root, page) => {
     heading.focus({ preventScroll: true });
   };
   return {
-    shown: () => {
+    shown: (query) => {
       back.href = page.startsWithApps ? "#my-apps" : "#stream";
       back.textContent = page.startsWithApps ? "Back to my applications" : "Back to chat";
-      draw().catch((why) => fill(body, loadFailure(why, reopen)));
+      draw().then(
+        () => query.has("files") && body.querySelector("section:has(.usage-list)")?.scrollIntoView(),
+        (why) => fill(body, loadFailure(why, reopen)),
+      );
     },
   };
 };

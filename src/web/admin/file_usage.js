@@ -78,7 +78,7 @@ export const open = (root, { herald }) => {
         await changed("Files deleted.");
       }),
     );
-  const uploaders = list(rows, page, row, (count) => [!count && "Nobody has uploaded a file."]);
+  const uploaders = list(rows, page, row, (count) => [!count && "Nobody has uploaded a file."], Infinity);
   notice.append(offNotice(turnOn));
   root.className = "admin";
   root.append(

@@ -89,6 +89,7 @@ function tile(herald, image, open) {
     notice = make("p", "image-notice");
   const button = make("button", { title, ariaLabel: `View ${title}`, ariaHasPopup: "dialog", onclick: open });
   loadImage(herald, image.preview ?? image, button, notice, { alt: "", loading: "lazy", decoding: "async", draggable: false });
+  notice.prepend(downloadLink(herald, image, { ariaLabel: `Download ${title}` }, fileLabel(image.name), icon("down")));
   return make("li", { className: "file-tile", "data-file": image.id }, button, notice);
 }
 

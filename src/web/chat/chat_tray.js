@@ -54,8 +54,12 @@ class TrayItem {
     /** @type {HTMLElement | null | undefined} */ (next)?.focus();
   }
 
+  get showsError() {
+    return this.#error.hasChildNodes();
+  }
+
   render() {
-    const { record, thumbnail, progress, error, isDone, isPhoto, keepsOriginal, canRestart } = this.#upload,
+    const { record, thumbnail, progress, error, needsSpace, isDone, isPhoto, keepsOriginal, canRestart } = this.#upload,
       name = visibleName(record.name);
     this.#progress.value = progress;
     const look = JSON.stringify([record, thumbnail, error, isPhoto]);
@@ -65,6 +69,7 @@ class TrayItem {
     fill(this.#name, fileLabel(record.name));
     this.#size.textContent = byteSize(record.size);
     this.#error.textContent = error;
+    if (error && needsSpace) this.#error.append(" ", make("a", { href: "#account?files" }, "Your files"));
     Object.assign(this.#progress, { hidden: isDone || error !== "", ariaLabel: `Uploading ${name}` });
     Object.assign(this.#original, { checked: keepsOriginal, ariaLabel: `Original of ${name}` });
     Object.assign(this.#retry, { hidden: !error || !canRestart, ariaLabel: `Retry ${name}` });
@@ -91,10 +96,12 @@ function drawItem(items, upload, remove) {
 export function drawTray(place, uploads, remove) {
   if (uploads.length === 0) return fill(place);
   const list = place.firstElementChild ?? place.appendChild(make("ul", { className: "tray", ariaLabel: "Files to send" }));
+  const newlyFailed = uploads.findIndex((upload) => upload.error && !inComposer.get(upload)?.showsError);
   const items = uploads.map((upload) => drawItem(inComposer, upload, () => remove(upload))),
     isNew = !items.at(-1)?.isConnected;
   arrange(list, items);
   if (isNew) list.scrollTop = list.scrollHeight;
+  items[newlyFailed]?.scrollIntoView({ block: "nearest" });
 }
 
 // Returns the files of a message in the outbox, and brings those that are already shown up to date.

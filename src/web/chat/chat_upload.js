@@ -1,11 +1,34 @@
 // One file that the user has added to a message, from its preparation until the server has it and its preview. herald.js resumes
 // an upload after network failures, so an error here is a refusal or an unreadable file.
+import { byteSize } from "../byte_size.js";
 import { contentOf } from "./chat_upload_content.js";
 
 // A browser has six connections to a server, and messages need some of them.
 const PARALLEL_UPLOADS = 3;
 const INTERRUPTED = "The page was reloaded during the upload. Remove the file, and add it again.";
 const UNREADABLE = "The file cannot be read. It may have been moved or changed. Remove it, and add it again.";
+
+/**
+ * Explains a failure to a user. The server's texts about its limits are meant for programmers and admins.
+ * @param {SessionClient} herald @param {Refused} why @param {number} size The size of the file or preview that has failed.
+ * @returns {Promise<{text: string, needsSpace?: boolean}>}
+ */
+async function explain(herald, why, size) {
+  if (why instanceof DOMException) return { text: UNREADABLE };
+  if (why.code === "full") return { text: "You have too many files. Delete some, and retry.", needsSpace: true };
+  if (why.code !== "storage_full" && why.field !== "size") return { text: why.message };
+  const limits = await herald.request("GET", "/v1/files?limit=1").catch(() => null);
+  if (!limits) return { text: "This file exceeds a storage limit. Retry to see which one." };
+  const { used, quota, max } = limits;
+  if (max === 0) return { text: "Uploads are off on this site. Ask an admin." };
+  if (why.field === "size") return { text: `This file is larger than the limit of ${byteSize(max)}. Send a smaller file.` };
+  if (used + size <= quota) return { text: "The server has no space for this file. Ask an admin." };
+  if (size > quota) return { text: `This file is larger than your storage of ${byteSize(quota)}. Send a smaller file.` };
+  return {
+    text: `You have used ${byteSize(used)} of your ${byteSize(quota)}, so this file does not fit. Delete some files, and retry.`,
+    needsSpace: true,
+  };
+}
 
 // Returns a function that runs at most `count` tasks at a time, in the order of the calls.
 /** @param {number} count */
@@ -34,6 +57,8 @@ export class Upload {
   // The share of the bytes that the server has, from 0 to 1.
   progress = 0;
   error = "";
+  // Whether the user can resolve the error by deleting other files.
+  needsSpace = false;
   isPhoto = false;
   keepsOriginal = false;
   // The address of a small image, or an empty string.
@@ -76,12 +101,16 @@ export class Upload {
     const { signal } = (this.#running = new AbortController());
     [this.record, this.progress, this.error] = [{ ...this.record, ids: [] }, 0, ""];
     this.#changed();
+    /** @type {File[]} */
+    let parts = [];
     try {
-      const parts = await preparing(() => this.#prepare(source, signal));
+      parts = await preparing(() => this.#prepare(source, signal));
       await sending(() => this.#send(parts, signal));
     } catch (/** @type {any} */ why) {
       if (signal.aborted) return;
-      this.error = why instanceof DOMException ? UNREADABLE : why.message;
+      const { text, needsSpace = false } = await explain(this.#herald, why, parts[this.#stored.length]?.size);
+      if (signal.aborted) return;
+      [this.error, this.needsSpace] = [text, needsSpace];
     }
     this.#changed();
   }

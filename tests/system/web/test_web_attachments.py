@@ -198,6 +198,19 @@ def test_a_deleted_file_disappears_from_the_timeline_and_the_viewer(team, chat):
 
 
 @pytest.mark.long
+def test_an_image_that_cannot_be_shown_offers_its_name_and_a_download(team, chat):
+    name = "a scan with a rather long name.tiff"
+    scan = team.files("ann").upload(b"II*", name)
+    team.share("ann", "", scan, hints=[image_hint(scan, width=1, height=1)])
+    chat.visit("bob", "7b").reads("Cannot be shown")
+    assert chat.run("""const notice = document.querySelector('.image-notice');
+        return [notice.querySelector('.file-name')?.textContent, notice.scrollWidth - notice.clientWidth,
+            notice.scrollHeight - notice.clientHeight]""") == [name, 0, 0]
+    with chat.downloading(name, b"II*"):
+        chat.click(".image-notice a")
+
+
+@pytest.mark.long
 def test_a_missing_file_offers_a_retry(start, team, chat):
     ann = team.files("ann")
     image, notes = ann.upload(png(40, 40), "map.png"), ann.upload(b"hello")

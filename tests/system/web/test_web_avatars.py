@@ -1,11 +1,13 @@
 """Avatars, the logo, a user's files and the admin's view of their usage, in Chromium."""
 
 import base64
+import re
 import struct
 
 import pytest
 from herald_harness.admin_page import open_account_menu
 from herald_harness.avatars import IMAGE_MAX, LOGO, RED, avatar_path, png, send
+from herald_harness.chat_files import image_hint
 from herald_harness.chat_page import Team
 from herald_harness.files import Files, contents
 from herald_harness.openid import Provider
@@ -245,11 +247,13 @@ def test_a_user_sees_the_own_files_with_the_largest_first_and_deletes_one_by_key
     team.set("herald.files.user", "100KiB")
     small, large = ann.upload(b"tiny", "<b>" + "long" * 40), ann.upload(contents(20 * 1024), "report.pdf")
     unfinished = ann.begin(5 * 1024, "film.mp4")
-    ann.attach("to=7b", large)
+    preview = ann.upload(b"x", "Preview of report.pdf")
+    ann.attach("to=7b", large, preview, activity={"type": "Create", "object": {"attachment": [image_hint(large, preview)]}})
     open_page(chat, "ann", "account")
     chat.reads("25 KiB of 100 KiB used")
     rows = chat.run("return Array.from(document.querySelectorAll('.usage-list li'), (one) => one.innerText)")
-    assert [row[:7] for row in rows] == ["report.", "film.mp", "<b>long"]
+    assert [row[:7] for row in rows] == ["report.", "film.mp", "<b>long", "Preview"]
+    assert re.search(r"\d:\d\d:\d\d", rows[0])
     assert ["Upload not finished" in rows[1], "Not sent" in rows[2], "Not" in rows[0]] == [True, True, False]
     chat.reach("[aria-label='Delete: report.pdf']")
     chat.check_screen("account-files", [(360, 1900), (1440, 1400)])
@@ -257,12 +261,26 @@ def test_a_user_sees_the_own_files_with_the_largest_first_and_deletes_one_by_key
     chat.reads("removed from its message for everyone")
     chat.keys("Enter")
     chat.wait("document.activeElement.matches(a[0])", "[aria-label='Delete: report.pdf']")
-    assert ann.ids() == [large, unfinished, small]
+    assert ann.ids() == [large, unfinished, small, preview]
     chat.keys("Enter")
     has_focus(chat, "Cancel")
     chat.keys("Shift+Tab", "Enter")
     chat.reads("5 KiB of 100 KiB used")
     assert ann.ids() == [unfinished, small] and chat.run("return document.activeElement.matches('.usage-total')")
+    assert "report.pdf" not in chat.run("return document.querySelector('.usage-list').innerText")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("page", ["account", "files"])
+def test_the_lists_of_files_continue_beyond_a_thousand_rows(team, chat, page):
+    open_page(chat, "root", "settings")
+    chat.find(".admin .head")
+    chat.run("""const real = fetch, rows = Array(1000).fill({ name: "a", size: 1, created_at: 0, count: 1, used: 1 });
+        const page = { files: rows, uploaders: rows, used: 1, next: "more" };
+        window.fetch = async (url, how) => (/v1.file.*limit=/.test(url) ? Response.json(page) : real(url, how));
+        location.hash = arguments[0];""", page)
+    footer = chat.wait("document.querySelector('.usage-list .foot').textContent.match(/Showing.*/)[0]")
+    assert footer == "Showing the first 1000More"
 
 
 @pytest.mark.long

@@ -264,16 +264,22 @@ def test_a_cancelled_message_that_had_arrived_can_be_sent_again_with_its_files(t
 
 
 @pytest.mark.long
-def test_the_limits_of_size_and_quota_are_shown_with_the_servers_reason_and_lose_nothing(team, chat):
+def test_the_limits_of_size_and_quota_are_explained_with_their_sizes_and_lose_nothing(team, chat):
     team.set("herald.files.max", "1KiB")
-    team.set("herald.files.user", "1KiB")
-    ann = team.files("ann")
+    team.set("herald.files.user", "2KiB")
+    team.files("ann").upload(contents(1024))
     chat.visit("ann", "7b").pick({"large.bin": contents(2000)})
-    chat.reads(ann.create(2000).json["detail"])
+    chat.reads("This file is larger than the limit of 1 KiB.")
     chat.check_screen("tray-error")
     team.set("herald.files.max", "1MiB")
     chat.press("Retry")
-    chat.reads(ann.create(2000).json["detail"])
+    chat.reads("You have used 1 KiB of your 2 KiB")
+    chat.look(1440, 500)
+    chat.click(".tray .wrong a")
+    chat.wait("document.querySelector('.usage-list li').getBoundingClientRect().bottom < innerHeight")
+    chat.look(1440)
+    chat.run("history.back()")
+    chat.find(".tray .wrong a")
     chat.send("The report")
     chat.reads("Not sent: large.bin could not be uploaded.")
     chat.check_screen("message-error")
@@ -289,6 +295,16 @@ def test_the_limits_of_size_and_quota_are_shown_with_the_servers_reason_and_lose
     chat.press("Retry")
     assert team.contents_of(team.messages(1)[0]) == {"large.bin": contents(2000)}
     chat.shows("The report")
+
+
+@pytest.mark.long
+def test_the_reason_for_a_refusal_comes_into_view_in_a_full_tray(team, chat):
+    team.set("herald.files.size", "1MiB")
+    chat.look(1200, 800)
+    chat.visit("ann", "7b").pick({f"{number}.txt": b"x" for number in range(8)} | {"large.bin": bytes(2**20 + 1)})
+    chat.reads("The server has no space for this file.")
+    chat.wait("""document.querySelector('.tray .wrong:not(:empty)').getBoundingClientRect().bottom
+        <= document.querySelector('.tray').getBoundingClientRect().bottom""")
 
 
 @pytest.mark.long
