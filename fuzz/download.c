@@ -1,4 +1,5 @@
 // Uses the input as a range, a name and the start of a file. A range stays inside the file, and a name inside its quotes.
+#include "base/image_type.h"
 #include "http/files/download_headers.h"
 
 #include <assert.h>

@@ -291,11 +291,11 @@ const pathOf = (message) =>
 const filePath = (id) => `/v1/files/${encodeURIComponent(id)}`;
 
 /**
- * Describes a file for `object.attachment`.
- * @param {{id: string, name?: string}} file
+ * Describes a file for `object.attachment`. The name decides the type only if upload() has not seen the bytes.
+ * @param {{id: string, name?: string, imageFormat?: string}} file
  */
-function attachmentOf({ id, name }) {
-  const format = /\.(png|jpe?g|gif|webp)$/.exec(name?.toLowerCase() ?? "")?.[1].replace("jpg", "jpeg");
+function attachmentOf({ id, name, imageFormat }) {
+  const format = imageFormat ?? /\.(png|jpe?g|gif|webp)$/.exec(name?.toLowerCase() ?? "")?.[1].replace("jpg", "jpeg");
   const [type, mediaType] = format ? ["Image", `image/${format}`] : ["Document", "application/octet-stream"];
   return { type, name, mediaType, url: filePath(id) };
 }
@@ -1432,7 +1432,8 @@ class Transfer {
         const create = () => (created = herald.request("POST", "/v1/files", { name, size: blob.size }, headers));
         const file = id ? (resumed = await this.#unfinished(id, blob)) : await this.#persist(create);
         await this.#send(blob, file);
-        return { id: file.id, name: file.name, size: file.size };
+        const uploaded = { id: file.id, name: file.name, size: file.size };
+        return Object.defineProperty(uploaded, "imageFormat", { value: await this.#imageFormat(blob) }); // It is for publish().
       } catch (why) {
         const abandoned = resumed && !resumed.message && this.#stop.signal.aborted ? Promise.resolve(resumed) : created;
         const deleted = abandoned?.then((file) => herald.deleteFile(file.id));
@@ -1443,6 +1444,18 @@ class Transfer {
     });
   }
 
+  /**
+   * Returns a format such as "png" by the first bytes, as the server does, or "" if the file is no image.
+   * @param {Blob} blob
+   */
+  async #imageFormat(blob) {
+    const start = String.fromCharCode(...new Uint8Array(await blob.slice(0, 12).arrayBuffer()));
+    if (start.startsWith("\x89PNG\r\n\x1a\n")) return "png";
+    if (start.startsWith("\xff\xd8\xff")) return "jpeg";
+    if (/^GIF8[79]a/.test(start)) return "gif";
+    return /^RIFF.{4}WEBP/s.test(start) ? "webp" : "";
+  }
+
   async #requireUploads() {
     const ask = () => this.#herald.request("GET", "/v1/features", undefined, {}, this.#stop.signal);
     const { features } = await this.#persist(ask).catch((why) => {
@@ -1450,7 +1463,10 @@ class Transfer {
       throw why;
     });
     if (features.includes("files")) return;
-    const detail = "This server does not accept files. An admin must upgrade every node and set herald.files.size.";
+    // A cluster lists no feature until every node is upgraded.
+    const detail = features.length
+      ? "Uploads are off on this server. An admin can turn them on with herald.files.size."
+      : "This server does not accept files. An admin must upgrade every node and set herald.files.size.";
     throw new Refused(403, { code: "uploads_off", detail }, 0);
   }
 

@@ -41,7 +41,7 @@ import urllib.request
 import uuid
 import zlib
 from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping
-from typing import IO, Any, Concatenate, Literal, NoReturn, ParamSpec, TypedDict, TypeVar
+from typing import IO, Any, Concatenate, Literal, NoReturn, ParamSpec, TypedDict, TypeVar, cast
 
 ANSWER_S = 60  # The default request timeout. Simultaneous sign-ins queue on the server.
 SILENCE_S = 40  # The stream timeout. The server sends a keep-alive every 15 s.
@@ -201,12 +201,26 @@ def _file_path(file: StoredFile | str) -> str:
     return "/v1/files/" + urllib.parse.quote(file if isinstance(file, str) else file["id"], safe="")
 
 
+class _Uploaded(dict[str, Any]):
+    """A StoredFile whose bytes are known. `image_format` is such as "png", or empty if the file is no image."""
+
+    image_format = ""
+
+
+_IMAGE_SIGNATURES = {"png": rb"\x89PNG\r\n\x1a\n", "jpeg": rb"\xff\xd8\xff", "gif": rb"GIF8[79]a", "webp": rb"RIFF....WEBP"}
+
+
+def _image_format(start: bytes) -> str:
+    return next((format for format, pattern in _IMAGE_SIGNATURES.items() if re.match(pattern, start, re.DOTALL)), "")
+
+
 def _attachment(file: StoredFile | str) -> Activity:
-    """Describes a file for `object.attachment`."""
+    """Describes a file for `object.attachment`. The name decides the type only if upload() has not seen the bytes."""
     name = None if isinstance(file, str) else file["name"]
-    image = re.search(r"\.(png|jpe?g|gif|webp)$", (name or "").lower())
-    media_type = "image/" + image[1].replace("jpg", "jpeg") if image else "application/octet-stream"
-    return _given(type="Image" if image else "Document", name=name, mediaType=media_type, url=_file_path(file))
+    extension = re.search(r"\.(png|jpe?g|gif|webp)$", (name or "").lower())
+    format = getattr(file, "image_format", extension and extension[1].replace("jpg", "jpeg"))
+    media_type = f"image/{format}" if format else "application/octet-stream"
+    return _given(type="Image" if format else "Document", name=name, mediaType=media_type, url=_file_path(file))
 
 
 def _activity(what: str | Activity, replied: Message | None = None, files: Iterable[StoredFile | str] = (),
@@ -548,6 +562,7 @@ class _Upload(_Transfer):
         if isinstance(file, io.TextIOBase) or not file.seekable():
             raise ValueError("upload() needs a binary file that is seekable; save a stream in a temporary file first")
         self.file, self.start = file, file.tell()
+        self.image_format = _image_format(file.read(12))
         self.size = file.seek(0, os.SEEK_END) - self.start
         self.version = self.current_version()
         self.piece, self.piece_max = _PIECE_FIRST, _PIECE_MAX
@@ -565,7 +580,9 @@ class _Upload(_Transfer):
         try:
             file = yield from (self.find(resumed) if resumed else self.create(name))
             yield from self.send(file["id"], file["received"])
-            return {"id": file["id"], "name": file["name"], "size": file["size"]}
+            uploaded = _Uploaded(id=file["id"], name=file["name"], size=file["size"])
+            uploaded.image_format = self.image_format
+            return cast(StoredFile, uploaded)
         except GeneratorExit:
             raise
         except BaseException as fault:
@@ -589,7 +606,9 @@ class _Upload(_Transfer):
             if refused.status != 404:
                 raise
             features = []
-        if "files" not in features:
+        if features and "files" not in features:  # A cluster lists no feature until every node is upgraded.
+            raise _refused(403, "uploads_off", "uploads are off on this server; an admin can turn them on with herald.files.size")
+        if not features:
             remedy = "an admin must upgrade every node and set herald.files.size"
             raise _refused(403, "uploads_off", f"this server does not accept files; {remedy}")
         self.creation = creation = _body({"name": name, "size": self.size}), {"Idempotency-Key": uuid.uuid4().urn}
@@ -745,6 +764,8 @@ class _Requests(_Client):
             name = name or (os.path.basename(path) if isinstance(path, (str, os.PathLike)) else "")
             if not name and not id:
                 raise ValueError("the file needs a name; pass the argument `name`")
+            if not id and re.search(r"[\ud800-\udfff]", name):  # Python decodes the invalid bytes of a path to surrogates.
+                raise ValueError(f"the file name {name!r} is not valid UTF-8; rename the file, or pass the argument `name`")
             return (yield from _Upload(self, file, progress, timeout).run(name, id))
 
     def download(self, file: StoredFile | str, target: str | os.PathLike[str] | IO[bytes], *, progress: Progress | None = None,

@@ -5,6 +5,7 @@
 #include "cli/live/attach.h"
 
 #include "base/clock.h"
+#include "base/image_type.h"
 #include "base/secret.h"
 #include "base/size_text.h"
 #include "cli/live/note.h"
@@ -16,7 +17,8 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 struct attaching {
     struct api api;
@@ -44,6 +46,19 @@ static bool check_options(const struct args *args) {
     else
         return true;
     return false;
+}
+
+// The shell expands `--attach *.png` to one option, and the other paths would become the text.
+static bool check_text(const struct args *args) {
+    struct stat file;
+    for (size_t i = 0; i < args->word_count; i++) {
+        if (stat(args->words[i], &file) != 0 || !S_ISREG(file.st_mode)) continue;
+        say("%s is a file, but would be posted as text; repeat --attach for each file, or quote the name "
+            "together with other text",
+            args->words[i]);
+        return false;
+    }
+    return true;
 }
 
 static bool open_files(struct attaching *attaching, const struct args *args) {
@@ -100,20 +115,14 @@ static enum exits check_room(struct api *api) {
 // --- the message ------------------------------------------------------------------------------------------
 
 // Returns the media type of an image that the chat can show, or NULL.
-static const char *image_type(const char *name) {
-    static const char *const types[][2] = {{".png", "image/png"},
-                                           {".jpg", "image/jpeg"},
-                                           {".jpeg", "image/jpeg"},
-                                           {".gif", "image/gif"},
-                                           {".webp", "image/webp"}};
-    const char *extension = strrchr(name, '.');
-    for (size_t i = 0; extension != NULL && i < sizeof types / sizeof *types; i++)
-        if (strcasecmp(extension, types[i][0]) == 0) return types[i][1];
-    return NULL;
+static const char *image_type(const struct file_upload *upload) {
+    char start[IMAGE_SIGNATURE_SIZE];
+    ssize_t len = pread(upload->fd, start, sizeof start, 0);
+    return len > 0 ? image_type_of((struct str){start, (size_t)len}) : NULL;
 }
 
 static int describe(struct buf *out, const struct file_upload *upload) {
-    const char *type = image_type(upload->name);
+    const char *type = image_type(upload);
     char url[sizeof FILES_PATH + UUID_TEXT_SIZE];
     (void)snprintf(url, sizeof url, FILES_PATH "/%s", upload->id);
     struct json_writer json = json_begin(out);
@@ -216,7 +225,7 @@ static int use_stream_password(struct args *args) {
 enum exits attach_post(struct args *args) {
     struct attaching attaching = {0};
     enum exits outcome = EXIT_REFUSED;
-    if (!check_options(args) || !open_files(&attaching, args)) {
+    if (!check_options(args) || !check_text(args) || !open_files(&attaching, args)) {
         outcome = EXIT_USAGE;
     } else if (use_stream_password(args) != 0) {
         say("out of memory");

@@ -13,15 +13,15 @@ bool chat_is_own(const struct chat *chat, const char *user) {
 }
 
 // Formats a message into chat->line, and without colours into chat->plain. Returns false if out of memory.
-static bool format(struct chat *chat, const struct shown *shown, int64_t said_ms, struct str files,
-                   const char *suffix) {
+static bool format(struct chat *chat, const struct shown *shown, int64_t said_ms, struct str json,
+                   struct str files, const char *suffix) {
     int64_t now = clock_wall_ms();
     chat->line.len = chat->plain.len = 0;
     return !display_line(shown, said_ms, now, COLUMNS, chat->colours, &chat->line) &&
            !display_line(shown, said_ms, now, COLUMNS, false, &chat->plain) &&
-           !display_files(chat->display, files, &chat->line) &&
-           !display_files(chat->display, files, &chat->plain) && !buf_append_text(&chat->line, suffix) &&
-           !buf_append_text(&chat->plain, suffix);
+           !display_files(chat->display, json, files, &chat->line) &&
+           !display_files(chat->display, json, files, &chat->plain) &&
+           !buf_append_text(&chat->line, suffix) && !buf_append_text(&chat->plain, suffix);
 }
 
 void chat_print_activity(struct chat *chat, const struct herald_event *event, bool edited) {
@@ -31,7 +31,8 @@ void chat_print_activity(struct chat *chat, const struct herald_event *event, bo
     if (at != RECENT_KEPT) said = chat->said.of[at].said_ms;
     if (display_activity(chat->display, (struct str){event->json, event->json_len}, str_of(event->user), said,
                          &shown) ||
-        !format(chat, &shown, said, str_of(event->files), edited ? " (edited)" : ""))
+        !format(chat, &shown, said, (struct str){event->json, event->json_len}, str_of(event->files),
+                edited ? " (edited)" : ""))
         return;
     if (at != RECENT_KEPT) {
         (void)screen_change(&chat->screen, chat->said.of[at].line, buf_str(&chat->line),
@@ -70,7 +71,7 @@ void chat_print_gone(struct chat *chat, const struct herald_event *event) {
     size_t at = recent_find(&chat->said, event);
     if (at == RECENT_KEPT) return;
     const struct shown shown = {.who = str_of(chat->said.of[at].who), .what = STR("[deleted]")};
-    if (!format(chat, &shown, chat->said.of[at].said_ms, STR(""), "")) return;
+    if (!format(chat, &shown, chat->said.of[at].said_ms, STR(""), STR(""), "")) return;
     (void)screen_change(&chat->screen, chat->said.of[at].line, buf_str(&chat->line),
                         plain_width(buf_str(&chat->plain)));
     if (!chat->said.of[at].asked) return;

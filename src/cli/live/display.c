@@ -128,6 +128,53 @@ static int put_published(struct display *display, const struct value *activity, 
     return buf_append_text(&display->what, text);
 }
 
+// --- files ----------------------------------------------------------------------------------------------
+
+static const struct value *attachments_of(const struct value *activity) {
+    const struct value *object = value_member(activity, "object");
+    const struct value *attachments = value_member(object != NULL ? object : activity, "attachment");
+    return value_kind(attachments) == VALUE_ARRAY ? attachments : NULL;
+}
+
+// Returns the ID of the uploaded file that an attachment describes, or empty text.
+static struct str file_id_of(const struct value *attachment) {
+    const struct str prefix = STR("/v1/files/"), url = value_member_text(attachment, "url");
+    return str_starts_with(url, prefix.ptr) ? (struct str){url.ptr + prefix.len, url.len - prefix.len}
+                                            : STR("");
+}
+
+// Empties the text if it only describes uploaded files, because display_files shows them.
+static int drop_file_descriptions(struct display *display, const struct value *activity) {
+    const struct value *attachments = attachments_of(activity);
+    struct value_walk walk = value_walk(attachments);
+    struct buf described = {0};
+    if (attachments == NULL) return 0;
+    for (const struct value *each; (each = value_next(&walk)) != NULL;)
+        if (file_id_of(each).len == 0) return 0;
+    int status = activity_describe(&display->reader, attachments, &described);
+    if (str_equal(buf_str(&described), buf_str(&display->what))) buf_truncate(&display->what, 0);
+    buf_free(&described);
+    return status;
+}
+
+static const char *separator(const struct buf *out) {
+    return out->len > 0 && out->data[out->len - 1] == ' ' ? "" : " ";
+}
+
+static int put_deleted_files(struct display *display, struct str json, struct str files, struct buf *out) {
+    struct err err;
+    struct value_walk walk =
+        value_walk(json.len > 0 ? attachments_of(value_read(display->parser, json, &err)) : NULL);
+    int status = 0;
+    for (const struct value *each; status == 0 && (each = value_next(&walk)) != NULL;) {
+        struct str id = file_id_of(each), name = value_member_text(each, "name");
+        if (id.len == 0 || (files.len > 0 && memmem(files.ptr, files.len, id.ptr, id.len) != NULL)) continue;
+        status = buf_printf(out, "%s[deleted file", separator(out)) ||
+                 (name.len > 0 && plain_append_after(out, " ", name)) || buf_append_text(out, "]");
+    }
+    return status;
+}
+
 // --- the line -------------------------------------------------------------------------------------------
 
 int display_activity(struct display *display, struct str json, struct str user, int64_t said_ms,
@@ -139,12 +186,12 @@ int display_activity(struct display *display, struct str json, struct str user, 
     if (put_who(display, activity, user)) return -1;
     if (activity_render(&display->reader, display->parser, activity, &display->what)) return -1;
     if (display->what.len == 0 && plain_append(&display->what, json)) return -1;
-    if (put_published(display, activity, said_ms)) return -1;
+    if (drop_file_descriptions(display, activity) || put_published(display, activity, said_ms)) return -1;
     *shown = (struct shown){buf_str(&display->who), buf_str(&display->what)};
     return 0;
 }
 
-int display_files(struct display *display, struct str files, struct buf *out) {
+int display_files(struct display *display, struct str json, struct str files, struct buf *out) {
     struct err err;
     struct value_walk walk = value_walk(files.len > 0 ? value_read(display->parser, files, &err) : NULL);
     int status = 0;
@@ -152,11 +199,12 @@ int display_files(struct display *display, struct str files, struct buf *out) {
         char size[SIZE_TEXT_SIZE];
         uint64_t bytes = 0;
         (void)text_parse_u64(value_member_text(file, "size"), &bytes);
-        status = plain_append_after(out, " [file ", value_member_text(file, "name")) ||
+        status = buf_append_text(out, separator(out)) ||
+                 plain_append_after(out, "[file ", value_member_text(file, "name")) ||
                  buf_printf(out, ", %s", size_text(bytes, size)) ||
                  plain_append_after(out, ", ", value_member_text(file, "id")) || buf_append_text(out, "]");
     }
-    return status ? -1 : 0;
+    return status || put_deleted_files(display, json, files, out) ? -1 : 0;
 }
 
 // One of six colours that are seen on dark and on light, always the same for a name.

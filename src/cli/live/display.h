@@ -41,9 +41,10 @@ int display_activity(struct display *display, struct str json, struct str user, 
 int display_line(const struct shown *shown, int64_t said_ms, int64_t now_ms, size_t columns, bool colours,
                  struct buf *out);
 
-// Appends " [file NAME, SIZE, ID]" for each entry of `files`, a message's JSON array, which may be empty text. It
-// leaves `struct shown` valid. Returns -1 if out of memory.
-int display_files(struct display *display, struct str files, struct buf *out);
+// Appends " [file NAME, SIZE, ID]" for each entry of `files`, a message's JSON array, which may be empty text, and
+// " [deleted file NAME]" for each other file that the activity `json` describes. It leaves `struct shown` valid.
+// Returns -1 if out of memory.
+int display_files(struct display *display, struct str json, struct str files, struct buf *out);
 
 #define DISPLAY_TIME 32
 // "07:15:02", as at the beginning of a line; "": that year has no date.

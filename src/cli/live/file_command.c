@@ -49,40 +49,45 @@ static int add_uploader(void *context, struct buf *out, const struct value *uplo
            plain_append(out, login.len > 0 ? login : STR("(deleted user)")) || buf_append_text(out, "\n");
 }
 
-// The total goes to standard error, so that each line of the output is one entry.
-static enum exits print_total(struct api *api, const char *path, const char *limit_field) {
+// The total goes to standard error, so that each line of the output is one entry. `off_field` is 0 while uploads are off.
+static enum exits print_total(struct api *api, const char *path, const char *limit_field,
+                              const char *off_field) {
     char used[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE];
     struct ask ask;
     api_fill(api, &ask, "GET", path, STR(""));
     api_add_parameter(&ask, "limit", "1");
     enum exits outcome = api_ask(api, &ask);
     const struct value *page = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (page != NULL)
+    if (page != NULL && file_field_number(page, off_field) == 0)
+        say("%s used; " UPLOADS_OFF, size_text(file_field_number(page, "used"), used));
+    else if (page != NULL)
         say("%s of %s used", size_text(file_field_number(page, "used"), used),
             size_text(file_field_number(page, limit_field), limit));
     ask_fini(&ask);
     return outcome == EXIT_DONE && page == NULL ? EXIT_REFUSED : outcome;
 }
 
-static enum exits print_entries(struct api *api, const char *path, const char *field,
-                                int (*add)(void *context, struct buf *out, const struct value *entry)) {
+static enum exits visit_entries(struct api *api, const char *path, const char *field,
+                                int (*add)(void *context, struct buf *out, const struct value *entry),
+                                void *context) {
     return pages_write(&(struct pages){.api = api,
                                        .path = path,
                                        .things = field,
                                        .fd = STDOUT_FILENO,
                                        .where = "standard output",
                                        .add = add,
-                                       .context = api});
+                                       .context = context});
 }
 
 static enum exits list(struct api *api) {
-    enum exits outcome = print_entries(api, FILES_PATH "?" PAGES_LIMIT, "files", add_file);
-    return outcome == EXIT_DONE && !api->args->json ? print_total(api, FILES_PATH, "quota") : outcome;
+    enum exits outcome = visit_entries(api, FILES_PATH "?" PAGES_LIMIT, "files", add_file, api);
+    return outcome == EXIT_DONE && !api->args->json ? print_total(api, FILES_PATH, "quota", "max") : outcome;
 }
 
 static enum exits show_usage(struct api *api) {
-    enum exits outcome = print_entries(api, USAGE_PATH "?" PAGES_LIMIT, "uploaders", add_uploader);
-    return outcome == EXIT_DONE && !api->args->json ? print_total(api, USAGE_PATH, "limit") : outcome;
+    enum exits outcome = visit_entries(api, USAGE_PATH "?" PAGES_LIMIT, "uploaders", add_uploader, api);
+    return outcome == EXIT_DONE && !api->args->json ? print_total(api, USAGE_PATH, "limit", "limit")
+                                                    : outcome;
 }
 
 // --- changes ----------------------------------------------------------------------------------------------
@@ -100,17 +105,38 @@ static enum exits delete_file(struct api *api) {
     return send_delete(api, FILES_PATH "/", api->args->words[1]);
 }
 
+struct uploader {
+    char uuid[UUID_TEXT_SIZE];
+    uint64_t count, used;
+};
+
+static int take_usage(void *context, struct buf *out, const struct value *entry) {
+    struct uploader *uploader = context;
+    (void)out;
+    if (!str_equal_text(value_member_text(entry, "uuid"), uploader->uuid)) return 0;
+    uploader->count = file_field_number(entry, "count");
+    uploader->used = file_field_number(entry, "used");
+    return 0;
+}
+
 // Only a UUID can name a deleted user.
 static enum exits purge(struct api *api) {
     const char *user = api->args->words[1];
-    char text[UUID_TEXT_SIZE];
+    char size[SIZE_TEXT_SIZE];
+    struct uploader uploader = {0};
     struct uuid uuid;
     bool is_uuid = uuid_parse(str_of(user), &uuid);
-    enum exits outcome = is_uuid ? EXIT_DONE : api_find_uuid(api, user, text);
+    if (is_uuid) uuid_format(&uuid, uploader.uuid);
+    enum exits outcome = is_uuid ? EXIT_DONE : api_find_uuid(api, user, uploader.uuid);
     if (outcome != EXIT_DONE) return outcome;
     if (!confirm(api->args, api->signals, "this permanently deletes all files of %s", user))
         return EXIT_REFUSED;
-    return send_delete(api, USAGE_PATH "/", is_uuid ? user : text);
+    outcome = visit_entries(api, USAGE_PATH "?" PAGES_LIMIT, "uploaders", take_usage, &uploader);
+    if (outcome == EXIT_DONE) outcome = send_delete(api, USAGE_PATH "/", uploader.uuid);
+    if (outcome == EXIT_DONE)
+        say("deleted %" PRIu64 " %s (%s) of %s", uploader.count, uploader.count == 1 ? "file" : "files",
+            size_text(uploader.used, size), user);
+    return outcome;
 }
 
 static enum exits set_logo(struct api *api) {

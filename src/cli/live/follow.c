@@ -181,7 +181,9 @@ static int print_line(struct follower *follow, const struct herald_event *event)
     recent_note(&follow->said, event, shown.who, said, 0);
     return print_label(follow, event) ||
                    display_line(&shown, said, now, follow->terminal ? COLUMNS : 0, follow->colours, out) ||
-                   display_files(follow->display, str_of(event->files), out) || buf_append_text(out, "\n")
+                   display_files(follow->display, (struct str){event->json, event->json_len},
+                                 str_of(event->files), out) ||
+                   buf_append_text(out, "\n")
                ? -1
                : 0;
 }
@@ -215,7 +217,7 @@ static int print_edited(struct follower *follow, const struct herald_event *even
     return display_activity(follow->display, json, str_of(event->user), edited, &shown) ||
                    print_label(follow, event) ||
                    display_line(&shown, edited, now, follow->terminal ? COLUMNS : 0, follow->colours, out) ||
-                   display_files(follow->display, str_of(event->files), out) ||
+                   display_files(follow->display, json, str_of(event->files), out) ||
                    buf_append_text(out, " (edited)\n")
                ? -1
                : 0;

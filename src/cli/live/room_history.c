@@ -127,9 +127,12 @@ static int add_reactions(struct buf *out, const struct value *message) {
 
 static int add_files(struct history_reader *reader, const struct value *message) {
     const struct value *files = value_member(message, "files");
+    struct buf listed = {0};
+    int status = (files != NULL && value_write(reader->api.parser, files, &listed)) ||
+                 display_files(reader->display, buf_str(&reader->activity), buf_str(&listed), &reader->out);
+    buf_free(&listed);
     buf_truncate(&reader->activity, 0);
-    return files != NULL && (value_write(reader->api.parser, files, &reader->activity) ||
-                             display_files(reader->display, buf_str(&reader->activity), &reader->out));
+    return status;
 }
 
 // Appends "ID [room] TIME author: text". The room appears only if the output can have several rooms.

@@ -504,7 +504,9 @@ static void say_next(const struct api *api, const struct ask *ask) {
     bool is_about_files = strncmp(ask->path, "/v1/files", strlen("/v1/files")) == 0;
     if (is_about_files && ask->status == 403 && api->is_token && !api->is_access_token)
         say("an admin token has no files; use --user LOGIN, or an access token from herald token LOGIN");
-    needs_person |= is_about_files;
+    if (command == CLI_file && str_equal_text(code, "identity_absent"))
+        say("for a deleted user, give the UUID from herald file usage");
+    needs_person |= is_about_files || (strstr(ask->path, "/avatar") != NULL && ask->status == 403);
     needs_person |= command == CLI_webhook && str_equal_text(value_member_text(problem, "field"), "as");
     if (api->is_access_token && ask->status == 401) return;
     if (command == CLI_group && !api->is_admin && str_equal_text(code, "forbidden")) {

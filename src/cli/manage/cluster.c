@@ -79,6 +79,7 @@ static enum exits status(struct api *api) {
     api_fill(api, &ask, "GET", CLUSTER, (struct str){0});
     enum exits outcome = api_ask(api, &ask);
     const struct value *cluster = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (cluster) known_nodes_take(api, cluster, ask.server);
     if (cluster && api->args->json)
         outcome = print_answer(api, cluster);
     else if (cluster)

@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define REPAIR_WAITS 5u // of one second each
+
 struct download {
     struct file_transfer transfer;
     struct ask ask;
@@ -21,6 +23,7 @@ struct download {
     uint64_t start; // the position in the file at which the current response begins
     char range[48]; // the header of the next attempt
     int failure;    // the errno of a failed write, or 0
+    unsigned repair_waits;
 };
 
 static bool take_bytes(struct ask *ask, struct str bytes) {
@@ -45,9 +48,16 @@ static bool take_bytes(struct ask *ask, struct str bytes) {
     return true;
 }
 
+// A cluster node soon replaces a missing or damaged copy, and the other nodes have their own. A single server needs an admin.
+static bool awaits_repair(struct download *download) {
+    struct api *api = download->transfer.api;
+    return download->repair_waits++ < REPAIR_WAITS && known_nodes_refresh(api) && !api_rest(api, 1000);
+}
+
 // Only a command that has reached a server waits for its return, unless --timeout asks for that.
 static bool retries(struct download *download) {
-    const struct api *api = download->transfer.api;
+    struct api *api = download->transfer.api;
+    if (file_request_has_code(api, &download->ask, "file_missing")) return awaits_repair(download);
     bool waits = download->written > 0 || download->ask.end == ASK_ANSWERED || api->args->timeout_ms > 0;
     return download->failure == 0 && waits && file_transfer_retries(&download->transfer, &download->ask);
 }

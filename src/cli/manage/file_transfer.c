@@ -24,9 +24,11 @@ uint64_t file_field_number(const struct value *object, const char *field) {
 }
 
 void file_transfer_begin(struct file_transfer *transfer, struct api *api, uint64_t total) {
+    if (known_nodes_are_stale(api)) (void)known_nodes_refresh(api); // The transfer may need another node.
     *transfer = (struct file_transfer){.api = api, .advanced_ms = clock_monotonic_ms()};
     progress_begin(&transfer->progress, "KiB", transfer->advanced_ms);
     transfer->progress.total = total;
+    transfer->progress.is_unit = true;
 }
 
 void file_transfer_advance(struct file_transfer *transfer, uint64_t done) {

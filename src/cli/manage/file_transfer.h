@@ -6,6 +6,7 @@
 
 #define FILES_PATH          "/v1/files"
 #define TRANSFER_PATIENCE_S 120u // without progress; --timeout replaces it
+#define UPLOADS_OFF         "uploads are off on this server; an admin can turn them on with herald.files.size"
 
 struct file_transfer {
     struct api *api;

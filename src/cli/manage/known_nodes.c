@@ -142,25 +142,36 @@ void known_nodes_take(struct api *api, const struct value *cluster, size_t by) {
         if (known_nodes_url(api->urls[by], value_member_text(member, "http"),
                             value_member_text(member, "address"), url))
             add(&found, url, by);
-    bool news = now - api->members.asked_s >= LATELY_S;
+    bool news = known_nodes_are_stale(api);
     for (size_t i = 0; i < found.count; i++) news = ask_also(api, found.all[i].url, by) || news;
     struct news all = {api, &found};
     if (news) (void)place_edit(PLACE_STATE, "members", keep, &all, NULL);
     api->members.asked_s = now;
 }
 
-void known_nodes_learn(struct api *api) {
+bool known_nodes_refresh(struct api *api) {
     struct ask ask;
     struct err err = {0};
-    bool reached = false, lately = clock_wall_ms() / 1000 - api->members.asked_s < LATELY_S;
-    for (size_t i = 0; i < api->servers.options.count; i++) reached = reached || api->servers.list[i].reached;
-    if (lately || !reached || api->interrupted || api->args->named_only) return;
+    // api_wait would hand a failed sign-in to this request, and the user would never see it.
+    if (api->interrupted || api->failed_sign_in.method != NULL) return false;
     api_fill(api, &ask, "GET", "/v1/cluster", (struct str){0});
     ask.timeout_ms = WAIT_MS;
     ask.patient = false;
     (void)api_wait(api, &ask);
-    if (ask.end == ASK_ANSWERED && (ask.status == 200 || ask.status == 404))
-        known_nodes_take(api, ask.status == 200 ? value_read(api->parser, buf_str(&ask.answer), &err) : NULL,
+    bool is_cluster = ask.end == ASK_ANSWERED && ask.status == 200;
+    if (is_cluster || (ask.end == ASK_ANSWERED && ask.status == 404))
+        known_nodes_take(api, is_cluster ? value_read(api->parser, buf_str(&ask.answer), &err) : NULL,
                          ask.server);
     ask_fini(&ask);
+    return is_cluster;
+}
+
+bool known_nodes_are_stale(const struct api *api) {
+    return clock_wall_ms() / 1000 - api->members.asked_s >= LATELY_S;
+}
+
+void known_nodes_learn(struct api *api) {
+    bool reached = false;
+    for (size_t i = 0; i < api->servers.options.count; i++) reached = reached || api->servers.list[i].reached;
+    if (reached && known_nodes_are_stale(api) && !api->args->named_only) (void)known_nodes_refresh(api);
 }

@@ -33,6 +33,9 @@ struct known_nodes {
 void known_nodes_recall(struct api *api); // adds the cached nodes to the servers to try
 // Silently refreshes the cached list of cluster nodes if it is stale and a server has been reached.
 void known_nodes_learn(struct api *api);
+bool known_nodes_are_stale(const struct api *api);
+// Silently refreshes the cache now. Returns true if the server has listed the nodes of a cluster.
+bool known_nodes_refresh(struct api *api);
 // Refreshes the cache from a response to GET /v1/cluster from the server with index `by`. `cluster` is NULL
 // if that server is not in a cluster.
 void known_nodes_take(struct api *api, const struct value *cluster, size_t by);

@@ -55,7 +55,9 @@ int progress_write(const struct progress *progress, uint64_t now_ms, unsigned co
     int status = progress->total > 0 ? write_bar(progress, out) : 0;
     if (!status)
         status = progress_number(out, progress->count) || buf_printf(out, " %s  ", progress->things) ||
-                 progress_number(out, progress_rate(progress, now_ms)) || buf_append_text(out, "/s");
+                 progress_number(out, progress_rate(progress, now_ms)) ||
+                 (progress->is_unit && buf_printf(out, " %s", progress->things)) ||
+                 buf_append_text(out, "/s");
     if (!status && progress->note) status = buf_printf(out, "  %s", progress->note);
     if (!status && !progress->note && progress->total > 0) status = write_left(progress, now_ms, out);
     if (status) {

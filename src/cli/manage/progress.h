@@ -13,6 +13,7 @@ struct progress {
     const char *things;
     const char *note; // what else there is to know, or NULL
     uint64_t began_ms, shown_ms;
+    bool is_unit; // `things` is a unit, which the rate repeats.
     bool visible; // standard error is a terminal
 };
 

@@ -1,6 +1,8 @@
 // Asks the server for its optional features. See server_features.h.
 #include "cli/manage/server_features.h"
 
+#include "cli/manage/file_transfer.h"
+
 #include <string.h>
 
 static bool is_listed(const struct value *response, const char *feature) {
@@ -17,6 +19,12 @@ static enum exits judge(struct api *api, const struct ask *ask, const char *feat
         const struct value *response = api_value(api, ask);
         if (response == NULL) return EXIT_REFUSED;
         if (is_listed(response, feature)) return EXIT_DONE;
+        // A cluster lists no feature until every node is upgraded.
+        struct value_walk features = value_walk(value_member(response, "features"));
+        if (strcmp(feature, "files") == 0 && value_next(&features) != NULL) {
+            say(UPLOADS_OFF);
+            return EXIT_REFUSED;
+        }
     }
     say("this server does not support %s; upgrade heraldd on every node%s", what,
         strcmp(feature, "files") == 0 ? ", and set herald.files.size to more than 0" : "");

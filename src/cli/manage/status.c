@@ -200,6 +200,7 @@ enum exits status_run(struct args *args) {
         outcome = EXIT_USAGE;
     else
         outcome = api_authorization(&api) != NULL || args->user != NULL ? ask_route(&api) : ask_health(&api);
+    args->named_only = false; // The status is complete, so api_close may refresh the known nodes.
     api_close(&api);
     return outcome;
 }

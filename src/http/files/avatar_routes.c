@@ -3,6 +3,7 @@
 
 #include "auth/rate_table.h"
 #include "base/clock.h"
+#include "base/image_type.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/files/download.h"

@@ -1,15 +1,9 @@
-// The headers of a download that depend on untrusted input: the file's contents, its name, and the requested range.
+// The headers of a download that depend on untrusted input: the file's name and the requested range.
 #pragma once
 
 #include "base/buf.h"
 
 #include <stdbool.h>
-
-#define IMAGE_SIGNATURE_SIZE 12 // the number of bytes that image_type_of needs
-
-// Returns the media type of a PNG, JPEG, GIF or WebP image with these first bytes, or NULL. Browsers run no scripts in
-// these formats, so only they are shown inline.
-const char *image_type_of(struct str start);
 
 // Appends the header line Content-Disposition (RFC 6266 and 8187), in ASCII. An underscore replaces slashes, invisible
 // characters and a leading dot, so that the name can neither choose a folder nor hide its extension. Returns -1 when out

@@ -2,6 +2,7 @@
 #include "http/files/download_reader.h"
 
 #include "base/clock.h"
+#include "base/image_type.h"
 #include "store/files/file_bytes.h"
 #include "store/files/file_check.h"
 

@@ -221,9 +221,11 @@ def test_the_error_names_the_limit_or_says_that_uploads_are_off(start, setup, cl
         with pytest.raises(Failed, match=setting):
             client.post()
     setup.set("herald.files.size", "0")
-    for client.address in (setup.address, start.keep(OlderServer(None)).address):
-        with pytest.raises(Failed, match="upgrade .*every node.*herald.files.size"):
-            client.post()
+    with pytest.raises(Failed, match="[Uu]ploads are off on this server.*herald.files.size"):
+        client.post()
+    client.address = start.keep(OlderServer(None)).address
+    with pytest.raises(Failed, match="upgrade .*every node.*herald.files.size"):
+        client.post()
     assert setup.proxy.count(PUT) == 0
 
 

@@ -4,12 +4,13 @@ import json
 import os
 import re
 import subprocess
+import time
 
 import pytest
 from herald_harness import eventually
 from herald_harness.client_libraries import Setup
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, herald, herald_run, url
-from herald_harness.files import PUT_MAX, Files, bytes_on_disk, contents
+from herald_harness.files import PUT_MAX, Files, bytes_on_disk, contents, path_on_disk
 from herald_harness.rooms import School
 from herald_harness.unreliable_proxy import UnreliableProxy
 from herald_harness.window import Window
@@ -22,8 +23,8 @@ PUT = "PUT /v1/files/"
 class Terminal(Setup):
     """Runs commands through the proxy. `folder` has the file plan.pdf."""
 
-    def __init__(self, start, tmp_path):
-        super().__init__(start)
+    def __init__(self, start, tmp_path, **options):
+        super().__init__(start, **options)
         self.home, self.folder = tmp_path / "home", tmp_path / "local"
         self.home.mkdir()
         self.folder.mkdir()
@@ -122,6 +123,7 @@ def test_post_checks_everything_before_it_uploads(site):
         (["--attach", site.folder / "absent"], USAGE, "cannot open"),
         (["--attach", site.folder / "bell\a"], USAGE, "without control characters"),
         (["--attach", site.plan] * 20, USAGE, "at most 20 files"),
+        ([site.folder / "large"], USAGE, "repeat --attach"),
         (["-"], USAGE, "only as arguments"),
         (["--key", "k"], USAGE, "--key"),
         (["--as", "bob"], USAGE, "--as"),
@@ -198,7 +200,7 @@ def test_a_transfer_ends_when_the_server_stays_down(site):
 @pytest.mark.long
 def test_only_a_terminal_gets_a_progress_bar(site):
     site.proxy.fail_once(PUT, "502", "502", "pass", "stall")
-    site.window("ann", "post", "--to", "7b", "--attach", site.plan).wait(r"^\[=+> +\] 16%  64 KiB")
+    site.window("ann", "post", "--to", "7b", "--attach", site.plan).wait(r"^\[=+> +\] 16%  64 KiB  \d+ KiB/s")
     site.proxy.fail_once(PUT, "502", "502")
     assert "\r" not in site.run("ann", "post", "--to", "7b", "--attach", site.plan).stderr
 
@@ -238,8 +240,9 @@ def test_an_admin_sees_the_usage_and_deletes_the_files_of_a_user(site):
     usage = site.run(None, "file", "usage", HERALD_TOKEN=site.token)
     assert usage.stdout.startswith(f"{site['ann'].uuid}    391 KiB       1 file   ann\n")
     assert usage.stderr == "herald: 391 KiB of 10 GiB used\n"
-    for user in ("ann", site["bob"].uuid):
-        site.run(None, "file", "purge", user, HERALD_TOKEN=site.token)
+    assert "give the UUID" in site.run(None, "file", "purge", "bob", HERALD_TOKEN=site.token, status=REFUSED).stderr
+    assert site.run(None, "file", "purge", "ann", HERALD_TOKEN=site.token).stderr == "herald: deleted 1 file (391 KiB) of ann\n"
+    site.run(None, "file", "purge", site["bob"].uuid, HERALD_TOKEN=site.token)
     assert site.run(None, "file", "usage", "--json", HERALD_TOKEN=site.token).stdout == ""
 
 
@@ -258,6 +261,62 @@ def test_an_avatar_and_the_logo_are_set_and_removed(site):
 
 
 @pytest.mark.long
+def test_a_user_who_may_not_set_an_avatar_is_not_told_to_create_an_admin_token(start, tmp_path):
+    site = Terminal(start, tmp_path, self_service="password")
+    (picture := site.folder / "dot.png").write_bytes(PNG)
+    assert site.run("ann", "modify", "ann", "--avatar", picture, status=REFUSED).stderr.endswith("admin for other changes\n")
+
+
+@pytest.mark.long
+def test_the_lists_say_that_uploads_are_off(site):
+    site.set("herald.files.size", "0")
+    for done in site.run("ann", "file", "list"), site.run(None, "file", "usage", HERALD_TOKEN=site.token):
+        assert re.fullmatch(r"herald: 0 B used; uploads are off .*herald\.files\.size\n", done.stderr)
+
+
+@pytest.mark.long
+def test_the_first_bytes_decide_whether_a_file_is_an_image(site):
+    (site.folder / "fake.png").write_text("text")
+    (site.folder / "real").write_bytes(PNG)
+    site.run("ann", "post", "--to", "7b", "--attach", site.folder / "fake.png", "--attach", site.folder / "real")
+    assert [(one["type"], one["mediaType"]) for one in site.messages()[0]["activity"]["object"]["attachment"]] == [
+        ("Document", "application/octet-stream"), ("Image", "image/png")]
+
+
+@pytest.mark.long
+def test_history_shows_each_file_once_and_marks_deleted_files(site):
+    kept, deleted = site.files().upload(b"12345", "kept"), site.files().upload(PNG, "dot.png")
+    described = [{"type": "Document", "url": f"/v1/files/{kept}"},
+                 {"type": "Image", "name": "dot.png", "url": f"/v1/files/{deleted}"}]
+    site.files().attach("to=7b", kept, deleted, activity={"type": "Note", "content": "", "attachment": described})
+    for file, shown in (deleted, f"[file kept, 5 B, {kept}]"), (kept, "[deleted file]"):
+        site.files().request("DELETE", f"/v1/files/{file}")
+        assert site.run("bob", "history", "--to", "7b").stdout.endswith(f"ann: {shown} [deleted file dot.png]\n")
+
+
+@pytest.mark.long
+def test_a_client_with_one_address_learns_the_other_nodes(cluster, tmp_path):
+    school, first = School(cluster.members[0], {"7b": ["ann"]}), url(cluster.members[0])
+    ann = ["-u", "ann", f"--password={school['ann'].secret}"]
+    eventually(lambda: "files" in Files(school.server, school["ann"]).request("GET", "/v1/features").json["features"],
+               "the cluster accepts files")
+    file = Files(school.server, school["ann"]).upload(DATA)
+    eventually(lambda: all(bytes_on_disk(node, file) == DATA for node in cluster.members), "every node has the file")
+    cache = tmp_path / ".local/state/herald/members"
+    cache.parent.mkdir(parents=True)
+
+    def learns(*words):
+        """Starts with the cache of a client that has just seen the first node as a single server."""
+        cache.write_text(f"{first} {int(time.time())} -\n")
+        done = herald_run(tmp_path, *words, HERALD_SERVERS=first)
+        return done.returncode == DONE and url(cluster.members[2]) in cache.read_text()
+    results = [learns("cluster", "status"), learns("status")]
+    path_on_disk(school.server, file).write_bytes(bytes(len(DATA)))
+    assert results + [learns("file", "get", file, tmp_path / "copy", *ann)] == [True] * 3
+    assert (tmp_path / "copy").read_bytes() == DATA
+
+
+@pytest.mark.long
 def test_transfers_continue_at_another_node(start, cluster, tmp_path):
     school, data = School(cluster.members[0], {"7b": ["ann"]}), contents(3 * PUT_MAX)
     (tmp_path / "source").write_bytes(data)
@@ -265,7 +324,7 @@ def test_transfers_continue_at_another_node(start, cluster, tmp_path):
                            for node in cluster.members), "every node accepts files")
 
     def run(number, prefix, faults, *words):
-        """Kills the node behind a proxy in the middle of the command, which knows another node too."""
+        """Kills the node behind a proxy in the middle of the command, which has only the proxy's address."""
         proxy, left = start.keep(UnreliableProxy(cluster.members[number].http_port)), list(faults)
 
         def rule(request):
@@ -275,7 +334,7 @@ def test_transfers_continue_at_another_node(start, cluster, tmp_path):
         proxy.rule = rule
         (home := tmp_path / f"home{number}").mkdir()
         done = herald_run(home, *words, "-u", "ann", f"--password={school['ann'].secret}", seconds=120,
-                          HERALD_SERVERS=f"{proxy.address},{url(cluster.members[2])}")
+                          HERALD_SERVERS=proxy.address)
         assert done.returncode == DONE and not left, done.stderr
 
     run(0, PUT, ["pass", "pass"], "post", "--to", "7b", "--attach", tmp_path / "source")

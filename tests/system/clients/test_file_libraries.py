@@ -14,7 +14,7 @@ from herald_harness.browser import Driver
 from herald_harness.client_libraries import Blocking, Setup
 from herald_harness.files import CHUNK, PUT_MAX, Files, contents
 
-DATA = contents(200_000)
+DATA = b"\xff\xd8\xff" + contents(199_997)  # It starts like a JPEG image.
 PNG = b"\x89PNG\r\n\x1a\n" + bytes(40)
 
 
@@ -48,6 +48,14 @@ def unfinished(setup):
 
 
 # --- Python ---
+
+
+def test_python_recognizes_an_image_by_its_bytes_and_refuses_a_name_that_is_not_utf8(setup, connect):
+    ann = connect("ann")
+    ann.publish("", "7b", files=[ann.upload(b"text", "fake.png"), ann.upload(PNG, "real")])
+    assert [one["type"] for one in setup.messages()[0]["activity"]["object"]["attachment"]] == ["Document", "Image"]
+    with pytest.raises(ValueError, match="not valid UTF-8"):
+        ann.upload(b"text", os.fsdecode(b"caf\xe9.txt"))
 
 
 def test_python_uploads_attaches_downloads_lists_and_deletes(setup, connect, tmp_path):
@@ -201,11 +209,22 @@ def test_python_sets_and_removes_an_avatar(setup, kind):
 # --- JavaScript ---
 
 
+@pytest.mark.long
+def test_javascript_recognizes_an_image_by_its_bytes(setup):
+    setup.node("""
+        const ann = await signedIn("ann");
+        const files = [await ann.upload(new File(["text"], "fake.png")), await ann.upload(new File(["GIF89a"], "real"))];
+        await ann.publish("", { to: "7b", files });
+    """)
+    assert [one["type"] for one in setup.messages()[0]["activity"]["object"]["attachment"]] == ["Document", "Image"]
+
+
 @pytest.mark.parametrize("websocket", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_javascript_uploads_and_keeps_the_order_of_messages_with_files(setup, websocket):
     setup.node("""
         const ann = await signedIn("ann"), received = [], steps = [], bytes = new Uint8Array(100_000).fill(7);
         await ann.subscribe({ to: "7b", websocket, room: (message) => received.push(message) }).ready;
+        bytes.set([0xff, 0xd8, 0xff]);
         const file = await ann.upload(new File([bytes], "map.jpg"), { onProgress: (...step) => steps.push(step) });
         assert.deepEqual(file, { id: file.id, name: "map.jpg", size: 100_000 });
         assert.deepEqual([steps[0], steps.at(-1)], [[0, 100_000, file.id], [100_000, 100_000, file.id]]);

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/image_type.h"
 #include "http/files/download_headers.h"
 
 static void an_image_is_recognized_only_by_its_whole_signature(void **state) {
