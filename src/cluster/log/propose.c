@@ -361,13 +361,18 @@ static uint64_t take_turn(struct proposer *proposer, const struct turn *turn) {
     replica->level = atomic_load(&proposer->level);
     submit(proposer, turn->batch, began_us);
     run_task(proposer);
+    uint64_t last_message = replica->last_message;
     struct proposal *answered = replica_step(replica, began_us / 1000, &again_ms);
-    proposer->warming |= proposer->cache && proposer_clock(proposer) != before;
+    bool changed = proposer_clock(proposer) != before;
+    proposer->warming |= proposer->cache && changed;
+    pthread_mutex_lock(&proposer->mutex);
+    queue_note_commit(&proposer->queue, answered, changed || replica->last_message != last_message, now_us());
+    pthread_mutex_unlock(&proposer->mutex);
     if (answered && !proposal_is_upload(answered))
         note_pace(proposer, now_us() - answered->proposed_us - answered->waited_us);
     answer(proposer, answered);
     if (turn->stale) fail(proposer, turn->stale, ERR_BUSY, replica_trouble(replica));
-    if (!turn->closing) tidy(proposer, proposer_clock(proposer) != before);
+    if (!turn->closing) tidy(proposer, changed);
     if (!turn->closing) again_ms = earlier(again_ms, indexer_run(&proposer->indexer, replica->store));
     if (!turn->closing) again_ms = earlier(again_ms, file_unlink_step(replica->store));
     checkpoint(proposer);

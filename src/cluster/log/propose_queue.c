@@ -114,6 +114,19 @@ void queue_set_rates(struct propose_queue *queue, uint64_t messages, uint64_t up
     set_rate(&queue->upload_rate, uploads);
 }
 
+void queue_note_commit(struct propose_queue *queue, const struct proposal *answered, bool busy,
+                       uint64_t now_us) {
+    struct queue_rate *rate = &queue->upload_rate;
+    if (busy) queue->busy_until_us = now_us + QUEUE_BUSY_US;
+    if (rate->bytes == 0 || now_us >= queue->busy_until_us) return;
+    for (const struct proposal *p = answered; p; p = p->next) {
+        if (!proposal_is_upload(p)) continue;
+        uint64_t took_us = now_us - p->proposed_us - p->waited_us;
+        uint64_t until_us = now_us + earlier(QUEUE_PAUSE_FACTOR * took_us, QUEUE_PAUSE_MAX_US);
+        if (until_us > rate->paid_us) rate->paid_us = until_us;
+    }
+}
+
 static bool is_throttled(const struct queue_rate *rate, uint64_t now_us) {
     return rate->paid_us > now_us;
 }

@@ -15,6 +15,10 @@
 // because the next message waits for that batch. Uploads are served in rounds, in which every uploader has one turn.
 // "Chunk" stands for any proposal of that queue, including a new file's description and an avatar.
 //
+// In a cluster, a message also waits for the chunks of all other nodes, which every node must sync. While any node
+// writes messages or account changes, each chunk is therefore followed by a pause. The pause is a multiple of the time
+// that the chunk took, so uploads back off further when the cluster is slow.
+//
 // The first two queues and each uploader's chunks are first in, first out. This module does no I/O and takes no lock.
 // Times are in microseconds.
 #pragma once
@@ -36,6 +40,9 @@
 #define QUEUE_CHUNKS_MAX      1024u // Chunks have at most 64 KiB, so they occupy at most 64 MiB.
 #define QUEUE_OWN_CHUNKS_MAX  128u  // It keeps one uploader from filling the queue.
 #define QUEUE_CHUNK_OVERHEAD  256u  // The rate limit counts this many bytes for a chunk besides its value.
+#define QUEUE_PAUSE_FACTOR    5u
+#define QUEUE_PAUSE_MAX_US    1000000u
+#define QUEUE_BUSY_US         250000u // Chunks have pauses for this long after another write.
 
 struct proposal_list {
     struct proposal *first, *last;
@@ -55,6 +62,7 @@ struct propose_queue { // zero-initialised
     uint64_t round;           // of the chunk that was taken last
     unsigned overtaken;       // how many batches have left a waiting chunk behind since that chunk
     uint64_t chunks_since_us; // when `chunks` was last empty
+    uint64_t busy_until_us;   // Chunks have pauses until then.
     uint64_t ready_us;        // when a batch could last be taken; the caller sets it
     uint64_t clock;           // the current database revision; the caller sets it
     uint64_t batch_clock;     // `clock` when the previous batch was taken
@@ -71,6 +79,11 @@ const char *queue_refusal(const struct propose_queue *queue, const struct propos
 
 // Sets the rate limits, in bytes per second. A new rate forgives the waiting time that the previous rate has imposed.
 void queue_set_rates(struct propose_queue *queue, uint64_t messages, uint64_t uploads);
+
+// Notes the proposals that a commit has answered, and whether it had a message or an account change of any node. The
+// pause after a chunk counts as a part of the rate limit, so there is none without a limit.
+void queue_note_commit(struct propose_queue *queue, const struct proposal *answered, bool busy,
+                       uint64_t now_us);
 
 // Returns how many account changes and messages the rate limit allows to be taken now. Returns BATCH_CHANGES or more
 // if waiting for further messages would not make the batch larger.

@@ -211,6 +211,31 @@ static void the_upload_rate_delays_only_chunks(void **state) {
     assert_int_equal(queue_available(&queue, now), 1);
 }
 
+// Commits a chunk that has taken `took_us` until `now_us`, and returns the pause before the next one.
+static uint64_t pause_after_chunk(uint64_t took_us, uint64_t now_us) {
+    struct proposal chunk = {
+        .change.kind = CHANGE_FILE_WRITE, .proposed_us = now_us - took_us - 7, .waited_us = 7};
+    queue_note_commit(&queue, &chunk, false, now_us);
+    uint64_t until_us = queue_throttled_until(&queue, now_us);
+    return until_us == UINT64_MAX ? 0 : until_us - now_us;
+}
+
+static void chunks_pause_only_in_a_cluster_that_has_other_writes(void **state) {
+    (void)state;
+    queue_note_commit(&queue, NULL, true, START);
+    assert_int_equal(pause_after_chunk(1000, START), 0);
+    queue_set_rates(&queue, 1 << 20, 1 << 20);
+    assert_int_equal(pause_after_chunk(1000, START), QUEUE_PAUSE_FACTOR * 1000);
+    add_chunks(1, 1);
+    assert_int_equal(queue_available(&queue, START), 0);
+    struct proposal *message = add(1, CHANGE_MESSAGE, 1);
+    assert_ptr_equal(take_one(), message);
+    assert_int_equal(pause_after_chunk(1000, START + QUEUE_BUSY_US), 0);
+    queue_note_commit(&queue, message, true, START + SECOND);
+    assert_int_equal(queue_available(&queue, START + SECOND), 1);
+    assert_int_equal(pause_after_chunk(SECOND, START + SECOND), QUEUE_PAUSE_MAX_US);
+}
+
 static void messages_that_wait_for_their_rate_do_not_delay_chunks(void **state) {
     (void)state;
     queue_set_rates(&queue, 1000, 0);
@@ -262,6 +287,7 @@ int main(void) {
         cmocka_unit_test_setup(a_message_or_an_account_change_overtakes_chunks_and_takes_none_along, setup),
         cmocka_unit_test_setup(every_fourth_batch_of_a_flood_has_a_chunk, setup),
         cmocka_unit_test_setup(the_upload_rate_delays_only_chunks, setup),
+        cmocka_unit_test_setup(chunks_pause_only_in_a_cluster_that_has_other_writes, setup),
         cmocka_unit_test_setup(messages_that_wait_for_their_rate_do_not_delay_chunks, setup),
         cmocka_unit_test_setup(waiting_chunks_are_bounded_and_do_not_slow_publishers, setup),
         cmocka_unit_test_setup(chunks_expire_only_while_no_batch_can_be_taken, setup),
