@@ -1,9 +1,12 @@
 """The pictures of the page in docs/pictures, of people who are made up for them. No test: it runs when it is named
 (tests/README.md)."""
 
+import base64
+
 from herald_harness import Http, admin, control
 from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster
+from herald_harness.files import Files
 from herald_harness.rooms import Person, Pupil
 from herald_harness.server import ROOT
 
@@ -15,10 +18,30 @@ IN_ROOMS = [
     ("7b", "harbour", "Good morning, 7b! We begin with the **tide table** on page 12."),
     ("7b", "dora", "Is high water at 11:40 or at 12:40? My table says both."),
     ("7b", "harbour", "At 11:40. The other column has summer time."), ("Boats", "bo", "The blue one has a new rope."),
-    ("7b", "ada", "Boats leave at ten, then. The list: https://harbour.example/7b/outing"),
+    ("7b", "ada", "Boats leave at ten, then. This is our route:"),
     ("Boats", "ada", "Thank you, Bo."), ("7b", "dora", "I take the oars. @carl, can you bring the long ladder?")]
 # This message replies to the one before it, and is the last that Carl has read.
 REPLY = 2
+WITH_PICTURE = 4
+# These are drawn on a canvas: a width, a height, and pairs of a colour and an SVG path.
+BOAT = [("#fff", "M47 14v46H20z"), ("#ffd166", "M52 24l24 36H52z"), ("#16324f", "M16 65h64L68 80H28z")]
+WAVE = "M0 60q12-18 24 0t24 0t24 0t24 0v36H0z"
+AVATARS = {"ada": (96, 96, [("#e76f51", "M0 0h96v96H0z"), *BOAT]),
+           "dora": (96, 96, [("#bde0fe", "M0 0h96v96H0z"), ("#ffb703", "M62 16a14 14 0 1 0 .1 0z"), ("#1d6fa5", WAVE)])}
+LOGO = (96, 96, [("#2a9d8f", "M48 0a48 48 0 1 0 .1 0z"), *BOAT])
+ROUTE = (320, 130, [("#bde0fe", "M0 0h320v130H0z"), ("#a7c957", "M0 0h90q-10 30-40 45T30 130H0z"),
+                    ("#a7c957", "M320 40q-70 0-62 40t62 30z"), ("#e9d8a6", "M150 22q30-14 44 6t-20 20t-24-26z"),
+                    ("#e63946", "M62 58q80 70 184 20l1 3Q140 133 60 60z"), ("#e63946", "M61 53a6 6 0 1 0 .1 0z"),
+                    ("#e63946", "M256 76l-16-4l5 16z")])
+
+
+def draw(window, width, height, shapes):
+    """Returns a PNG file."""
+    return base64.b64decode(window.run("""
+        const [width, height, shapes] = arguments, canvas = Object.assign(document.createElement('canvas'), {width, height});
+        const pen = canvas.getContext('2d');
+        for (const [colour, path] of shapes) pen.fillStyle = colour, pen.fill(new Path2D(path));
+        return canvas.toDataURL().split(',')[1]""", width, height, shapes))
 
 
 def test_the_pictures_of_the_page(start, tmp_path):
@@ -44,9 +67,19 @@ def test_the_pictures_of_the_page(start, tmp_path):
     ask("PUT", "/v1/settings/herald.name", b"Harbour School")
     ask("PUT", "/v1/topic?to=7b", {"topic": "Outing on Friday"})
     ask("POST", "/v1/rooms", {"name": "Surprise party", "private": True}, user=("carl", SECRET))
+    with Driver() as driver:
+        canvas = driver.open("about:blank")
+        ask("PUT", "/v1/logo", draw(canvas, *LOGO))
+        for login, drawing in AVATARS.items():
+            ask("PUT", f"/v1/identities/{uuids[login]}/avatar", draw(canvas, *drawing))
+        route = Files(first, Person("ada", SECRET, uuids["ada"])).upload(draw(canvas, *ROUTE), "route.png")
+    image = {"type": "Image", "name": "route.png", "mediaType": "image/png", "url": f"/v1/files/{route}",
+             "width": ROUTE[0], "height": ROUTE[1]}
     ids = []
     for number, (room, login, text) in enumerate(IN_ROOMS):
         note = {"type": "Note", "content": text} | ({"inReplyTo": f"log.rooms/{ids[-1]}"} if number == REPLY else {})
+        if number == WITH_PICTURE:
+            note["attachment"], room = [image], f"{room}&files={route}"
         ids.append(ask("POST", f"/v1/activities?to={room}", {"object": note}, user=(login, SECRET))["id"])
     ask("PUT", "/v1/read?to=7b", {"id": ids[REPLY]}, user=("carl", SECRET))
     for login in ("bo", "fay"):
@@ -70,12 +103,13 @@ def test_the_pictures_of_the_page(start, tmp_path):
             # A message under the pointer would show its quick reactions, which need an emoji font.
             window.tell("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
             window.picture(ROOT / "docs" / "pictures" / f"{name}.webp")
-        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=680)
+        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=820)
         window.reads("I take the oars.")
         window.reads("Online · 4")
+        window.wait("[...document.images].some((one) => one.naturalWidth === a[0])", ROUTE[0])
         window.type(".composer textarea", "Yes, I will")
         take(window, "stream")
-        window = sign_in("harbour", width=1280, height=780)
+        window = sign_in("harbour", width=1280, height=870)
         window.press("Users")
         window.click("tbody tr:nth-child(3) a")
         window.find("aside .form")
