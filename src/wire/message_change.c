@@ -84,11 +84,14 @@ static void code_files(struct coder *coder, struct attachments *files) {
 
 // Codes the optional parts of a new message. One without files keeps the encoding of batch level 6.
 static void code_key_and_files(struct coder *coder, struct change *change) {
-    enum { HAS_KEY = 1, HAS_FILES = 2 };
+    enum { HAS_KEY = 1, HAS_FILES = 2, IS_RESTRICTED = 4 }; // The last flag matters only with files.
     struct message_change *message = &change->message;
     unsigned has = (message_key_is_set(&message->key) ? HAS_KEY : 0) | (message->files.count ? HAS_FILES : 0);
+    if (message->files.count > 0 && message->restricted) has |= IS_RESTRICTED;
     has = (unsigned)code_natural(coder, has, 1);
-    coder_require(coder, has <= (change->kind == CHANGE_WEBHOOK_POST ? HAS_KEY : HAS_KEY | HAS_FILES));
+    bool may_have_files = change->kind != CHANGE_WEBHOOK_POST && (has & HAS_FILES) != 0;
+    coder_require(coder, has <= (may_have_files ? HAS_KEY | HAS_FILES | IS_RESTRICTED : HAS_KEY));
+    message->restricted = (has & IS_RESTRICTED) != 0;
     if (has & HAS_KEY) code_key(coder, &message->key);
     if (has & HAS_FILES) code_files(coder, &message->files);
 }

@@ -8,7 +8,7 @@
 // deleted, or that the admin or token is no longer valid.
 //
 //   MESSAGE  .room, .author, credential, value (the activity as JSON, with `authenticated_user`), optionally
-//            .key and .files. answer.message is the new ID. The checks run in this order:
+//            .key, and .files with .restricted. answer.message is the new ID. The checks run in this order:
 //              REPEATED    The author used the key for this content before. answer.message is the first ID.
 //              KEY_REUSED  The author used the key for other content or another room.
 //              CREDENTIAL
@@ -18,6 +18,7 @@
 //                          other account has blocked the author (answer.whose is that account).
 //              LIVE_ONLY
 //              TAKEN       One of the files is not a complete, unattached file of the author. See answer.refusal.
+//                          With .restricted, a confidential file (store/files/files.h) is refused too.
 //              FULL        The author has started DIRECT_ROOMS_MAX conversations.
 //            With `admin`, that token publishes on behalf of .author, who need not be a member. FORBIDDEN: the
 //            token may not act for the author, or the room is direct. A private user room is ABSENT.

@@ -177,7 +177,8 @@ enum outcome files_permit_attaching(struct store *store, const struct message_ch
         struct stored_file file;
         int found = store_file(store, &message->files.ids[i], &file, err);
         if (found < 0) return OUTCOME_FAILED;
-        if (found == 0 || file.role == FILE_AVATAR || !uuid_equal(&file.uploader, &message->author))
+        if (found == 0 || file.role == FILE_AVATAR || !uuid_equal(&file.uploader, &message->author) ||
+            (message->restricted && file.confidential))
             return answer_refuse(
                 answer, OUTCOME_TAKEN,
                 "one of the files is not yours, or was deleted or has expired; upload it again");

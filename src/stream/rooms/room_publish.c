@@ -361,6 +361,8 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
     message_change_init(&change, (int)kind, clock_wall_us());
     for (size_t i = 0; i < request->file_count; i++) change.message.files.ids[i] = request->files[i];
     change.message.files.count = (uint8_t)request->file_count;
+    // An admin token cannot upload, so it may attach any file of the user for whom it posts.
+    change.message.restricted = request->file_count > 0 && sender->no_direct && uuid_is_nil(&sender->token);
     change.message.author = sender->account;
     change.credential = sender->credential;
     change.admin = sender->token;

@@ -128,6 +128,7 @@ def test_a_token_without_direct_messages_reaches_neither_their_files_nor_those_o
     for room in "with=y", UserRoom.create(school, "x", "plot", private=True).to:
         file = x.upload(b"secret")
         assert app.download(file).code == app.put(file, 0, b"").code == app.delete(file).code == "file_absent"
+        assert app.post("to=7b", file).status == 422
         assert app.ids() == [own]
         assert app.post(room, file).status in (403, 404)
         x.attach(room, file)
