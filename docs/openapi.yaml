@@ -1297,8 +1297,8 @@ paths:
           description: "The login or UUID of the user for whom an admin token publishes."
         - name: files
           in: query
-          schema: {type: boolean, default: true}
-          description: "`false` leaves out the uploaded files."
+          schema: {type: string}
+          description: "The IDs of up to 20 complete, unattached files of the author, separated by commas. The message must go to a room that keeps history. Needs the feature `files` in `GET /v1/features`."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -5578,8 +5578,15 @@ paths:
         required: true
         content:
           application/octet-stream:
-            schema: {type: string}
-            example: dark
+            schema: {type: string, format: binary}
+          image/png:
+            schema: {type: string, format: binary}
+          image/jpeg:
+            schema: {type: string, format: binary}
+          image/gif:
+            schema: {type: string, format: binary}
+          image/webp:
+            schema: {type: string, format: binary}
       responses:
         "200":
           description: OK.
@@ -5618,7 +5625,7 @@ paths:
       tags: [files]
       summary: Delete a file
       description: >-
-        Deletes a file that the user has uploaded. Its message stays, and gets the event `updated`.
+        Deletes a file that the user has uploaded, and its preview if it has one. The message stays, and gets the event `updated`.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: id
@@ -5944,8 +5951,15 @@ paths:
         required: true
         content:
           application/octet-stream:
-            schema: {type: string}
-            example: dark
+            schema: {type: string, format: binary}
+          image/png:
+            schema: {type: string, format: binary}
+          image/jpeg:
+            schema: {type: string, format: binary}
+          image/gif:
+            schema: {type: string, format: binary}
+          image/webp:
+            schema: {type: string, format: binary}
       responses:
         "204":
           description: No Content.
@@ -6094,8 +6108,15 @@ paths:
         required: true
         content:
           application/octet-stream:
-            schema: {type: string}
-            example: dark
+            schema: {type: string, format: binary}
+          image/png:
+            schema: {type: string, format: binary}
+          image/jpeg:
+            schema: {type: string, format: binary}
+          image/gif:
+            schema: {type: string, format: binary}
+          image/webp:
+            schema: {type: string, format: binary}
       responses:
         "204":
           description: No Content.

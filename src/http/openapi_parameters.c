@@ -64,6 +64,9 @@ const struct openapi_parameter core_parameters[] = {
     {"to", "query", "{type: string}", "A room: the name or UUID of a group, or `@general`."},
     {"with", "query", "{type: string}", "The login or UUID of the other user of a direct conversation."},
     {"as", "query", "{type: string}", "The login or UUID of the user for whom an admin token publishes."},
+    {"files", "query", "{type: string}",
+     "The IDs of up to 20 complete, unattached files of the author, separated by commas. The message must go "
+     "to a room that keeps history. Needs the feature `files` in `GET /v1/features`."},
     {"rooms", "query", "{enum: [true, false, all], default: false}",
      "With `true`, also receive the messages of the user's groups. `all` adds General, user rooms and direct "
      "messages."},

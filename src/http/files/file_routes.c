@@ -39,11 +39,12 @@ static const struct route routes[] = {
      .about = "Stores up to 1 MiB at `offset`. Bytes that the file already has are ignored, so it is safe to "
               "repeat the request, on any node. A gap gets status 409 with the field `received`. A request "
               "with an empty body only returns `received`.",
-     .body = "Value", .gives = "200 UploadProgress,404,409,507"},
+     .body = "FileContents", .gives = "200 UploadProgress,404,409,507"},
     {METHOD_DELETE, "/v1/files/{id}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = file_prepare_delete,
      .steps = file_delete_steps, .limited = true, .operation = "deleteFile", .tag = "files",
      .summary = "Delete a file",
-     .about = "Deletes a file that the user has uploaded. Its message stays, and gets the event `updated`.",
+     .about = "Deletes a file that the user has uploaded, and its preview if it has one. The message stays, "
+              "and gets the event `updated`.",
      .gives = "204,404"},
 
     {METHOD_GET, "/v1/file-usage", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = file_usage_list,
@@ -62,9 +63,6 @@ static const struct openapi_parameter parameters[] = {
     {"id", "path", "{$ref: '#/components/schemas/Uuid'}", "The ID of a file."},
     {"offset", "query", "{type: integer, format: int64, minimum: 0, default: 0}",
      "The position of the body's first byte in the file. It must not be above the file's `received`."},
-    {"files", "query", "{type: string}",
-     "The IDs of up to 20 complete, unattached files of the author, separated by commas. The message must go "
-     "to a room that keeps history. Needs the feature `files` in `GET /v1/features`."},
     {0},
 };
 

@@ -98,6 +98,13 @@ def test_request_schemas_refuse_unknown_fields_except_in_messages_and_passkeys(p
     assert objects and not [schema for schema in objects if schema.get("additionalProperties") is not False]
 
 
+def test_files_are_described_as_bytes_and_are_attached_by_their_ids():
+    for name in "writeFile", "setAvatar", "setLogo":
+        assert OPERATIONS[name]["requestBody"]["content"]["application/octet-stream"]["schema"].get("format") == "binary"
+    [files] = [one for one in OPERATIONS["postActivity"]["parameters"] if one["name"] == "files"]
+    assert files["schema"] == {"type": "string"}
+
+
 def test_every_integer_states_its_size(published):
     """Generators for Java, C# and Go use 32 bits for an integer without a format."""
     integers = [schema for schema in mappings(published, published)
