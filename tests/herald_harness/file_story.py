@@ -192,11 +192,15 @@ class FileStory:
         def acknowledged_chat() -> list[str]:
             texts = (message["activity"].get("text") for message in history(server, reader.person))
             return [text for text in texts if text in posted]
+
+        def has_the_attachments() -> bool:
+            attached = {file["id"] for message in history(server, reader.person) for file in message.get("files", ())}
+            return attached >= set(self.kept) and not attached & {one.id for one in self.deleted}
         posted = set(self.chat)
         eventually(lambda: acknowledged_chat() == self.chat, f"{server.address} has every chat message once", 60)
         eventually(lambda: not wrong_on_disk(), lambda: f"{server.address}: {wrong_on_disk()}\n{server.log_text()[-3000:]}", 60)
-        attached = {file["id"] for message in history(server, reader.person) for file in message.get("files", ())}
-        assert attached >= set(self.kept) and not attached & {one.id for one in self.deleted}
+        # A node that lags can have a file's bytes before it has the file's message.
+        eventually(has_the_attachments, f"the messages at {server.address} have the kept files and no deleted file", 60)
         for shared in self.kept.values():
             answer = reader.download(shared.id)
             assert answer.status == 200 and answer.body == shared.data, (server.address, shared, answer)
