@@ -51,7 +51,7 @@ class FileStory:
         self.spared: set[str] = set()  # These files are never deleted.
         self.uploads = 0
         self.chat: list[str] = []
-        self.refusals: list[Any] = []  # the responses that have refused a chat message
+        self.refusals: list[Any] = []  # one entry for each attempt to post a chat message that has failed
         self.problems: list[str] = []
         self.lock = threading.Lock()
         self.pausing = threading.Event()
@@ -150,8 +150,7 @@ class FileStory:
             status, response = request(server, person, "POST", f"/v1/activities?{ROOM}", {"text": text}, text)
             if status == 202:
                 break
-            if response is not None:
-                self.refusals.append(response)
+            self.refusals.append(response or {"status": status, "detail": "no response"})
         self.chat.append(text)
 
     # --- what a test does -------------------------------------------------------------------------------------
