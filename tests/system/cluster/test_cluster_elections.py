@@ -1,6 +1,7 @@
 """Who coordinates a cluster: by each rule, changed while it runs; a chain of servers whose first one fails, and comes back;
 and that nobody who comes back overwrites what was done without it."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -24,7 +25,10 @@ def coordinator(server):
 
 def await_coordinator(cluster, name):
     """All that are there see this one."""
-    eventually(lambda: all(coordinator(server) == name for server in cluster.living()), f"{name} coordinates", 30)
+    def is_agreed():
+        with contextlib.suppress(OSError):  # A link that has just come up can reset a connection.
+            return all(coordinator(server) == name for server in cluster.living())
+    eventually(is_agreed, f"{name} coordinates", 30)
 
 
 def test_the_rule_is_changed_while_it_runs(cluster):
