@@ -287,9 +287,10 @@ def test_an_old_cursor_keeps_its_public_half_and_heartbeats_refresh_the_new_one(
 
 def test_a_subscriber_that_stops_reading_catches_up_without_a_gap(school):
     x, y = Subscriber(school.server, school["x"]), Subscriber(school.server, school["y"], with_="z")
+    receipts = (line for line in iter(y.receive, None) if "heartbeat" not in line)
     for first in range(0, 400, 100):  # Ten megabytes fill the socket and then the subscriber's queue.
         y.send(*(y.line(n, "7b", fill="f" * 25000) | {"key": f"k{n}"} for n in range(first, first + 100)))
-        assert all("stored" in y.receive() for _ in range(100))
+        assert all("stored" in next(receipts) for _ in range(100))
     y.send(*(message(n, to="7b") for n in range(400, 600)))
     assert numbers(x, 600) == list(range(600))
 
