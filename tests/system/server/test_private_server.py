@@ -46,6 +46,8 @@ def body_of(operation):
     if "requestBody" not in operation:
         return None
     content = next(iter(operation["requestBody"]["content"].values()))
+    if "example" not in content:  # The body is a file.
+        return b"GIF89a"
     return BODIES.get(content["schema"].get("$ref", "Value").rsplit("/", 1)[-1], content["example"])
 
 
