@@ -14,30 +14,40 @@ static uint64_t interval_for_accounts(const struct store_meta *meta) {
     return meta->requests > 0 || meta->sessions > 0 ? REPLICA_TICK_MS : UINT64_MAX;
 }
 
-// Messages age even without a limit, because an admin can set one later.
-static uint64_t interval_for_messages(struct store *store) {
-    struct history_state history;
-    uint64_t due_ms;
-    if (store_history_state(store, &history, NULL) != 0) return REPLICA_TICK_MS;
-    if (history.last_id == 0) return UINT64_MAX;
-    if (store_history_due(store, &due_ms, NULL) != 0) return REPLICA_TICK_MS;
-    if (due_ms < REPLICA_TICK_MS) return due_ms > REPLICA_TOCK_MS ? due_ms : REPLICA_TOCK_MS;
-    return history.rows > 0 ? REPLICA_TICK_MS : UINT64_MAX;
+// Returns the interval for work that is due after `due_ms`.
+static uint64_t interval_until(uint64_t due_ms) {
+    if (due_ms >= REPLICA_TICK_MS) return REPLICA_TICK_MS;
+    return due_ms > REPLICA_TOCK_MS ? due_ms : REPLICA_TOCK_MS;
 }
 
-static uint64_t interval_for_files(struct store *store) {
+// Messages age even without a limit, because an admin can set one later.
+static uint64_t interval_for_messages(struct store *store, const struct history_state *history) {
     uint64_t due_ms;
+    if (history->last_id == 0) return UINT64_MAX;
+    if (store_history_due(store, &due_ms, NULL) != 0) return REPLICA_TICK_MS;
+    return due_ms < REPLICA_TICK_MS || history->rows > 0 ? interval_until(due_ms) : UINT64_MAX;
+}
+
+static uint64_t interval_for_files(struct store *store, const struct history_state *history) {
+    uint64_t due_ms;
+    if (history->files == 0) return UINT64_MAX;
     if (store_files_due(store, &due_ms, NULL) != 0) return REPLICA_TICK_MS;
-    if (due_ms < REPLICA_TICK_MS) return due_ms > REPLICA_TOCK_MS ? due_ms : REPLICA_TOCK_MS;
-    return due_ms == UINT64_MAX ? UINT64_MAX : REPLICA_TICK_MS;
+    return due_ms < UINT64_MAX ? interval_until(due_ms) : UINT64_MAX;
+}
+
+static uint64_t interval_for_contents(struct store *store) {
+    struct history_state history;
+    if (store_history_state(store, &history, NULL) != 0) return REPLICA_TICK_MS;
+    uint64_t messages_ms = interval_for_messages(store, &history),
+             files_ms = interval_for_files(store, &history);
+    return files_ms < messages_ms ? files_ms : messages_ms;
 }
 
 // A single server needs no ticks for keys, sessions and names, because its next write expires them first.
 uint64_t tick_interval(struct store *store, const struct store_meta *meta, bool in_cluster) {
     uint64_t accounts_ms = in_cluster ? interval_for_accounts(meta) : UINT64_MAX;
-    uint64_t messages_ms = interval_for_messages(store), files_ms = interval_for_files(store);
-    if (files_ms < messages_ms) messages_ms = files_ms;
-    return accounts_ms < messages_ms ? accounts_ms : messages_ms;
+    uint64_t contents_ms = interval_for_contents(store);
+    return accounts_ms < contents_ms ? accounts_ms : contents_ms;
 }
 
 // --- removals ------------------------------------------------------------------------------------------------
