@@ -11,6 +11,7 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "store/files/avatars.h"
+#include "store/messages/rooms.h"
 
 // --- reading -------------------------------------------------------------------------------------------------
 
@@ -25,7 +26,7 @@ static int may_see_name(const struct call *call, struct store *store, struct err
     if (permit_readers(&call->worker->settings, call->asker, call_is_admins(call)) ||
         uuid_equal(&call->target, &call->account.uuid))
         return 1;
-    found = store_share_group(store, &call->account, &shown, err);
+    found = store_share_group(store, call->account.created, shown.created, err);
     if (found != 0 || file_call_is_restricted(call)) return found;
     found = store_room_view(store, &call->account.uuid, &conversation, &view, err);
     return found == 1 ? view.number != ROOM_UNUSED : found;

@@ -28,15 +28,6 @@ int store_avatar_image(const struct store *store, const struct avatar *avatar, s
     return image->len == avatar->file.size && file_crc_add(0, buf_str(image)) == avatar->file.crc;
 }
 
-int store_share_group(struct store *store, const struct account *one, const struct account *other,
-                      struct err *err) {
-    int64_t ignored;
-    struct row row = row_begin(store, STATEMENT_ROOMS_SHARED);
-    row_put_natural(&row, one->created);
-    row_put_natural(&row, other->created);
-    return row_take_number(&row, &ignored, err);
-}
-
 // --- changing ------------------------------------------------------------------------------------------------
 
 // Checks that the change may be made, and sets answer->account. The account leaves the cache, which has its version.

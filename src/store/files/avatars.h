@@ -19,8 +19,3 @@ int store_avatar(struct store *store, const struct uuid *account, struct avatar 
 // 1, 0 if the bytes are missing or damaged, or -1 if out of memory.
 int store_avatar_image(const struct store *store, const struct avatar *avatar, struct buf *image,
                        struct err *err);
-
-// Returns 1 if the two accounts are members of the same group, 0 if not, or -1. Such users see each other's names, and
-// therefore their avatars, even without access to the directory.
-int store_share_group(struct store *store, const struct account *one, const struct account *other,
-                      struct err *err);

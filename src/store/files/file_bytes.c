@@ -11,6 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+void file_folder_path(const char *directory, char path[FILE_PATH_SIZE]) {
+    (void)snprintf(path, FILE_PATH_SIZE, "%s/" FILES_FOLDER, directory);
+}
+
 void file_path(const char *directory, const struct uuid *id, char path[FILE_PATH_SIZE]) {
     char name[UUID_TEXT_SIZE];
     uuid_format(id, name);
@@ -19,7 +23,7 @@ void file_path(const char *directory, const struct uuid *id, char path[FILE_PATH
 
 int file_folder_create(const char *directory) {
     char folder[FILE_PATH_SIZE];
-    (void)snprintf(folder, sizeof folder, "%s/" FILES_FOLDER, directory);
+    file_folder_path(directory, folder);
     return mkdir(folder, 0700) == 0 || errno == EEXIST ? atomic_file_sync_name(folder) : -1;
 }
 

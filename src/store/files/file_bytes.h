@@ -15,6 +15,7 @@
 #define FILES_FOLDER   "files"
 #define FILE_PATH_SIZE 4200
 
+void file_folder_path(const char *directory, char path[FILE_PATH_SIZE]);
 void file_path(const char *directory, const struct uuid *id, char path[FILE_PATH_SIZE]);
 // Returns the CRC-32 of the earlier bytes followed by `bytes`. The CRC of no bytes is 0.
 uint32_t file_crc_add(uint32_t crc, struct str bytes);

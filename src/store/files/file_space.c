@@ -15,7 +15,7 @@ struct file_space file_space_measure(const char *directory) {
     struct stat database;
     if (!store_room(directory, &room)) return (struct file_space){0};
     struct file_space space = {.is_known = true, .free = room.free};
-    (void)snprintf(path, sizeof path, "%s/" FILES_FOLDER, directory);
+    file_folder_path(directory, path);
     if (store_room(path, &room) && room.free < space.free) space.free = room.free;
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE, directory);
     if (stat(path, &database) == 0) space.database = (uint64_t)database.st_size;

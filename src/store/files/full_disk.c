@@ -23,7 +23,7 @@ bool full_disk_has_space(const char *directory, uint64_t bytes) {
     char folder[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
     struct stat files, database;
     struct store_room room;
-    (void)snprintf(folder, sizeof folder, "%s/" FILES_FOLDER, directory);
+    file_folder_path(directory, folder);
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE, directory);
     bool has_folder = stat(folder, &files) == 0;
     if (!store_room(has_folder ? folder : directory, &room)) return true;

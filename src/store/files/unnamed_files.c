@@ -53,7 +53,7 @@ static int find_all(struct sweep *sweep, struct err *err) {
     int rc = 0, more;
     if (store_meta(sweep->reader, &meta, err) != 0) return -1;
     sweep->checksum = meta.epoch;
-    (void)snprintf(path, sizeof path, "%s/" FILES_FOLDER, sweep->reader->directory);
+    file_folder_path(sweep->reader->directory, path);
     DIR *folder = opendir(path);
     if (folder == NULL) return errno == ENOENT ? 0 : err_system(err, errno, "cannot read %s", path);
     while (rc == 0 && (more = file_folder_next(folder, &id)) != 0)

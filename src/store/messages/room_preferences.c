@@ -6,8 +6,7 @@
 // Begins a statement whose first values are one or two UUIDs. `second` may be NULL.
 static struct row begin_with(struct store *store, enum statement which, const struct uuid *first,
                              const struct uuid *second) {
-    struct row row = row_begin(store, which);
-    row_put_bytes(&row, first->bytes, sizeof first->bytes);
+    struct row row = row_begin_with_id(store, which, first);
     if (second != NULL) row_put_bytes(&row, second->bytes, sizeof second->bytes);
     return row;
 }

@@ -145,16 +145,19 @@ int room_find(struct store *store, const struct room_user *user, const struct ro
 static int find_recipient(struct store *store, const struct room_user *user, const struct uuid *peer,
                           struct account *recipient, struct err *err) {
     struct room_settings settings;
-    int64_t ignored;
     if (store_room_settings(store, &settings, err) != 0) return -1;
     int found = settings.direct == DIRECT_OFF ? 0 : store_find_uuid(store, peer, recipient, NULL, err);
     if (found != 1) return found;
     if (recipient->disabled) return 0;
     if (settings.direct == DIRECT_ANYONE || recipient->created == user->created) return 1;
+    return store_share_group(store, user->created, recipient->created, err);
+}
+
+int store_share_group(struct store *store, uint64_t one, uint64_t other, struct err *err) {
     struct row row = row_begin(store, STATEMENT_ROOMS_SHARED);
-    row_put_natural(&row, user->created);
-    row_put_natural(&row, recipient->created);
-    return row_take_number(&row, &ignored, err);
+    row_put_natural(&row, one);
+    row_put_natural(&row, other);
+    return row_take_number(&row, &(int64_t){0}, err);
 }
 
 // Describes a direct room that has no row yet, provided that the user may write the first message.

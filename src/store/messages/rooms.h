@@ -90,6 +90,9 @@ int store_room_views(struct store *store, const struct uuid *account, enum room_
                      bool (*each)(const struct room_view *view, void *context), void *context,
                      struct err *err);
 
+// Returns 1 if two accounts, each given by its `created`, are members of the same group, 0 if not, or -1.
+int store_share_group(struct store *store, uint64_t one, uint64_t other, struct err *err);
+
 // Makes the permission checks of a MESSAGE change without storing anything, for live-only and oversized
 // messages. Returns DONE, LIVE_ONLY, CREDENTIAL, FORBIDDEN, ABSENT, MUTED or FAILED, as described in
 // wire/message_change.h. After DONE, LIVE_ONLY and MUTED, `view` describes the room.
