@@ -140,12 +140,12 @@ static int repair_one(struct round *round, struct missing_file *entry, struct er
         return proposer_with_writer(round->repair->proposer, end_repair, &(struct verified){&file, false},
                                     err);
     file_path(round->repair->directory, &file.id, path);
-    uint64_t version = file_version(path);
+    struct file_stamp stamp = file_stamp_at(path);
     bool is_due = clock_monotonic_ms() >= entry->fetch_ms;
-    if (!is_due && version == entry->version) return 0;
+    if (!is_due && file_stamp_equal(&stamp, &entry->stamp)) return 0;
     rc = check_again(round, entry, &file, path, err);
     if (rc != 0) return rc;
-    entry->version = version;
+    entry->stamp = stamp;
     if (!is_due) return 0;
     if (round->peers.count > 0 && !full_disk_has_space(round->repair->directory, file.received))
         rc = err_set(err, ERR_LIMIT, "the disk has too little free space");

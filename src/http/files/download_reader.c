@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/image_type.h"
 #include "store/files/file_bytes.h"
-#include "store/files/file_check.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,17 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define VERIFY_BUFFER ((size_t)256 * 1024)
-
 static uint64_t lesser(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
 // --- files that were verified recently --------------------------------------------------------------------
-
-static bool stamp_equal(const struct file_stamp *a, const struct file_stamp *b) {
-    return a->inode == b->inode && a->size == b->size && a->changed_ns == b->changed_ns;
-}
 
 static struct verified_file *slot_of(const struct file_reader *reader) {
     const uint8_t *random = reader->file.id.bytes;
@@ -33,7 +26,7 @@ static bool was_verified(const struct file_reader *reader) {
     pthread_mutex_lock(&reader->verified->lock);
     struct verified_file known = *slot_of(reader);
     pthread_mutex_unlock(&reader->verified->lock);
-    return uuid_equal(&known.id, &reader->file.id) && stamp_equal(&known.stamp, &reader->stamp) &&
+    return uuid_equal(&known.id, &reader->file.id) && file_stamp_equal(&known.stamp, &reader->stamp) &&
            clock_monotonic_ms() < known.until_ms;
 }
 
@@ -52,15 +45,10 @@ static enum read_result fail(struct file_reader *reader, int errnum) {
     return errnum == ENOENT ? READ_ABSENT : READ_DAMAGED;
 }
 
-static enum read_result read_exactly(struct file_reader *reader, int fd, char *bytes, size_t len,
-                                     uint64_t offset) {
-    for (size_t at = 0; at < len;) {
-        ssize_t got = pread(fd, bytes + at, len - at, (off_t)(offset + at));
-        if (got < 0) return fail(reader, errno);
-        if (got == 0) return READ_ABSENT;
-        at += (size_t)got;
-    }
-    return READ_OK;
+// Translates the result of file_read_at or file_crc_read.
+static enum read_result result_of(struct file_reader *reader, int rc) {
+    if (rc < 0) return fail(reader, errno);
+    return rc == 0 ? READ_ABSENT : READ_OK;
 }
 
 static bool needs_verification(const struct file_reader *reader) {
@@ -73,7 +61,7 @@ static enum read_result begin(struct file_reader *reader, int fd) {
     char start[IMAGE_SIGNATURE_SIZE];
     size_t len = (size_t)lesser(sizeof start, size);
     if (!needs_verification(reader) || was_verified(reader)) reader->checked = size;
-    enum read_result result = read_exactly(reader, fd, start, len, 0);
+    enum read_result result = result_of(reader, file_read_at(fd, 0, start, len));
     if (result == READ_OK) reader->image_type = image_type_of((struct str){start, len});
     return result;
 }
@@ -81,12 +69,9 @@ static enum read_result begin(struct file_reader *reader, int fd) {
 static enum read_result inspect(struct file_reader *reader, int fd) {
     struct stat found;
     if (fstat(fd, &found) != 0) return fail(reader, errno);
-    struct file_stamp stamp = {.inode = found.st_ino,
-                               .size = (uint64_t)found.st_size,
-                               .changed_ns =
-                                   found.st_ctim.tv_sec * INT64_C(1000000000) + found.st_ctim.tv_nsec};
+    struct file_stamp stamp = file_stamp_of(&found);
     if (stamp.size < reader->file.size) return READ_ABSENT;
-    if (reader->has_begun) return stamp_equal(&stamp, &reader->stamp) ? READ_OK : READ_CHANGED;
+    if (reader->has_begun) return file_stamp_equal(&stamp, &reader->stamp) ? READ_OK : READ_CHANGED;
     reader->has_begun = true;
     reader->stamp = stamp;
     return begin(reader, fd);
@@ -94,16 +79,13 @@ static enum read_result inspect(struct file_reader *reader, int fd) {
 
 // Advances `checked` by up to one step, and to at most one step beyond the next byte to send.
 static enum read_result verify(struct file_reader *reader, int fd) {
-    char bytes[VERIFY_BUFFER];
     uint64_t size = reader->file.size;
     uint64_t goal = lesser(lesser(reader->checked, reader->range.start) + DOWNLOAD_STEP, size);
     if (reader->checked == size) return READ_OK;
-    while (reader->checked < goal) {
-        size_t len = (size_t)lesser(sizeof bytes, goal - reader->checked);
-        enum read_result result = read_exactly(reader, fd, bytes, len, reader->checked);
-        if (result != READ_OK) return result;
-        reader->crc = file_crc_add(reader->crc, (struct str){bytes, len});
-        reader->checked += len;
+    if (reader->checked < goal) {
+        int rc = file_crc_read(fd, reader->checked, goal - reader->checked, &reader->crc);
+        if (rc != 1) return result_of(reader, rc);
+        reader->checked = goal;
     }
     if (reader->checked < size) return READ_OK;
     if (reader->crc != reader->file.crc) return READ_DAMAGED;
@@ -123,8 +105,8 @@ static enum read_result fill_piece(struct file_reader *reader, int fd) {
     buf_truncate(&reader->piece, 0);
     if (len == 0) return READ_OK;
     if (buf_reserve(&reader->piece, len) != 0) return fail(reader, ENOMEM);
-    enum read_result result = read_exactly(reader, fd, reader->piece.data, len, reader->range.start);
-    if (result != READ_OK) return result;
+    int rc = file_read_at(fd, reader->range.start, reader->piece.data, len);
+    if (rc != 1) return result_of(reader, rc);
     reader->piece.len = len;
     reader->range.start += len;
     return READ_OK;
@@ -133,8 +115,8 @@ static enum read_result fill_piece(struct file_reader *reader, int fd) {
 // The error number of sendfile does not say whether the file or the socket has failed, so this reads the file again.
 static enum read_result find_cause(struct file_reader *reader, int fd) {
     char byte;
-    enum read_result result = read_exactly(reader, fd, &byte, 1, reader->range.start);
-    return result == READ_OK ? READ_SOCKET_LOST : result;
+    int rc = file_read_at(fd, reader->range.start, &byte, 1);
+    return rc == 1 ? READ_SOCKET_LOST : result_of(reader, rc);
 }
 
 static enum read_result write_to_socket(struct file_reader *reader, int fd) {

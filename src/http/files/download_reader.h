@@ -11,7 +11,7 @@
 #pragma once
 
 #include "http/files/download_headers.h"
-#include "store/files/files.h"
+#include "store/files/file_check.h"
 
 #include <pthread.h>
 
@@ -21,12 +21,6 @@
 #define VERIFIED_PREFIX_MAX (UINT64_C(1) << 30)
 #define VERIFIED_FILES_MAX  1024
 #define VERIFIED_MS         (5 * 60 * UINT64_C(1000))
-
-// Every write to a file changes its stamp, and so does replacing the file.
-struct file_stamp {
-    uint64_t inode, size;
-    int64_t changed_ns;
-};
 
 // The files that were verified recently. Zero it and initialize `lock`.
 struct verified_files {

@@ -73,20 +73,15 @@ void restore_files_clear(struct restore_files *files) {
 
 // Returns true if the data directory has a file that starts with the record's bytes. That file is longer if its upload
 // continued after the backup. Keeping it also lets a restore in place work without space for a second copy.
-static bool is_in_place(const struct restore_files *files, const struct backup_record *record, char *piece) {
+static bool is_in_place(const struct restore_files *files, const struct backup_record *record) {
     char name[UUID_TEXT_SIZE];
-    uint64_t left = record->size;
     uint32_t crc = 0;
     uuid_format(&record->id, name);
     int fd = openat(files->folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0) return false;
-    for (ssize_t got; left > 0; left -= (uint64_t)got) {
-        got = read(fd, piece, left < RESTORE_PIECE ? (size_t)left : RESTORE_PIECE);
-        if (got <= 0) break;
-        crc = file_crc_add(crc, (struct str){piece, (size_t)got});
-    }
+    bool is_whole = file_crc_read(fd, 0, record->size, &crc) == 1;
     close(fd);
-    return left == 0 && crc == record->crc;
+    return is_whole && crc == record->crc;
 }
 
 // Copies a file's contents to `fd`, or skips them if `fd` is -1. Returns 1 if they have the record's CRC, 0 if not, or -1.
@@ -107,7 +102,7 @@ static int copy_contents(struct restore_input *input, const struct backup_record
 static int unpack_file(const struct restore_files *files, struct restore_input *input,
                        const struct backup_record *record, struct err *err) {
     char name[NAME_SIZE];
-    if (is_in_place(files, record, input->piece)) return copy_contents(input, record, -1, err) < 0 ? -1 : 0;
+    if (is_in_place(files, record)) return copy_contents(input, record, -1, err) < 0 ? -1 : 0;
     staged_name(record, name);
     int fd = openat(files->staged, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 && errno == EEXIST) return err_set(err, ERR_INVALID, BACKUP_INVALID);

@@ -1,4 +1,4 @@
-// Writes the contents of uploaded files. See file_bytes.h.
+// Reads and writes the contents of uploaded files. See file_bytes.h.
 #include "store/files/file_bytes.h"
 
 #include "base/atomic_file.h"
@@ -10,6 +10,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define CRC_BUFFER ((size_t)256 * 1024)
 
 void file_folder_path(const char *directory, char path[FILE_PATH_SIZE]) {
     (void)snprintf(path, FILE_PATH_SIZE, "%s/" FILES_FOLDER, directory);
@@ -50,6 +52,27 @@ int file_write_at(int fd, uint64_t offset, struct str bytes) {
 
 uint32_t file_crc_add(uint32_t crc, struct str bytes) {
     return bytes.len == 0 ? crc : libdeflate_crc32(crc, bytes.ptr, bytes.len);
+}
+
+int file_read_at(int fd, uint64_t offset, char *bytes, size_t len) {
+    for (size_t at = 0; at < len;) {
+        ssize_t got = pread(fd, bytes + at, len - at, (off_t)(offset + at));
+        if (got == 0) return 0;
+        if (got < 0 && errno != EINTR) return -1;
+        if (got > 0) at += (size_t)got;
+    }
+    return 1;
+}
+
+int file_crc_read(int fd, uint64_t offset, uint64_t len, uint32_t *crc) {
+    char bytes[CRC_BUFFER];
+    for (uint64_t at = 0; at < len; at += sizeof bytes) {
+        size_t part = len - at < sizeof bytes ? (size_t)(len - at) : sizeof bytes;
+        int rc = file_read_at(fd, offset + at, bytes, part);
+        if (rc != 1) return rc;
+        *crc = file_crc_add(*crc, (struct str){bytes, part});
+    }
+    return 1;
 }
 
 static int report_failure(const char *directory, int errnum, struct err *err) {

@@ -26,6 +26,10 @@ int file_folder_create(const char *directory); // The folder may exist, also as 
 int file_folder_next(DIR *folder, struct uuid *id);
 int file_write_at(int fd, uint64_t offset, struct str bytes);
 
+// These two return 1, or 0 if the file ends before `offset + len`, or -1 with errno set.
+int file_read_at(int fd, uint64_t offset, char *bytes, size_t len);
+int file_crc_read(int fd, uint64_t offset, uint64_t len, uint32_t *crc); // Adds those bytes to *crc.
+
 // Writes the bytes of one transaction. Zero it before its first use.
 struct file_writer {
     bool is_open; // `fd` is the file `id`, and has unsynced bytes.

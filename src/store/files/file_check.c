@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 uint64_t file_length(const char *path) {
@@ -13,12 +12,20 @@ uint64_t file_length(const char *path) {
     return lstat(path, &found) == 0 && S_ISREG(found.st_mode) ? (uint64_t)found.st_size : 0;
 }
 
-uint64_t file_version(const char *path) {
+struct file_stamp file_stamp_of(const struct stat *found) {
+    return (struct file_stamp){.inode = found->st_ino,
+                               .size = (uint64_t)found->st_size,
+                               .changed_ns =
+                                   found->st_ctim.tv_sec * INT64_C(1000000000) + found->st_ctim.tv_nsec};
+}
+
+struct file_stamp file_stamp_at(const char *path) {
     struct stat found;
-    if (lstat(path, &found) != 0) return 0;
-    const uint64_t facts[] = {found.st_ino, (uint64_t)found.st_size, (uint64_t)found.st_ctim.tv_sec,
-                              (uint64_t)found.st_ctim.tv_nsec};
-    return file_crc_add(0, (struct str){(const char *)facts, sizeof facts});
+    return lstat(path, &found) == 0 ? file_stamp_of(&found) : (struct file_stamp){0};
+}
+
+bool file_stamp_equal(const struct file_stamp *a, const struct file_stamp *b) {
+    return a->inode == b->inode && a->size == b->size && a->changed_ns == b->changed_ns;
 }
 
 bool file_error_is_transient(int errnum) {
@@ -36,18 +43,15 @@ static enum file_state judge_error(const char *path, int errnum, struct err *err
 
 static enum file_state check_bytes(int fd, const char *path, const struct stored_file *file,
                                    struct file_progress progress, struct err *err) {
-    char piece[FILE_CHUNK_MAX];
     uint32_t crc = 0;
-    for (uint64_t at = 0; at < file->received;) {
+    for (uint64_t at = 0; at < file->received; at += FILE_CHUNK_MAX) {
         if (!progress.may_continue(progress.context, at)) {
             (void)err_set(err, ERR_BUSY, "this server is stopping");
             return FILE_UNKNOWN;
         }
         uint64_t left = file->received - at;
-        ssize_t got = read(fd, piece, left < sizeof piece ? (size_t)left : sizeof piece);
-        if (got <= 0) return got < 0 ? judge_error(path, errno, err) : FILE_LACKING;
-        crc = file_crc_add(crc, (struct str){piece, (size_t)got});
-        at += (uint64_t)got;
+        int rc = file_crc_read(fd, at, left < FILE_CHUNK_MAX ? left : FILE_CHUNK_MAX, &crc);
+        if (rc != 1) return rc < 0 ? judge_error(path, errno, err) : FILE_LACKING;
     }
     if (crc != file->crc) return FILE_DIFFERS;
     // The copy may come from a process that was killed, or from an admin's rsync.

@@ -4,6 +4,8 @@
 
 #include "store/files/files.h"
 
+#include <sys/stat.h>
+
 // The function gets the number of a file's bytes that have been handled so far. It returns false to cancel the work.
 struct file_progress {
     bool (*may_continue)(void *context, uint64_t bytes);
@@ -12,8 +14,15 @@ struct file_progress {
 
 // Returns the size of the regular file at `path`, and 0 for anything else.
 uint64_t file_length(const char *path);
-// Returns a number that changes when the file at `path` is replaced, written, or gets another owner or mode.
-uint64_t file_version(const char *path);
+
+// A file's stamp changes when the file is replaced, written, or gets another owner or mode.
+struct file_stamp {
+    uint64_t inode, size;
+    int64_t changed_ns;
+};
+struct file_stamp file_stamp_of(const struct stat *found);
+struct file_stamp file_stamp_at(const char *path); // The stamp of an absent file is all zeros.
+bool file_stamp_equal(const struct file_stamp *a, const struct file_stamp *b);
 
 enum file_state {
     FILE_INTACT, // Its first `received` bytes have the right CRC, and are durable. More bytes may follow them.

@@ -11,6 +11,7 @@
 
 #include "base/buf.h"
 #include "base/uuid.h"
+#include "store/files/file_check.h"
 
 // Lists a file that is absent, unreadable or shorter than `received`, or whose CRC is wrong. Returns false if out of
 // memory.
@@ -28,10 +29,10 @@ void missing_files_request_scan(void);
 
 struct missing_file { // Every field but the ID is 0 in a new entry.
     struct uuid id;
-    bool is_confirmed; // The repair thread has seen the fault itself.
-    uint64_t version;  // The file_version of the local copy that it found faulty.
-    uint64_t fetch_ms; // The monotonic time before which the other nodes are not asked again.
-    unsigned pause_ms; // The last pause between two attempts.
+    bool is_confirmed;       // The repair thread has seen the fault itself.
+    struct file_stamp stamp; // The stamp of the local copy that it found faulty.
+    uint64_t fetch_ms;       // The monotonic time before which the other nodes are not asked again.
+    unsigned pause_ms;       // The last pause between two attempts.
 };
 
 // Appends a struct missing_file for each entry, oldest first. Returns -1 if out of memory.
