@@ -54,6 +54,54 @@ int store_repeat(struct store *store, const struct change_request *request, stru
     return request_find(store, &meta, request, answer, err);
 }
 
+struct kept_request {
+    uint64_t clock;
+    enum change_kind kind;
+    struct change_request request;
+};
+
+// Reads the first request with at least this number. Returns 1, 0 if there is none, or -1.
+static int request_from(struct store *store, uint64_t number, struct kept_request *kept, struct err *err) {
+    struct change_request *request = &kept->request;
+    struct row row = row_begin(store, STATEMENT_REQUEST_FROM);
+    row_put_natural(&row, number);
+    int found = row_next(&row, err);
+    if (found == 1) {
+        kept->clock = row_natural(&row, 0);
+        kept->kind = (enum change_kind)row_number(&row, 1);
+        if (!row_bytes(&row, 2, request->scope.bytes, sizeof request->scope.bytes) ||
+            !row_text(&row, 3, request->key, sizeof request->key) ||
+            !row_bytes(&row, 4, request->fingerprint.bytes, sizeof request->fingerprint.bytes))
+            found = row_damaged(&row, err);
+    }
+    row_end(&row);
+    return found;
+}
+
+// Revisions never fall as the numbers rise, so a binary search needs no index. Of the requests with one revision, the
+// first is the one that created the revision.
+int store_request_of(struct store *store, uint64_t clock, enum change_kind kind,
+                     struct change_request *request, struct err *err) {
+    struct store_meta meta;
+    struct kept_request kept;
+    if (store_meta(store, &meta, err) != 0) return -1;
+    uint64_t low = 0, high = meta.requests;
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+        int found = request_from(store, middle, &kept, err);
+        if (found < 0) return -1;
+        if (found == 1 && kept.clock < clock)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    int found = request_from(store, low, &kept, err);
+    if (found != 1) return found;
+    if (kept.clock != clock || kept.kind != kind) return 0;
+    *request = kept.request;
+    return 1;
+}
+
 int request_note(struct store *store, const struct change *change, const struct answer *answer,
                  struct err *err) {
     struct account account = answer->account;

@@ -96,6 +96,9 @@ enum {
       "SELECT " ACCOUNT_NAMES "attributes, " AVATAR_OF_REQUEST ", has_secret, kind, clock, at_ms, "          \
       "fingerprint FROM requests "                                                                           \
       "WHERE scope = ?1 AND key = ?2 AND (number > ?3 OR kept_ms > ?5) AND kept_ms > ?4")                    \
+    X(REQUEST_FROM, true,                                                                                    \
+      "SELECT clock, kind, scope, key, fingerprint FROM requests WHERE number >= ?1 ORDER BY number LIMIT "  \
+      "1")                                                                                                   \
     X(SNAPSHOT, true, "BEGIN")                                                                               \
     X(BEGIN, false, "BEGIN IMMEDIATE")                                                                       \
     X(COMMIT, true, "COMMIT")                                                                                \

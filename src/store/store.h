@@ -162,6 +162,9 @@ const char *store_trouble(const struct store *store);
 // Asked before anything costly is made for a change; store_apply decides it again.
 int store_repeat(struct store *store, const struct change_request *request, struct answer *answer,
                  struct err *err);
+// Finds the idempotency key of the change with this revision and kind. Returns 1, 0 if none is known, or -1.
+int store_request_of(struct store *store, uint64_t clock, enum change_kind kind,
+                     struct change_request *request, struct err *err);
 
 // --- the writer's -----------------------------------------------------------------------------------------
 // begin; apply any number; commit (durable when it returns 0) or roll back. A failed commit has rolled back.

@@ -59,13 +59,16 @@ static void take_message(struct merger *merger, const struct proposal *answered)
 void merger_take(struct merger *merger, struct proposal *answered) {
     struct attempt *attempt = (struct attempt *)answered;
     enum outcome outcome = answered->answer.outcome;
-    bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;
+    // A client has used the idempotency key in the meantime. The next pass judges the change again, without the key.
+    bool key_is_taken = answered->change.request.key[0] != '\0' &&
+                        (outcome == OUTCOME_REPEATED || outcome == OUTCOME_KEY_REUSED);
+    bool done = outcome == OUTCOME_DONE || (outcome == OUTCOME_REPEATED && !key_is_taken);
     merger->open--;
     if (merger->messages) {
         take_message(merger, answered);
         return;
     }
-    merger->unsure |= outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN;
+    merger->unsure |= outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN || key_is_taken;
     if (done) {
         merger->done++;
         merger->round++;
@@ -96,6 +99,19 @@ static void clear(struct merger *merger) {
     merger->asked = 0;
 }
 
+// Rule 6. A change of another kind would replay a response that does not fit the request. Returns -1 on error.
+static int add_idempotency_key(const struct merge *merge, const struct logged *logged, struct change *change,
+                               struct err *err) {
+    struct change_request request;
+    struct answer answer;
+    if (change->kind != logged->kind) return 0;
+    int found = store_request_of(merge->had, logged->clock, logged->kind, &request, err);
+    if (found != 1) return found;
+    int known = store_repeat(merge->has, &request, &answer, err);
+    if (known == 0) change->request = request;
+    return known < 0 ? -1 : 0;
+}
+
 static bool look(const struct logged *logged, void *context) {
     struct merger *merger = context;
     struct attempt *attempt = &merger->attempts[merger->asked];
@@ -103,6 +119,9 @@ static bool look(const struct logged *logged, void *context) {
     memset(attempt, 0, sizeof *attempt);
     attempt->clock = logged->clock;
     int advice = merge_advise(&merger->rolls, logged, &attempt->proposal.change, &attempt->value, &err);
+    if (advice == MERGE_PROPOSE &&
+        add_idempotency_key(&merger->rolls, logged, &attempt->proposal.change, &err) != 0)
+        advice = -1;
     if (logged->clock > merger->merging.at) merger->merging.at = logged->clock;
     attempt->partly = advice == MERGE_PARTLY;
     if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {

@@ -101,6 +101,7 @@ def test_what_both_sides_of_a_cut_accepted_is_merged(start, tmp_path):
         for server in cluster.members:
             assert [name_of(server, login) for login in ("alice", "bob", "carol", "dora", "eve", "frank", "gina")] == \
                 ["Alice", "Robert", "Carola", None, "Eve of the other", "Frank of one side", ""]
+            create(server, "frank", "Frank of one side")  # The merge has kept the idempotency key.
         listed = {one["login"]: (one["kind"], one["here"]["name"], (one["cluster"] or {}).get("name"))
                   for one in conflicts(cluster, 0)}
         assert listed == {"eve": ("create", "Eve of one side", None), "carol": ("modify", "Caroline", "Carola")}

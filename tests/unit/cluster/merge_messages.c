@@ -2,7 +2,6 @@
 #include "cluster/merge/merge_messages.h"
 
 #include "../store/user_room_changes.h"
-#include "base/atomic_file.h"
 #include "base/clock.h"
 #include "cluster/merge/merge.h"
 #include "sides.h"
@@ -112,13 +111,6 @@ static void split(void) {
     found_next(alone);
 }
 
-static void write_number(const char *name, uint64_t number) {
-    char path[140], text[32];
-    (void)snprintf(path, sizeof path, "%s/%s", sides.before, name);
-    (void)snprintf(text, sizeof text, "%" PRIu64 "\n", number);
-    assert_int_equal(atomic_file_write(path, 0600, str_of(text), NULL), 0);
-}
-
 // Runs one attempt at the merge, in which the cluster refuses every message after the first `accepted`. Returns
 // the result of the last step.
 static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
@@ -150,8 +142,7 @@ static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
 static void rejoin(void) {
     store_close(alone);
     alone = NULL;
-    write_number("shared", shared);
-    write_number("merging", 0);
+    mark_for_merge(&sides, shared);
 }
 
 static struct merger_sum merge(void) {

@@ -2,9 +2,11 @@
 #pragma once
 
 #include "../store/scratch.h"
+#include "base/atomic_file.h"
 #include "cluster/log/order.h"
 #include "store/backup/image.h"
 
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -58,6 +60,16 @@ static inline void begin(struct sides *sides) {
 static inline void found_next(struct store *store) {
     struct err err = {0};
     assert_int_equal(order_begin(store, "0123456789abcdef0123456789abcdef", true, &err), 0);
+}
+
+// Lets merger_open find the abandoned database, which has the changes up to `shared` in common with the cluster's.
+static inline void mark_for_merge(const struct sides *sides, uint64_t shared) {
+    char path[140], text[32];
+    (void)snprintf(path, sizeof path, "%s/shared", sides->before);
+    (void)snprintf(text, sizeof text, "%" PRIu64 "\n", shared);
+    assert_int_equal(atomic_file_write(path, 0600, str_of(text), NULL), 0);
+    (void)snprintf(path, sizeof path, "%s/merging", sides->before);
+    assert_int_equal(atomic_file_write(path, 0600, STR("0\n"), NULL), 0);
 }
 
 static inline void end(struct sides *sides) {
