@@ -79,6 +79,7 @@ static enum exits receive(struct download *download, struct api *api, const char
     struct ask *ask = &download->ask;
     file_transfer_begin(&download->transfer, api, 0);
     file_transfer_fill(&download->transfer, ask, "GET", FILES_PATH "/", str_of(id));
+    if (api->interrupted) return file_transfer_failed(&download->transfer, ask);
     ask->silence_s = (ask->timeout_ms + 999) / 1000;
     ask->timeout_ms = 0; // A large file takes as long as it takes.
     ask->on_bytes = take_bytes;

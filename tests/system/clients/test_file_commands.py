@@ -2,6 +2,7 @@
 
 import json
 import os
+import queue
 import re
 import subprocess
 import time
@@ -185,6 +186,23 @@ def test_ctrl_c_leaves_no_part_of_a_download(site):
     command.signal()
     command.expect_exit(REFUSED)
     assert site.local_names() == ["plan.pdf"]
+
+
+@pytest.mark.long
+def test_ctrl_c_cancels_a_download_that_is_still_looking_for_other_nodes(site):
+    file = site.files().upload(LARGE)
+    started = queue.Queue()
+
+    def interrupt(request):
+        if not request.startswith("GET /v1/cluster"):
+            return "pass"
+        started.get().signal()
+        return "stall"
+    site.proxy.rule = interrupt
+    command = site.begin("ann", "file", "get", file, site.plan, "--force")
+    started.put(command)
+    command.expect_exit(REFUSED)
+    assert (site.local_names(), site.plan.read_bytes()) == (["plan.pdf"], DATA)
 
 
 @pytest.mark.long
