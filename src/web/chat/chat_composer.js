@@ -28,6 +28,19 @@ export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
 /** @param {SessionClient} herald @param {Room} room */
 export const draftOf = (herald, room) => tabStorage(herald, `draft ${room.key}`);
 
+// Returns a copy of an activity that no longer describes the files that were deleted from its message.
+/** @param {ChatMessage["activity"]} activity @param {StoredFile[]} files */
+function withoutDeletedFiles(activity, files) {
+  if (!activity.object?.attachment) return activity;
+  const all = [activity.object.attachment].flat();
+  const kept = all.filter((entry) => {
+    const id = /^\/v1\/files\/(.+)/.exec(entry?.url)?.[1];
+    return !id || files.some((file) => file.id === id);
+  });
+  if (kept.length === all.length) return activity;
+  return { ...activity, object: { ...activity.object, attachment: kept.length ? kept : undefined } };
+}
+
 /** A list of choices for a text field, which the arrow keys move through while the field keeps the focus. */
 export class Suggestions {
   /** @type {(() => void)[]} */
@@ -229,7 +242,8 @@ export class Composer {
 
   /** @param {ChatMessage} message */
   edit(message) {
-    this.#editing = message;
+    // An edit can be saved after a reload, when the message's files are no longer known.
+    this.#editing = { ...message, activity: withoutDeletedFiles(message.activity, this.#state.marks.files(message.id)) };
     this.#show(message.caption);
     this.focus();
   }

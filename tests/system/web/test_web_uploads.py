@@ -384,6 +384,24 @@ def test_an_edit_keeps_the_files_and_their_description(team, chat):
 
 
 @pytest.mark.long
+def test_an_edit_removes_the_names_of_deleted_files(team, chat):
+    chat.visit("ann", "7b").pick({"salaries.txt": b"1", "menu.txt": b"2"})
+    chat.send("Lunch")
+    (sent,) = team.messages(1)
+    ids = {file["name"]: file["id"] for file in sent["files"]}
+    chat.lists_names(CARDS, "salaries.txt", "menu.txt")
+    for before, text, deleted, remaining in ("Lunch", "Soup", "salaries.txt", ["menu.txt"]), ("Soup", "Pizza", "menu.txt", []):
+        assert team.files("ann").delete(ids[deleted]).status == 204
+        chat.lists_names(CARDS, *remaining)
+        chat.act(before, "Edit")
+        chat.run("document.querySelector(arguments[0]).value = arguments[1]", FIELD, text)
+        chat.send()
+        chat.shows(f"{text} (edited)")
+        (edited,) = team.messages(1)
+        assert [entry["name"] for entry in edited["activity"]["object"].get("attachment", [])] == remaining
+
+
+@pytest.mark.long
 def test_fifty_megabytes_pass_nginx_with_its_default_limits_across_a_cut_connection_and_a_restart(start, window, tmp_path):
     port, data = reserve_port(), contents(50_000_000)
     proxy = start.keep(Proxy("nginx", SUB_PATH, port, tmp_path, default_limits=True))
