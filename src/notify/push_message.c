@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 
-#define DEPTH_MAX 1000 // the highest value of the option max_depth
 #define TITLE_MAX 1024 // bytes before escaping
 #define ELLIPSIS  "…"
 
@@ -97,7 +96,7 @@ static int parse_message(struct reading *reading) {
     struct push_reader *reader = reading->reader;
     struct mention_search search = {.visit = note_mention, .context = reading};
     struct err why = {0};
-    if (reader->parser == NULL) reader->parser = parser_open(0, DEPTH_MAX);
+    if (reader->parser == NULL) reader->parser = parser_open(0, PARSER_DEPTH_MAX);
     if (reader->parser == NULL) return -1;
     reader->activity.verbatim = true;
     buf_truncate(&reader->text, 0);

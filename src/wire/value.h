@@ -8,6 +8,8 @@
 
 #include <stdbool.h>
 
+#define PARSER_DEPTH_MAX 1000 // the highest value of the option max_depth
+
 // A value inside a parser. NULL is "there is none"; all functions here take it for an answer.
 struct value;
 

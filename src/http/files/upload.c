@@ -321,7 +321,6 @@ static const struct value *find_entry(const struct value *attachment, const stru
 }
 
 struct preview_search {
-    struct parser *parser;
     struct uuid file, preview; // `preview` stays nil if the file has none.
     bool failed;
     struct err err;
@@ -329,13 +328,16 @@ struct preview_search {
 
 static bool note_preview(const struct stored_message *message, void *context) {
     struct preview_search *search = context;
-    const struct value *activity = value_read(search->parser, message->body, &search->err);
+    // The worker's parser refuses JSON that is as deep as a message may be.
+    struct parser *parser = parser_open(message->body.len, PARSER_DEPTH_MAX);
+    if (parser == NULL) (void)err_set(&search->err, ERR_MEMORY, "out of memory");
+    const struct value *activity = parser != NULL ? value_read(parser, message->body, &search->err) : NULL;
     const struct value *attachment = value_member(value_member(activity, "object"), "attachment");
     struct uuid preview = described_file(value_member(find_entry(attachment, &search->file), "preview"));
     search->failed = activity == NULL && search->err.code == ERR_MEMORY;
     // Clients show a file that has an entry of its own, so it is more than a preview.
     if (uuid_is_nil(&preview) || find_entry(attachment, &preview) == NULL) search->preview = preview;
-    parser_forget(search->parser);
+    parser_close(parser);
     return true;
 }
 
@@ -343,7 +345,7 @@ static bool note_preview(const struct stored_message *message, void *context) {
 // request still finds the file and finishes the job.
 static enum step_result step_find_preview(struct call *call) {
     struct store *store = worker_store(call->worker);
-    struct preview_search search = {.parser = call->worker->parser, .file = call->target};
+    struct preview_search search = {.file = call->target};
     struct stored_file file, preview;
     int found = store_file(store, &call->target, &file, &search.err);
     if (found == 1 && (file.role != FILE_ATTACHED || !uuid_equal(&file.uploader, &call->account.uuid)))

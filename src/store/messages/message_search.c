@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DEPTH_MAX 1000 // the highest value of the option max_depth
-
 // Nearly every message has some of these fields, and users do not see their values.
 static const char ignored_fields[] =
     "authenticated_user type verb objectType @context mediaType id published updated";
@@ -185,7 +183,7 @@ static int append_folded(struct message_search *search, struct str text, struct 
 // --- matching ------------------------------------------------------------------------------------------------
 
 int message_search_init(struct message_search *search, struct str query) {
-    *search = (struct message_search){.parser = parser_open(STORED_MESSAGE_MAX, DEPTH_MAX)};
+    *search = (struct message_search){.parser = parser_open(STORED_MESSAGE_MAX, PARSER_DEPTH_MAX)};
     if (!search->parser || fold_whole(query, &search->scratch, &search->words) != 0) return -1;
     probe_init(&search->probe, buf_str(&search->words));
     return 0;
@@ -203,7 +201,7 @@ void message_search_fini(struct message_search *search) {
 // Appends every string within a value, each followed by a line break, which no phrase contains. The parser limits the depth.
 static int collect_text(struct message_search *search, const struct value *root) {
     struct buf *text = &search->text;
-    struct value_walk stack[DEPTH_MAX + 1];
+    struct value_walk stack[PARSER_DEPTH_MAX + 1];
     size_t depth = 0;
     stack[depth++] = value_walk(root);
     while (depth > 0) {
@@ -214,7 +212,7 @@ static int collect_text(struct message_search *search, const struct value *root)
             depth--;
         else if (value_kind(walk->whole) == VALUE_OBJECT && text_has(ignored_fields, walk->name))
             continue;
-        else if ((kind == VALUE_ARRAY || kind == VALUE_OBJECT) && depth <= DEPTH_MAX)
+        else if ((kind == VALUE_ARRAY || kind == VALUE_OBJECT) && depth <= PARSER_DEPTH_MAX)
             stack[depth++] = value_walk(value);
         else if (kind == VALUE_TEXT &&
                  (append_folded(search, value_text(value), text) != 0 || buf_append_text(text, "\n") != 0))

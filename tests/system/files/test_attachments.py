@@ -102,6 +102,15 @@ def test_deleting_a_file_also_deletes_its_preview_and_no_other_file(school, x):
         assert set(x.ids()) == remaining
 
 
+def test_the_preview_is_deleted_also_in_a_deeply_nested_message(x):
+    photo, preview = x.begin(0), x.begin(0)
+    note = {"type": "Note", "attachment": {"url": f"/v1/files/{photo}", "preview": {"url": f"/v1/files/{preview}"}},
+            "tag": json.loads("[" * 50 + "]" * 50)}
+    x.attach("to=7b", photo, preview, activity={"type": "Create", "object": note})
+    assert x.delete(photo).status == 204
+    assert x.ids() == []
+
+
 def test_an_idempotency_key_covers_twenty_files(x):
     files = [x.begin(0) for _ in range(20)]
     first, second = (x.post("with=y", *files, Idempotency_Key="key") for _ in range(2))
