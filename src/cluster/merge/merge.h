@@ -12,7 +12,7 @@
 //  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,
 //     re-adds a removed group member, unmutes or unblocks a user, appoints a moderator or turns off herald.private.
 //     The rest of the same change is applied.
-//  6. A change that is merged whole keeps its idempotency key, unless the cluster already has that key.
+//  6. A merged change keeps its idempotency key, unless the cluster already has that key.
 //
 // merge_signin.h has the rules for applications, credentials and keys, and merge_user_rooms.h those for user rooms.
 // merge_webhooks.h has those for webhooks, and merge_avatars.h those for avatars.

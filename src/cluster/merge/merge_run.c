@@ -99,17 +99,16 @@ static void clear(struct merger *merger) {
     merger->asked = 0;
 }
 
-// Rule 6. A change of another kind would replay a response that does not fit the request. Returns -1 on error.
-static int add_idempotency_key(const struct merge *merge, const struct logged *logged, struct change *change,
-                               struct err *err) {
+// Rule 6. A change of another kind would replay a response that does not fit the request. A key that cannot be read
+// must not block the merge.
+static void add_idempotency_key(const struct merge *merge, const struct logged *logged,
+                                struct change *change) {
     struct change_request request;
     struct answer answer;
-    if (change->kind != logged->kind) return 0;
-    int found = store_request_of(merge->had, logged->clock, logged->kind, &request, err);
-    if (found != 1) return found;
-    int known = store_repeat(merge->has, &request, &answer, err);
-    if (known == 0) change->request = request;
-    return known < 0 ? -1 : 0;
+    if (change->kind == logged->kind &&
+        store_request_of(merge->had, logged->clock, logged->kind, &request, NULL) == 1 &&
+        store_repeat(merge->has, &request, &answer, NULL) == 0)
+        change->request = request;
 }
 
 static bool look(const struct logged *logged, void *context) {
@@ -119,12 +118,10 @@ static bool look(const struct logged *logged, void *context) {
     memset(attempt, 0, sizeof *attempt);
     attempt->clock = logged->clock;
     int advice = merge_advise(&merger->rolls, logged, &attempt->proposal.change, &attempt->value, &err);
-    if (advice == MERGE_PROPOSE &&
-        add_idempotency_key(&merger->rolls, logged, &attempt->proposal.change, &err) != 0)
-        advice = -1;
     if (logged->clock > merger->merging.at) merger->merging.at = logged->clock;
     attempt->partly = advice == MERGE_PARTLY;
     if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
+        add_idempotency_key(&merger->rolls, logged, &attempt->proposal.change);
         want(merger, attempt);
         return merger->asked < PAGE;
     }

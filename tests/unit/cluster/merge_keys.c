@@ -2,8 +2,9 @@
 #include "cluster/merge/merge.h"
 
 #include "sides.h"
+#include "store/internal.h"
 
-enum { ANN = 1, FIRST_NEW = 10, NEW_ACCOUNTS = 40 };
+enum { ANN = 1, FIRST_NEW = 10, NEW_ACCOUNTS = 40, STEPS_MAX = 100 };
 
 static struct sides sides;
 static struct store *abandoned;
@@ -45,7 +46,8 @@ static uint64_t merge(const struct change *racing) {
     store_close(abandoned);
     mark_for_merge(&sides, SHARED);
     assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, NULL), 1);
-    while ((more = merger_step(merger, &wanted, NULL)) > 0) {
+    for (unsigned step = 0; (more = merger_step(merger, &wanted, NULL)) > 0; step++) {
+        assert_in_range(step, 0, STEPS_MAX);
         for (; wanted != NULL; wanted = wanted->next) {
             if (racing != NULL) apply(sides.now, *racing);
             racing = NULL;
@@ -112,6 +114,16 @@ static void a_change_is_merged_although_its_key_is_reused_during_the_merge(void 
     assert_merged_despite(NULL, &other);
 }
 
+static void a_damaged_key_does_not_block_the_merge(void **state) {
+    const struct change created = signing_up(FIRST_NEW);
+    struct account account;
+    (void)state;
+    apply(abandoned, created);
+    assert_int_equal(store_exec(abandoned, "UPDATE requests SET scope = x'00'", NULL), 0);
+    assert_int_equal(merge(NULL), 0);
+    assert_int_equal(store_find_uuid(sides.now, &created.uuid, &account, NULL, NULL), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void) {
@@ -121,6 +133,7 @@ int main(void) {
         TEST(a_change_is_merged_although_the_cluster_has_its_key),
         TEST(a_change_is_merged_although_its_key_is_repeated_during_the_merge),
         TEST(a_change_is_merged_although_its_key_is_reused_during_the_merge),
+        TEST(a_damaged_key_does_not_block_the_merge),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
