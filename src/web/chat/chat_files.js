@@ -63,6 +63,7 @@ function shape({ style }, { width = WIDTH_MAX, height = HEIGHT_MAX }) {
 export function loadImage(herald, file, place, notice, props) {
   const text = make("span"),
     retry = make("button", { className: "link", onclick: () => load() }, "Retry");
+  let wasAvailable = false;
   const onload = () => {
     if (notice.contains(document.activeElement)) place.focus({ preventScroll: true });
     notice.hidden = true;
@@ -70,6 +71,10 @@ export function loadImage(herald, file, place, notice, props) {
   const onerror = async () => {
     fill(place);
     const why = await whyUnavailable(herald, file);
+    // The server may have returned since the image failed, so only a second failure shows that the image is at fault.
+    const isUncertain = !why && !wasAvailable;
+    wasAvailable = !why;
+    if (isUncertain) return void load();
     const isGone = why?.status === 404;
     text.textContent = !why ? "Cannot be shown" : isGone ? "No longer available" : "Unavailable for now";
     notice.title = why?.message ?? "";

@@ -242,6 +242,15 @@ def test_a_missing_file_offers_a_retry(start, team, chat):
 
 
 @pytest.mark.long
+def test_an_image_appears_by_itself_if_only_its_first_request_fails(team, chat):
+    image = team.files("ann").upload(png(40, 40), "map.png")
+    team.share("ann", "The map", image)
+    team.proxy.fail_once(GET + image, "502")
+    chat.visit("bob", "7b").shows_images(1)
+    assert (GET + image, "502") in team.proxy.log
+
+
+@pytest.mark.long
 def test_a_message_with_only_files_is_named_in_notifications_quotes_pins_and_search_results(team, chat):
     ann = team.files("ann")
     chat.visit("bob", "7b").run(RECORD_NOTIFICATIONS)
