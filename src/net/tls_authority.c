@@ -6,6 +6,7 @@
 
 #include <openssl/core_names.h>
 #include <openssl/kdf.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -41,6 +42,8 @@ static struct tls_certificate *authority(struct str secret, const char *info, st
     secret_wipe(seed, sizeof seed);
     if (made->key != NULL)
         made->own = tls_sign(&(struct tls_draft){.subject = {{"CN", name}}, .key = made->key});
+    // Parse the extensions now. Otherwise the first handshakes do so, with a synchronization that ThreadSanitizer cannot see.
+    if (made->own != NULL) (void)X509_check_purpose(made->own, -1, 0);
     if (made->own != NULL && tls_fingerprint(made->own, made->fingerprint) == 0) return made;
     tls_error(err, "cannot create a certificate authority");
     tls_certificate_close(made);
