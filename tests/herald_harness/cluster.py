@@ -79,10 +79,17 @@ class Cluster:
     def new_token(self):
         """A file with one for another machine."""
         server = self.living()[0]
-        answer = ask(server, "POST", "/v1/cluster/tokens", headers={"Authorization": "Bearer " + admin(server)})
+        headers = {"Authorization": "Bearer " + admin(server)}
+
+        def create():
+            """A node responds with 503 during an election."""
+            status, answer = ask(server, "POST", "/v1/cluster/tokens", headers=headers)
+            assert status == 503 or "token" in answer, (status, answer)
+            return answer.get("token")
+        token = eventually(create, server.log_text)
         file = self.folder / "token"
         file.touch(0o600)
-        file.write_text(answer[1]["token"], encoding="utf-8")
+        file.write_text(token, encoding="utf-8")
         return file
 
     def join(self, token=None, **more):
