@@ -7,7 +7,7 @@
 # The variables S1_PORTS, S2_PORTS and S3_PORTS select other ports on this machine.
 # You can kill any one container or stop them all: the nodes find each other by name, even if their addresses change.
 # `docker compose down` keeps the accounts, and `docker compose down --volumes` deletes them.
-# To run a container in production, see docs/production.md.
+# To run a container in production, see docs/admin/production.md.
 name: herald
 x-member: &member
   image: herald

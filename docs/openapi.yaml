@@ -8,7 +8,7 @@ info:
     The HTTP API for users (identities), sessions, groups, messages
     (activities), settings and the change feed. Every GET route also
     supports HEAD, and every path supports OPTIONS. For guides, see
-    api.md, authentication.md, accounts.md and messaging.md in docs/.
+    api.md, authentication.md, accounts.md and messaging.md in docs/develop.
 servers:
   - url: http://127.0.0.1:3781
 paths:
@@ -6342,7 +6342,7 @@ components:
       type: string
       description: >-
         A password hash from another product, sent instead of `password`. Requires an admin token.
-        docs/accounts.md lists the supported formats.
+        docs/develop/accounts.md lists the supported formats.
     IdentityPatch:
       type: object
       additionalProperties: false

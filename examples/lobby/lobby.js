@@ -1,5 +1,5 @@
 // A game lobby without a backend. Each game is a user room, and a player's latest "Ready" message is their state. The server
-// names the author of every message, so nobody can mark another player as ready. docs/clients.md explains how to run it.
+// names the author of every message, so nobody can mark another player as ready. docs/develop/clients.md explains how to run it.
 import { Herald } from "../herald.js";
 
 const herald = new Herald(document.body.dataset.herald);

@@ -1,5 +1,5 @@
 // Shows one private room on another origin than Herald. The user signs in on Herald's own page, by the OAuth 2.0
-// authorization code flow with PKCE, so this page never sees a password. docs/clients.md explains how to run it.
+// authorization code flow with PKCE, so this page never sees a password. docs/develop/clients.md explains how to run it.
 import { Herald, textOf } from "../herald.js";
 
 const { herald: issuer = "", client = "", room = "" } = document.body.dataset;

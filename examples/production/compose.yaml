@@ -1,5 +1,5 @@
 # A private Herald server with daily backups, behind Caddy, which gets its certificate from Let's Encrypt.
-# docs/production.md has all steps. Run these commands as root in this directory, with docker compose or podman-compose:
+# docs/admin/production.md has all steps. Run these commands as root in this directory, with docker compose or podman-compose:
 #
 #     echo DOMAIN=herald.example.org > .env
 #     docker compose up -d           # the first run builds Herald, which takes a few minutes

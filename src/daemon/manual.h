@@ -1,4 +1,4 @@
-// Generates the option reference in docs/configuration.md, herald.conf(5) and heraldd(8). The program
+// Generates the option reference in docs/reference/configuration.md, herald.conf(5) and heraldd(8). The program
 // tests/unit/daemon/manual.c writes it into those files.
 #pragma once
 

@@ -8,19 +8,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const preamble = "openapi: 3.1.0\n"
-                                    "info:\n"
-                                    "  title: Herald\n"
-                                    "  version: \"1\"\n"
-                                    "  license: {name: Apache-2.0, identifier: Apache-2.0}\n"
-                                    "  description: >-\n"
-                                    "    The HTTP API for users (identities), sessions, groups, messages\n"
-                                    "    (activities), settings and the change feed. Every GET route also\n"
-                                    "    supports HEAD, and every path supports OPTIONS. For guides, see\n"
-                                    "    api.md, authentication.md, accounts.md and messaging.md in docs/.\n"
-                                    "servers:\n"
-                                    "  - url: http://127.0.0.1:3781\n"
-                                    "paths:\n";
+static const char *const preamble =
+    "openapi: 3.1.0\n"
+    "info:\n"
+    "  title: Herald\n"
+    "  version: \"1\"\n"
+    "  license: {name: Apache-2.0, identifier: Apache-2.0}\n"
+    "  description: >-\n"
+    "    The HTTP API for users (identities), sessions, groups, messages\n"
+    "    (activities), settings and the change feed. Every GET route also\n"
+    "    supports HEAD, and every path supports OPTIONS. For guides, see\n"
+    "    api.md, authentication.md, accounts.md and messaging.md in docs/develop.\n"
+    "servers:\n"
+    "  - url: http://127.0.0.1:3781\n"
+    "paths:\n";
 
 // --- parameters -----------------------------------------------------------------------------------------
 

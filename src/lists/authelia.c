@@ -234,9 +234,9 @@ static int read_file(struct list *reader, struct err *err) {
         find_section(file, root, "identifiers", &identifiers, err))
         return -1;
     if (!users && identifiers)
-        return err_set(
-            err, ERR_INVALID,
-            "the file has only Authelia's identifiers; append it to the user file, as docs/moving.md shows");
+        return err_set(err, ERR_INVALID,
+                       "the file has only Authelia's identifiers; append it to the user file, as "
+                       "docs/admin/moving.md shows");
     if (!users) return refuse_other_yaml(err);
     if (yaml_tree_is_null(&file->tree, users) || (users->kind == TREE_MAPPING && !first_key(file, users)))
         return err_set(err, ERR_ABSENT, "line %u: no users found; indent them below \"users\"", users->line);

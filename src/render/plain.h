@@ -15,7 +15,7 @@ int plain_append_after(struct buf *out, const char *before, struct str text); //
 
 // Appends the text of `html`: tags and comments gone, character references resolved. It is not plain yet.
 int plain_html(struct buf *out, struct str html);
-// Decides whether a text without a media type is HTML. docs/messaging.md states the rule, src/web/chat/activity.js
+// Decides whether a text without a media type is HTML. docs/develop/messaging.md states the rule, src/web/chat/activity.js
 // implements it too, and tests/data/html_or_text.json has the cases for both.
 bool plain_is_html(struct str text);
 

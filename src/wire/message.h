@@ -1,4 +1,4 @@
-// The messages of docs/client-protocol.md and docs/server-protocol.md: one table, a decoder, the encoders.
+// The messages of docs/reference/client-protocol.md and docs/reference/server-protocol.md: one table, a decoder, the encoders.
 // With wire/json.c the door to yyjson.
 #pragma once
 

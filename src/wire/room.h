@@ -1,4 +1,4 @@
-// Encodes what clients and nodes exchange about rooms (docs/client-protocol.md, "Rooms"). Every encoder appends
+// Encodes what clients and nodes exchange about rooms (docs/reference/client-protocol.md, "Rooms"). Every encoder appends
 // to `out`, and returns -1 if out of memory.
 #pragma once
 

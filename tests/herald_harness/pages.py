@@ -20,6 +20,9 @@ from pathlib import Path
 from .clock import Deadline
 
 ROOT = Path(__file__).resolve().parents[2]
+# The manual: the pages for everybody, and the folder of each kind of reader.
+MANUAL = [page for folder in (".", "use", "admin", "cluster", "develop", "reference")
+          for page in sorted((ROOT / "docs" / folder).glob("*.md"))]
 BLOCK = re.compile(r"(?ms)^<!-- (.*?) -->$|^```(\w*)\n(.*?)^```$")
 
 

@@ -1,4 +1,4 @@
-"""The commands of docs/production.md, and a visitor who checks the server that they set up.
+"""The commands of docs/admin/production.md, and a visitor who checks the server that they set up.
 
 The page is changed only in its host name. For a name under `localhost`, Caddy uses its internal CA and contacts no other host."""
 
@@ -23,7 +23,7 @@ URL = f"https://{DOMAIN}"
 ADMIN = User("", "admin", "the admin's password")
 
 
-def page_sections(page: str = "production.md") -> dict[str, list[Step]]:
+def page_sections(page: str = "admin/production.md") -> dict[str, list[Step]]:
     """Returns the `sh` blocks under each heading. A `text` block is the expected output of the block before it."""
     text = (ROOT / "docs" / page).read_text().replace("herald.example.org", DOMAIN)
     found: dict[str, list[Step]] = {}

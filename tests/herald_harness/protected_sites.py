@@ -4,7 +4,7 @@
     sites.open(start(**sites.server_options))
     sites.visitor(user).open(sites.tv + "/page")
 
-Herald is behind the same proxy, as docs/proxies.md sets it up. A printed configuration is changed only in its marked lines, and
+Herald is behind the same proxy, as docs/admin/proxies.md sets it up. A printed configuration is changed only in its marked lines, and
 so that it listens on loopback. The manual's exception for /api/ is added to the first site. Debian has no Traefik, so the
 environment variable TRAEFIK names that program."""
 
@@ -32,7 +32,7 @@ from .proxies import HOST, Proxy, has_ipv6, replaced
 from .server import reserve_port
 from .veil import make_certificate
 
-PAGE = "forward-auth.md"
+PAGE = "admin/forward-auth.md"
 TRAEFIK = os.environ.get("TRAEFIK", "")
 HOSTS = {"tv": "tv.example.net", "My.Files-2_b": "files.example.org"}  # by application; browser.py maps them to loopback
 NAVIGATION = {"Sec-Fetch-Mode": "navigate", "Accept": "text/html"}

@@ -1,4 +1,4 @@
-"""Runs nginx, Caddy, Apache and HAProxy with the configurations of docs/proxies.md.
+"""Runs nginx, Caddy, Apache and HAProxy with the configurations of docs/admin/proxies.md.
 
 A documented configuration is changed only in its ports, host name and certificate paths. It is loaded by the main configuration
 file of the proxy's Debian package, with the files that the proxy writes moved to a temporary folder."""
@@ -22,7 +22,7 @@ SEARCH_PATH = os.environ["PATH"] + ":/usr/sbin"
 
 def documented(language: str) -> list[str]:
     """Returns the page's code blocks in this language. The first is for `/` and the second is for the sub-path."""
-    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "proxies.md").read_text())
+    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "admin/proxies.md").read_text())
 
 
 def program(name: str) -> str:
@@ -88,8 +88,8 @@ class Proxy:
     def _block(self, language: str) -> str:
         """Returns the documented block for this prefix, followed by the blocks that apply to both prefixes."""
         blocks = documented(language)
-        if language == "caddyfile":  # The block for `/` is in the commands of docs/production.md.
-            page = (ROOT / "docs" / "production.md").read_text().replace("$DOMAIN", "herald.example.org")
+        if language == "caddyfile":  # The block for `/` is in the commands of docs/admin/production.md.
+            page = (ROOT / "docs" / "admin/production.md").read_text().replace("$DOMAIN", "herald.example.org")
             blocks = re.findall(r"(?ms)^herald\.example\.org \{$.*?^\}\n", page) + blocks
         text = "".join([blocks[1 if self.prefix else 0], *blocks[2:]])
         text = re.sub(r"/etc/letsencrypt/live/[\w.]+/fullchain\.pem", str(self.certificate), text)

@@ -1,4 +1,4 @@
-"""Runs the recipe "Direct TLS with certbot" of docs/proxies.md. Pebble, an ACME server for tests, stands in for Let's Encrypt."""
+"""Runs the recipe "Direct TLS with certbot" of docs/admin/proxies.md. Pebble, an ACME server for tests, stands in for Let's Encrypt."""
 
 import json
 import re
@@ -23,7 +23,7 @@ def start_pebble(machine):
 
 
 def test_the_recipe_serves_port_443_and_follows_a_renewal(machine):
-    page = (ROOT / "docs/proxies.md").read_text()
+    page = (ROOT / "docs/admin/proxies.md").read_text()
     install, commands = re.search(r"(?s)## Direct TLS with certbot.*?```sh\napt (.*?)\n(.*?)```", page).groups()
     start_pebble(machine)
     machine.apt(*install.split())

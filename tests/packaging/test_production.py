@@ -1,4 +1,4 @@
-"""Runs docs/production.md as written on a fresh Debian 13, with the package, systemd and Caddy.
+"""Runs docs/admin/production.md as written on a fresh Debian 13, with the package, systemd and Caddy.
 
 Only apt has a network. test_container.py runs the page's container variant."""
 
@@ -63,7 +63,7 @@ def lose_the_backup_directory(machine):
 
 def lose_the_data_and_restore(machine, backup):
     """Restores without a data directory, and again after a start with an empty database."""
-    (restore,) = (step for step in page_sections("backup.md")["Restore a backup"] if "systemctl stop" in step.text)
+    (restore,) = (step for step in page_sections("admin/backup.md")["Restore a backup"] if "systemctl stop" in step.text)
     for starts in False, True:
         machine.run("systemctl", "reset-failed", "herald")
         machine.run("rm", "-r", "/var/lib/herald")
@@ -113,7 +113,7 @@ def test_the_page_leads_to_a_private_https_server_with_backups(packages, tmp_pat
                                    "--password", ADMIN.password)
         assert "wiki" in applications.stdout
 
-        follow(machine, page_sections("backup.md")["Back up a server"][0])
+        follow(machine, page_sections("admin/backup.md")["Back up a server"][0])
         as_admin(machine, "settings", "set", "herald.ignore", "history")
         lose_the_data_and_restore(machine, lose_the_backup_directory(machine))
         eventually(visitor.is_ready, "the restored server is ready")

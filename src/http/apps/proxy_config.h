@@ -1,5 +1,5 @@
 // The configuration with which a reverse proxy protects the site of an application (forward authentication).
-// docs/forward-auth.md explains it to admins, and tests/system/signin/test_forward_proxies.py runs it.
+// docs/admin/forward-auth.md explains it to admins, and tests/system/signin/test_forward_proxies.py runs it.
 #pragma once
 
 #include "http/apps/app_admin.h"

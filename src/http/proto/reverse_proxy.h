@@ -1,5 +1,5 @@
 // What a reverse proxy hides from the server: the client's address, and the path under which clients see the server.
-// These functions use no socket and no clock. docs/proxies.md has the configurations of the proxies.
+// These functions use no socket and no clock. docs/admin/proxies.md has the configurations of the proxies.
 #pragma once
 
 #include "http/proto/http.h"

@@ -115,7 +115,7 @@ const PAIRED = new Set(
 );
 const UNPAIRED = new Set("br hr img li meta p wbr".split(" "));
 
-// Decides whether a text without a media type is HTML. docs/messaging.md states the rule, src/render/plain.c implements it too, and
+// Decides whether a text without a media type is HTML. docs/develop/messaging.md states the rule, src/render/plain.c implements it too, and
 // tests/data/html_or_text.json has the cases for both.
 /** @param {string} text */
 function looksLikeHtml(text) {

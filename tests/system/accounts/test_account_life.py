@@ -1,6 +1,6 @@
 """Crosses every event of an account's life with everything that an account holds.
 
-The expected results are the table "What an account keeps" in docs/users.md. A new row of that table needs a function in EVENTS,
+The expected results are the table "What an account keeps" in docs/admin/users.md. A new row of that table needs a function in EVENTS,
 and a new column needs one in HOLDINGS. Each holding is probed for whoever has the login after the event. The probes use
 the credentials and read the messages, but they only look up the links and the address."""
 
@@ -19,7 +19,7 @@ from herald_harness.server import ROOT, Server
 
 
 def read_table():
-    section = (ROOT / "docs" / "users.md").read_text().split("\n## What an account keeps\n")[1].split("\n## ")[0]
+    section = (ROOT / "docs" / "admin/users.md").read_text().split("\n## What an account keeps\n")[1].split("\n## ")[0]
     lines = [line for line in section.splitlines() if line.startswith("|")]
     header, _, *rows = ([cell.strip(" *") for cell in line.strip("|").split("|")] for line in lines)
     return {row[0]: dict(zip(header[1:], row[1:], strict=True)) for row in rows}

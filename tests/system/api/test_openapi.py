@@ -134,7 +134,7 @@ def test_the_harness_rejects_a_response_with_an_undocumented_field():
 
 # --- a generated client -------------------------------------------------------------------------------------------
 
-# These lines follow the example of docs/api.md. They compile only if the generated types are precise.
+# These lines follow the example of docs/develop/api.md. They compile only if the generated types are precise.
 TYPE_CHECKS = """
 import type { components } from "./herald-api.js";
 type Events = components["schemas"]["MessageEvents"];
@@ -161,7 +161,7 @@ def test_a_generated_typescript_client_compiles_and_publishes_a_message(start, t
     address = f"http://127.0.0.1:{server.http_port}"
     with Http(server) as http:
         assert http.post("/v1/identities", {"login": "ida", "password": "correct horse battery"}).status == 201
-    [example] = re.findall(r"```ts\n(.*?)```", (ROOT / "docs/api.md").read_text(), re.S)
+    [example] = re.findall(r"```ts\n(.*?)```", (ROOT / "docs/develop/api.md").read_text(), re.S)
     (tmp_path / "client.mts").write_text(example.replace("http://127.0.0.1:3781", address) + TYPE_CHECKS)
 
     node("node_modules/.bin/openapi-typescript", f"{address}/openapi.yaml", "--default-non-nullable=false", "-o", "herald-api.ts")

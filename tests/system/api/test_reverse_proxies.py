@@ -1,4 +1,4 @@
-"""The configurations of docs/proxies.md, with the real proxies and TLS, at `/` and under a sub-path."""
+"""The configurations of docs/admin/proxies.md, with the real proxies and TLS, at `/` and under a sub-path."""
 
 import base64
 import json

@@ -1,4 +1,4 @@
-"""The npm and Python packages install outside the checkout, and run the programs of docs/clients.md."""
+"""The npm and Python packages install outside the checkout, and run the programs of docs/develop/clients.md."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from herald_harness import eventually
 from herald_harness.client_libraries import Setup
 from herald_harness.server import ROOT
 
-MANUAL = (ROOT / "docs" / "clients.md").read_text()
+MANUAL = (ROOT / "docs" / "develop/clients.md").read_text()
 SOURCES = pytest.mark.parametrize("source", ["archive", "git"])
 
 

@@ -24,7 +24,7 @@ def client_example(school, language, folder):
     for name in ("herald.js", "herald.py"):
         shutil.copy(ROOT / "examples" / name, folder)
     (folder / "package.json").write_text('{"type": "module"}')
-    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "clients.md").read_text())[1]
+    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "develop/clients.md").read_text())[1]
     text = text.replace("http://127.0.0.1:3781", school.address).replace("herald-client", "./herald.js")
     return program(school, *RUN[language], text, cwd=folder)
 

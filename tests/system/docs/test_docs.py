@@ -8,10 +8,11 @@ import subprocess
 import pytest
 from herald_harness import binary, new_secret, run
 from herald_harness.options import COMPUTED, options_in_force, permits, ranges, reloads
+from herald_harness.pages import MANUAL
 from herald_harness.server import ROOT
 
 DOCUMENTS = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), ROOT / "tests" / "README.md"])
-CONFIGURATION = ROOT / "docs" / "configuration.md"
+CONFIGURATION = ROOT / "docs" / "reference/configuration.md"
 # Data files in scripts/, which are not executable.
 LISTS = {"scripts/packages", "scripts/release"}
 
@@ -28,7 +29,7 @@ def without_code(text):
 
 
 def documented():
-    """Returns {key: (section, default, permitted, SIGHUP, help)} from docs/configuration.md, in its order."""
+    """Returns {key: (section, default, permitted, SIGHUP, help)} from docs/reference/configuration.md, in its order."""
     options, section = {}, None
     for line in CONFIGURATION.read_text().splitlines():
         if match := re.fullmatch(r"## .*\[(\w+)\]", line):
@@ -41,8 +42,9 @@ def documented():
 def test_the_generated_option_pages_are_up_to_date(tmp_path):
     """Regenerating the pages changes nothing."""
     program = binary().parent / "tests/unit/daemon/manual"
-    names = ["configuration.md", "man/herald.conf.5", "man/heraldd.8"]
+    names = ["reference/configuration.md", "man/herald.conf.5", "man/heraldd.8"]
     (tmp_path / "man").mkdir()
+    (tmp_path / "reference").mkdir()
     for name in names:
         shutil.copy(ROOT / "docs" / name, tmp_path / name)
     subprocess.run([program, tmp_path], check=True)
@@ -133,7 +135,7 @@ def prose_of(path):
 
 def test_prose_help_and_messages_say_e_mail_and_full_name():
     """Names of fields, options and imported columns keep their spelling. Unlike a word, a name has no article or noun beside it."""
-    pages = [ROOT / "README.md", ROOT / "SECURITY.md", *(ROOT / "docs").glob("*.*"), *(ROOT / "docs" / "man").iterdir()]
+    pages = [ROOT / "README.md", ROOT / "SECURITY.md", *MANUAL, ROOT / "docs" / "openapi.yaml", *(ROOT / "docs" / "man").iterdir()]
     sources = [path for path in (ROOT / "src").rglob("*") if path.suffix in (".c", ".h", ".js", ".html") and path.name != "columns.c"]
     wrong = r"(?i)\breal\s+names?\b|\bemail(?:s|ed)\b|\b(?:an?|by|no|test|this|your)\s+email\b|(?<![-_])\bemail\s+(?:a|address|link|to)\b"
     found = [(name_of(path), words) for path in pages + sources for words in re.findall(wrong, prose_of(path))]
@@ -155,7 +157,7 @@ def test_every_folder_is_described():
         assert re.search(rf"(?m)^\|.*`{name}`.* \|", text), name
 
 
-@pytest.mark.parametrize("page", ["ARCHITECTURE.md", "docs/limits.md"])
+@pytest.mark.parametrize("page", ["ARCHITECTURE.md", "docs/reference/limits.md"])
 def test_functions_that_are_named_exist(page):
     """Every function and constant that the page names occurs in the source."""
     sources = [*(ROOT / "src").rglob("*.[ch]"), *(ROOT / "src").rglob("*.js")]

@@ -223,8 +223,8 @@ def test_herald_conf_5_has_every_key_and_no_other():
 
 
 def test_the_configuration_page_and_herald_conf_5_permit_the_same():
-    """docs/configuration.md has the same rows, for a browser."""
-    rows = re.findall(r"(?m)^\| `(\w+)` \| .*? \| (.*?) \| (?:yes|restart) \|", (ROOT / "docs/configuration.md").read_text())
+    """docs/reference/configuration.md has the same rows, for a browser."""
+    rows = re.findall(r"(?m)^\| `(\w+)` \| .*? \| (.*?) \| (?:yes|restart) \|", (ROOT / "docs/reference/configuration.md").read_text())
     assert dict(rows) == {key: permitted for key, (_, _, permitted, _) in keys().items()}
 
 

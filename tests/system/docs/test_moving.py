@@ -1,4 +1,4 @@
-"""Runs the commands of docs/moving.md on files in the formats that lldap and Authelia export. All names are invented."""
+"""Runs the commands of docs/admin/moving.md on files in the formats that lldap and Authelia export. All names are invented."""
 
 import base64
 import csv
@@ -13,7 +13,7 @@ from herald_harness.foreign_hashes import CHEAP_SCRYPT, PASSWORD
 from herald_harness.openid import Provider, User, unb64
 from herald_harness.server import ROOT
 
-PAGE = (ROOT / "docs/moving.md").read_text()
+PAGE = (ROOT / "docs/admin/moving.md").read_text()
 ENTRY_UUID = {"nora": "698e1d5f-7a40-3151-8745-b9b8a37839da", "1001": "04ac75e0-2900-3e21-926c-2f732c26b3fc",
               "admin": "5d3c0b1a-41c2-3f6e-8a77-0c9e8d7f6a5b"}  # lldap derives UUIDs of version 3.
 SUB = {"nora": "3f2b8c1e-7a4d-4e59-9c60-1d2e3f4a5b6c", "1001": "b7e1a2c3-0d4f-4a6b-8c9d-0e1f2a3b4c5d"}

@@ -1,4 +1,4 @@
-"""Checks docs/client-protocol.md, docs/server-protocol.md and docs/federation.md against the program and its source.
+"""Checks docs/reference/client-protocol.md, docs/reference/server-protocol.md and docs/cluster/federation.md against the program and its source.
 
 Each capture (example exchange) is replayed: the test sends the lines to heraldd, and the responses must match exactly.
 
@@ -29,7 +29,7 @@ from herald_harness import Connection, Deadline, binary, run
 from herald_harness.connection import TO_CLIENT
 from herald_harness.server import ROOT
 
-PAGES = {name: (ROOT / "docs" / name).read_text() for name in ("client-protocol.md", "server-protocol.md")}
+PAGES = {name: (ROOT / "docs" / "reference" / name).read_text() for name in ("client-protocol.md", "server-protocol.md")}
 CLIENT, SERVER = PAGES.values()
 PROTOCOL = CLIENT + SERVER
 MESSAGE_H = "".join((ROOT / "src" / "wire" / name).read_text() for name in ("message.h", "activity.h", "room.h"))
@@ -357,7 +357,7 @@ def test_sections_that_the_source_cites_exist():
 
 def test_the_federation_example_works(start, tmp_path):
     """Runs the page's commands in order. The harness starts the two servers, on ports that are free."""
-    page = (ROOT / "docs" / "federation.md").read_text()
+    page = (ROOT / "docs" / "cluster/federation.md").read_text()
     make_secret, servers, log_in, list_servers = re.findall(r"(?ms)^```sh\n(.*?)^```$", page)
     log_line, logged_in = re.findall(r"(?ms)^```text\n(.*?)^```$", page)
     environment = {**os.environ, "HOME": str(tmp_path), "PATH": f"{binary().parent}:{os.environ['PATH']}"}

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 from herald_harness import run
 from herald_harness.command import command_environment, herald
+from herald_harness.pages import MANUAL
 from herald_harness.server import ROOT
 
 README = (ROOT / "README.md").read_text()
@@ -21,7 +22,7 @@ def test_its_first_commands_are_scripts_that_exist():
 
 
 def test_it_links_to_every_page():
-    pages = [*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.*"), *(ROOT / "docs" / "man").iterdir(),
+    pages = [*ROOT.glob("*.md"), *MANUAL, ROOT / "docs" / "openapi.yaml", *(ROOT / "docs" / "man").iterdir(),
              ROOT / "docs" / "decisions", ROOT / "docs" / "benchmarks" / "README.md"]
     table = README.split("## Documentation")[1]
     for page in pages:

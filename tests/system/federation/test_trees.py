@@ -105,7 +105,7 @@ def test_a_name_registered_on_two_servers_at_once_is_given_once_at_most(start, s
 
 
 def test_what_http_does_holds_on_its_server_and_register_respects_it(start):
-    """docs/federation.md, Which servers know an account."""
+    """docs/cluster/federation.md, Which servers know an account."""
     servers = grow(start, SHAPES["chain of 4"], lock_window="1s")
     first, last = servers[0], servers[-1]
     with Http(first) as here, Http(last) as there:
@@ -133,7 +133,7 @@ def test_what_http_does_holds_on_its_server_and_register_respects_it(start):
 
 
 def test_a_name_that_http_gave_away_meanwhile_is_another_s(start):
-    """docs/federation.md, Which servers know an account: registered elsewhere, and not an account here yet."""
+    """docs/cluster/federation.md, Which servers know an account: registered elsewhere, and not an account here yet."""
     first, second = grow(start, SHAPES["chain of 2"])
     name, secret = first.register()
     with Http(second) as http:
@@ -148,7 +148,7 @@ def test_a_name_that_http_gave_away_meanwhile_is_another_s(start):
 
 
 def test_who_has_an_account_from_http_stays(start):
-    """docs/federation.md, Which servers know an account: not redirected to other servers, which would refuse them."""
+    """docs/cluster/federation.md, Which servers know an account: not redirected to other servers, which would refuse them."""
     first, second = grow(start, SHAPES["chain of 2"])
     registered, changed, made = first.register(), first.register(), (new_name(), new_secret())
     with Http(first) as http:

@@ -1,4 +1,4 @@
-"""Apache, Dovecot and ldap3 sign users in over LDAPS, with the configurations of docs/ldap.md.
+"""Apache, Dovecot and ldap3 sign users in over LDAPS, with the configurations of docs/admin/ldap.md.
 
 The documented text is changed only in its addresses, secrets, paths and system user."""
 
@@ -53,7 +53,7 @@ service anvil {{
 
 
 def documented(language):
-    return code_block("ldap.md", language)
+    return code_block("admin/ldap.md", language)
 
 
 class Applications:

@@ -196,7 +196,7 @@ def test_the_documented_steps_for_a_stolen_device_lock_the_intruder_out(site, sm
     assert reset(site, theirs)[1] == "queued"
     link = eventually(lambda: [mail.token for mail in smtp.sent_to(theirs) if "#link=" in mail.text], "the link arrives")[0]
 
-    manual = (Path(__file__).parents[3] / "docs/second-factors.md").read_text()
+    manual = (Path(__file__).parents[3] / "docs/admin/second-factors.md").read_text()
     commands = re.search(r"(?s)## Stolen device.*?```console\n(.*?)```", manual)[1]
     password = new_secret()
     for line in commands.replace("bob@example.org", user.email).replace(" bob", f" {user.login}").splitlines():

@@ -1,4 +1,4 @@
-"""Apache's mod_auth_openidc, Miniflux and Authlib sign users in, with the recipes of docs/openid-connect.md.
+"""Apache's mod_auth_openidc, Miniflux and Authlib sign users in, with the recipes of docs/admin/openid-connect.md.
 
 The documented text is changed only in its addresses, secrets, trusted certificates and refresh interval. Herald is at
 https://localhost and the applications are at http://127.0.0.1, so Chromium applies its cookie rules for different sites."""
@@ -18,7 +18,7 @@ from herald_harness.proxies import program, replaced
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="Apache and PostgreSQL must be started as root to switch users")
 
-PAGE = "openid-connect.md"
+PAGE = "admin/openid-connect.md"
 SYSTEM_CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 WIKI_PAGE = 'Wiki of <!--#echo var="REMOTE_USER" --> in <!--#echo var="OIDC_CLAIM_groups" -->'
 WIKI_SITE = "ForceType text/html\nOptions +Includes\nSetOutputFilter INCLUDES\n"

@@ -272,7 +272,7 @@ def heard_by(server, count):
 
 # --- examples of clients.md -------------------------------------------------------------------------------------
 def client_example(language, server):
-    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "clients.md").read_text())[1]
+    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "develop/clients.md").read_text())[1]
     return text.replace("127.0.0.1:3781", f"127.0.0.1:{server.http_port}")
 
 

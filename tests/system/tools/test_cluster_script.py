@@ -1,4 +1,4 @@
-"""Tests scripts/cluster as docs/cluster.md uses it. Runs scripts/cluster.py directly, to skip the build."""
+"""Tests scripts/cluster as docs/cluster/cluster.md uses it. Runs scripts/cluster.py directly, to skip the build."""
 
 import json
 import os

@@ -2,6 +2,7 @@
 
 import re
 
+from herald_harness.pages import MANUAL
 from herald_harness.server import ROOT
 
 CHANGELOG = (ROOT / "CHANGES.md").read_text()
@@ -24,17 +25,17 @@ def test_each_release_begins_with_at_most_ten_lines_of_highlights_and_then_its_r
 
 
 def test_the_upgrade_page_lists_every_release():
-    listed = re.findall(r"(?m)^\| (\d+\.\d+\.\w+) \|", (ROOT / "docs" / "upgrading.md").read_text())
+    listed = re.findall(r"(?m)^\| (\d+\.\d+\.\w+) \|", (ROOT / "docs" / "admin/upgrading.md").read_text())
     assert listed == re.findall(r"(?m)^## (\S+)", CHANGELOG)
 
 
 def test_the_upgrade_page_has_the_schema_of_this_version():
     [schema] = re.findall(r"#define STORE_SCHEMA_VERSION (\d+)", (ROOT / "src/store/store.h").read_text())
-    assert re.search(r"(?m)^\| \d+\.\d+\.\w+ \|.* (\d+) \|$", (ROOT / "docs" / "upgrading.md").read_text())[1] == schema
+    assert re.search(r"(?m)^\| \d+\.\d+\.\w+ \|.* (\d+) \|$", (ROOT / "docs" / "admin/upgrading.md").read_text())[1] == schema
 
 
 def test_pages_name_old_releases_and_only_the_upgrade_page_and_the_protocols_describe_them():
-    for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md"), *(ROOT / "docs" / "man").iterdir()]:
+    for page in [ROOT / "README.md", *MANUAL, *(ROOT / "docs" / "man").iterdir()]:
         prose = " ".join(re.sub(r"(?ms)^```.*?^```$", "", page.read_text()).split())
         assert not re.findall(r"(?i)\b(?:earlier|older|previous) (?:Herald )?(?:release|version)", prose), page.name
         assert page.name in PAGES_ABOUT_OLD_RELEASES or not re.findall(r"(?<![\d.])0\.1\.0", prose), page.name

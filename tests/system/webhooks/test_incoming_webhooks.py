@@ -93,7 +93,7 @@ class Alertmanager:
 
     def __init__(self, folder, url):
         self.http_port = reserve_port()
-        config = code_block("webhooks.md", "yaml").replace("https://id.example.org/hooks/SECRET", url)
+        config = code_block("develop/webhooks.md", "yaml").replace("https://id.example.org/hooks/SECRET", url)
         config = config.replace("route:\n", "route:\n  group_wait: 0s\n  group_interval: 100ms\n")
         self.daemon = Daemon(folder, config, self.http_port, "prometheus-alertmanager", "--cluster.listen-address=",
                              f"--web.listen-address=127.0.0.1:{self.http_port}", "--web.external-url=http://alerts.example.org",

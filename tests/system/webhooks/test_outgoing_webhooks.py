@@ -167,7 +167,7 @@ def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(st
     (tmp_path / "node_modules").mkdir()
     (tmp_path / "node_modules" / "standardwebhooks").symlink_to(fetched.stdout.strip())
     port = reserve_port()
-    example = re.search(r"(?ms)^<!-- receiver -->\n```js\n(.*?)^```$", (ROOT / "docs" / "webhooks.md").read_text())[1]
+    example = re.search(r"(?ms)^<!-- receiver -->\n```js\n(.*?)^```$", (ROOT / "docs" / "develop/webhooks.md").read_text())[1]
     (tmp_path / "receiver.mjs").write_text(example.replace("8080", str(port)))
     secret = site.add("right", f"http://127.0.0.1:{port}/", to="team")
     site.add("wrong", f"http://127.0.0.1:{port}/", to="team")

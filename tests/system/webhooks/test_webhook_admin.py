@@ -269,7 +269,7 @@ def test_a_restore_pauses_outgoing_webhooks_and_says_so(start, tmp_path):
 # --- the command --------------------------------------------------------------------------------------------
 
 def test_the_first_example_of_the_manual_posts_twice(site, tmp_path):
-    script = (ROOT / "docs/webhooks.md").read_text().split("```sh\n")[1].split("```")[0]
+    script = (ROOT / "docs/develop/webhooks.md").read_text().split("```sh\n")[1].split("```")[0]
     env = command.command_environment(tmp_path, HERALD_TOKEN=site.admin, HERALD_SERVERS=url(site.server),
                                       PATH=f"{Path(command.herald()).parent}:{os.environ['PATH']}")
     done = subprocess.run(["bash", "-ec", script], env=env, capture_output=True, text=True, timeout=Deadline().seconds,

@@ -9,8 +9,9 @@
 static const struct {
     const char *name;
     void (*put)(struct buf *out);
-} pages[] = {
-    {"configuration.md", manual_tables}, {"man/herald.conf.5", manual_keys}, {"man/heraldd.8", manual_flags}};
+} pages[] = {{"reference/configuration.md", manual_tables},
+             {"man/herald.conf.5", manual_keys},
+             {"man/heraldd.8", manual_flags}};
 
 #define BEGIN "options: made of src/daemon/options.h"
 #define END   "options: to here"
