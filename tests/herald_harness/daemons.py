@@ -41,9 +41,9 @@ DISABLE_SCHEDULER_SERVICE=1
 """
 
 
-def code_block(page: str, language: str) -> str:
-    """Returns the only code block in this language of a page of the manual."""
-    (text,) = re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / page).read_text())
+def code_block(page: str, language: str, start: str = "") -> str:
+    """Returns the only code block of a page of the manual that is in this language and begins with `start`."""
+    (text,) = re.findall(rf"(?ms)^```{language}\n({re.escape(start)}.*?)^```$", (ROOT / "docs" / page).read_text())
     return str(text)
 
 

@@ -137,7 +137,8 @@ def test_applications_work_through_a_load_balancer_while_a_node_is_killed(folder
     nodes = [cluster.found(**each[0]), cluster.join(**each[1]), cluster.join(**each[2])]
     cluster.await_ready()
     cluster.await_voters(3)
-    config = replaced(documented("haproxy"), {"bind :636": f"bind 127.0.0.1:{port}"} | {
+    balancer = code_block("cluster/features.md", "haproxy", "listen ldaps")
+    config = replaced(balancer, {"bind :636": f"bind 127.0.0.1:{port}"} | {
         f"10.0.0.{number + 1}:636": f"127.0.0.1:{ldap_port(node)}" for number, node in enumerate(nodes)})
     eventually(start.keep(Daemon(folder, config, port, "haproxy", "-db", "-n", "200", "-f")).listens, "HAProxy listens")
     directory = Directory(nodes[0])
