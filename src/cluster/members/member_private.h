@@ -167,7 +167,7 @@ struct member {
 
 // member.c
 struct member_papers member_papers(const struct member *member); // this node's TLS credentials
-#define WRITES_MAX 32u
+#define WRITES_MAX 32u // writes to etcd that other threads can queue for the cluster thread
 // Queues the write `made` for the cluster thread to send to etcd. Frees it on failure.
 int member_note(struct member *member, struct member_write *made, struct err *err);
 
