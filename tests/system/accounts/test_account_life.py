@@ -1,10 +1,11 @@
 """Crosses every event of an account's life with everything that an account holds.
 
-The expected results are the table "What an account keeps" in docs/admin/users.md. A new row of that table needs a function in EVENTS,
-and a new column needs one in HOLDINGS. Each holding is probed for whoever has the login after the event. The probes use
+The expected results are the table in docs/reference/account-lifecycle.md. A new row of that table needs a function in EVENTS,
+and a new item needs one in HOLDINGS. Each holding is probed for whoever has the login after the event. The probes use
 the credentials and read the messages, but they only look up the links and the address."""
 
 import contextlib
+import re
 import sqlite3
 from types import SimpleNamespace
 
@@ -19,10 +20,16 @@ from herald_harness.server import ROOT, Server
 
 
 def read_table():
-    section = (ROOT / "docs" / "admin/users.md").read_text().split("\n## What an account keeps\n")[1].split("\n## ")[0]
-    lines = [line for line in section.splitlines() if line.startswith("|")]
-    header, _, *rows = ([cell.strip(" *") for cell in line.strip("|").split("|")] for line in lines)
-    return {row[0]: dict(zip(header[1:], row[1:], strict=True)) for row in rows}
+    """Returns {event: {item: "kept", "lost" or "suspended"}}. The page names every item in bold below the table."""
+    table, _, legend = (ROOT / "docs/reference/account-lifecycle.md").read_text().partition("\n## Items\n")
+    items = [item.capitalize() for item in re.findall(r"\*\*(.+?)\*\*", legend)]
+    expected = {}
+    for event, losses in re.findall(r"(?m)^\| (.+) \| (.+) \|$", table)[1:]:
+        expected[event] = dict.fromkeys(items, "kept")
+        for loss in {"Nothing": [], "Everything": items}.get(losses, losses.split(", ")):
+            item, suspended, _ = loss.capitalize().partition(" (suspended)")
+            expected[event][item] = "suspended" if suspended else "lost"
+    return expected
 
 
 TABLE = read_table()
