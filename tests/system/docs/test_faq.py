@@ -1,4 +1,4 @@
-"""Follows the FAQ's procedures for moving a server. test_manual_examples.py runs the commands of the page."""
+"""Follows the procedures of docs/admin/backup.md for moving a server to another domain or machine."""
 
 import shutil
 
