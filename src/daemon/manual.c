@@ -73,9 +73,9 @@ static const char *const more[OPTION_COUNT] = {
         "characters.",
     [OPTION_address] =
         "This URL is the OpenID Connect issuer, names the site for passkeys, and starts the links in "
-        "e-mails and from `herald link`. Set the same URL on all nodes. Without it, `herald link` uses the "
-        "address at which the link was requested. Include the path if a reverse proxy serves Herald under "
-        "one, as in `https://example.org/herald`.",
+        "e-mails and from `herald user link`. Set the same URL on all nodes. Without it, that command uses "
+        "the address at which the link was requested. Include the path if a reverse proxy serves Herald "
+        "under one, as in `https://example.org/herald`.",
     [OPTION_speakers] =
         "Give a group name, such as `teachers`. Among this server's clients, only unmuted members of the "
         "group can post to the public stream, and nobody can post as `anonymous`. Rooms have their own "
