@@ -43,10 +43,11 @@
 #define NODE_PROBES_MAX  64u    // per link, because each probe leaves a name on the third-party servers
 #define NODE_GONE_MAX    1024u  // for each link: more are ignored
 #define NODE_UNANSWERED  2u     // registrations in a row without its answer: then a server is not waited for
-#define NODE_ORIGINS_MAX 65536u // origin servers of messages that are tracked
-#define NODE_OURS        0u     // the origin of what we publish ourselves
-#define NODE_LIST_MS     2000u  // so long a neighbour may take to say again what we lack
-#define NODE_TELLING_MS  1000u  // a REDIRECT waits at most so long for the other server to expect the client
+// The number of origin servers of messages that are tracked.
+#define NODE_ORIGINS_MAX 65536u
+#define NODE_OURS        0u    // the origin of what we publish ourselves
+#define NODE_LIST_MS     2000u // so long a neighbour may take to say again what we lack
+#define NODE_TELLING_MS  1000u // a REDIRECT waits at most so long for the other server to expect the client
 
 enum node_link_state { NODE_LINK_GREETING, NODE_LINK_UP };
 
