@@ -153,7 +153,7 @@ paths:
       tags: [identities]
       summary: Import users from a file
       description: >-
-        Creates users and their groups from a file in any format that `herald import` reads. Existing users are added to the groups that the file lists, and change further only with `update`. Each request works for about a second. Send the same file again with `after` until `next` is null.
+        Creates users and their groups from a file in any format that `herald user import` reads. Existing users are added to the groups that the file lists, and change further only with `update`. Each request works for about a second. Send the same file again with `after` until `next` is null.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: file
@@ -171,7 +171,7 @@ paths:
         - name: update
           in: query
           schema: {type: boolean, default: false}
-          description: "Update the full name, e-mail address, status and groups of existing users, like `herald import --update`."
+          description: "Update the full name, e-mail address, status and groups of existing users, like `herald user import --update`."
         - name: replace_groups
           in: query
           schema: {type: boolean, default: false}

@@ -63,11 +63,15 @@ static void take_heraldd(struct program *program) {
 
 // --- values -----------------------------------------------------------------------------------------------
 
+static bool names_file(const struct cli_row *row) {
+    return strstr(row->words, "PATH") || strstr(row->words, "FILE") || strstr(row->words, "DIR");
+}
+
 // Returns whether an argument of the command, or of one of its subcommands, names a local file.
 static bool takes_files(int command) {
-    for (const struct subcommand *row = NULL; (row = subcommand_next((enum cli_command)command, row));)
-        if (strstr(row->words, "PATH")) return true;
-    return strstr(cli_command((enum cli_command)command)->words, "FILE") != NULL;
+    for (const struct cli_row *row = NULL; (row = subcommand_next((enum cli_command)command, row));)
+        if (names_file(row)) return true;
+    return names_file(cli_command((enum cli_command)command));
 }
 
 enum value { NONE, FILES, CHOICE, ANY };
@@ -98,7 +102,7 @@ static void choices(const char *words, char out[LONGEST]) {
 // in the name of a subcommand, as "add" follows "token".
 static void next_words(int command, const char *first, char out[LONGEST]) {
     size_t len = 0, skip = first ? strlen(first) + 1 : 0;
-    const struct subcommand *sub = subcommand_next((enum cli_command)command, NULL);
+    const struct cli_row *sub = subcommand_next((enum cli_command)command, NULL);
     choices(sub || first ? "" : cli_command((enum cli_command)command)->words, out);
     for (; sub && len < LONGEST; sub = subcommand_next((enum cli_command)command, sub)) {
         if (first && (strncmp(sub->name, first, skip - 1) != 0 || sub->name[skip - 1] != ' ')) continue;
@@ -113,7 +117,45 @@ static bool is_for(const struct program *program, const struct typed *typed, int
     return !program->has_commands || cli_accepts((enum cli_command)command, typed->option);
 }
 
-// --- bash -------------------------------------------------------------------------------------------------
+// --- states of the command line, for bash and zsh ---------------------------------------------------------
+
+// The command that the words before the cursor name, such as "", "admin", "admin token" or "admin token add".
+struct state {
+    char name[SUBCOMMAND_NAME_SIZE];
+    enum cli_command command;
+    const struct cli_row *sub; // NULL until the subcommand's name is complete
+    char next[LONGEST];        // the words that can follow
+};
+
+static void each_state(const struct program *program,
+                       void (*visit)(const struct program *, const struct state *)) {
+    for (unsigned i = 0; i < CLI_course; i++) {
+        struct state state = {.command = i};
+        char first[SUBCOMMAND_NAME_SIZE] = "";
+        subcommand_full_name(i, NULL, state.name);
+        next_words((int)i, NULL, state.next);
+        visit(program, &state);
+        while ((state.sub = subcommand_next(i, state.sub))) {
+            struct str word = {state.sub->name, strcspn(state.sub->name, " ")};
+            if (subcommand_length(state.sub) == 2 && !str_equal_text(word, first)) {
+                struct state half = {.command = i};
+                (void)str_copy(word, first, sizeof first);
+                subcommand_full_name(i, &(struct cli_row){.name = first}, half.name);
+                next_words((int)i, first, half.next);
+                visit(program, &half);
+            }
+            subcommand_full_name(i, state.sub, state.name);
+            choices(state.sub->words, state.next);
+            visit(program, &state);
+        }
+    }
+}
+
+static const struct state no_command = {.command = CLI_course};
+
+static bool is_offered(const struct program *program, const struct typed *typed, const struct state *state) {
+    return !program->has_commands || subcommand_uses(state->command, state->sub, typed->option);
+}
 
 // Returns true if an earlier option, which belongs to other commands, is also spelled `text`.
 static bool is_again(const struct program *program, const struct typed *typed, const char *text) {
@@ -123,11 +165,12 @@ static bool is_again(const struct program *program, const struct typed *typed, c
     return false;
 }
 
-static void bash_values(const struct program *program, enum value value) {
-    const char *before = "        ";
+// Prints the options with this kind of value as a pattern for `case`. `maybe` includes those whose value is optional.
+static void option_patterns(const struct program *program, enum value value, bool maybe) {
+    const char *before = "";
     for (size_t i = 0; i < program->count; i++) {
         const struct typed *typed = &program->options[i];
-        if (value_of(typed) != value || typed->maybe) continue;
+        if (value_of(typed) != value || (typed->maybe && !maybe)) continue;
         for (int form = 0; form < 2; form++) {
             if (!typed->forms[form] || is_again(program, typed, typed->forms[form])) continue;
             printf("%s%s", before, typed->forms[form]);
@@ -136,20 +179,51 @@ static void bash_values(const struct program *program, enum value value) {
     }
 }
 
-static void bash_words(const struct program *program, int command) {
+static void print_transition(const struct program *program, const struct state *state) {
+    char synonym[SUBCOMMAND_NAME_SIZE];
+    (void)program;
+    printf("            '%s'", state->name);
+    if (state->sub && subcommand_synonym(state->command, state->sub, synonym))
+        printf("|'%s %s'", cli_command(state->command)->name, synonym);
+    printf(") command='%s' ;;\n", state->name);
+}
+
+// Prints a loop over `words` that sets $command to the name of a state. It skips the values of options, which
+// bash splits at "=" and ":".
+static void print_state_search(const struct program *program, const char *words) {
+    printf("    local command= word previous=\n    for word in %s; do\n        case $previous in\n           "
+           " '='|:|",
+           words);
+    option_patterns(program, FILES, true);
+    printf("|");
+    option_patterns(program, ANY, true);
+    printf(") previous=$word; continue ;;\n        esac\n        previous=$word\n        case "
+           "\"${command:+$command }$word\" in\n");
+    each_state(program, print_transition);
+    printf("        esac\n    done\n");
+}
+
+// --- bash -------------------------------------------------------------------------------------------------
+
+static void bash_words(const struct program *program, const struct state *state) {
     for (size_t i = 0; i < program->count; i++)
         for (int form = 0; form < 2; form++)
-            if (program->options[i].forms[form] && is_for(program, &program->options[i], command))
+            if (program->options[i].forms[form] && is_offered(program, &program->options[i], state))
                 printf(" %s", program->options[i].forms[form]);
+}
+
+static void bash_state(const struct program *program, const struct state *state) {
+    printf("        '%s') words='%s' options='", state->name, state->next);
+    bash_words(program, state);
+    printf("' ;;\n");
 }
 
 static void bash(const struct program *program) {
     char words[LONGEST];
-    printf(
-        "# bash completion for %s (generated file)\n"
-        "_%s() {\n"
-        "    local cur=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} command= word words=\n",
-        program->name, program->name);
+    printf("# bash completion for %s (generated file)\n"
+           "_%s() {\n"
+           "    local cur=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} words= options=\n",
+           program->name, program->name);
     printf("    case $before in\n");
     for (size_t i = 0; i < program->count; i++) {
         const struct typed *typed = &program->options[i];
@@ -157,31 +231,24 @@ static void bash(const struct program *program) {
         choices(typed->word, words);
         printf("        %s) COMPREPLY=($(compgen -W '%s' -- \"$cur\")); return ;;\n", typed->forms[0], words);
     }
-    bash_values(program, FILES);
+    printf("        ");
+    option_patterns(program, FILES, false);
     printf(") compopt -o filenames; COMPREPLY=($(compgen -f -- \"$cur\")); return ;;\n");
-    bash_values(program, ANY);
+    printf("        ");
+    option_patterns(program, ANY, false);
     printf(") COMPREPLY=(); return ;;\n    esac\n");
     if (program->has_commands) {
-        printf(
-            "    for word in \"${COMP_WORDS[@]:1:COMP_CWORD-1}\"; do\n        case $word in\n            ");
-        for (int i = 0; i < CLI_course; i++)
-            printf("%s%s", i > 0 ? "|" : "", cli_command((enum cli_command)i)->name);
-        printf(
-            ") command=$word; break ;;\n        esac\n    done\n    case $command in\n        '') words='");
-        for (int i = 0; i < CLI_course; i++) printf("%s ", cli_command((enum cli_command)i)->name);
-        bash_words(program, CLI_course);
+        print_state_search(program, "\"${COMP_WORDS[@]:1:COMP_CWORD-1}\"");
+        printf("    case $command in\n        '') words='help");
+        for (unsigned i = 0; i < CLI_course; i++) printf(" %s", cli_command(i)->name);
+        printf("' options='");
+        bash_words(program, &no_command);
         printf("' ;;\n");
-        for (int i = 0; i < CLI_course; i++) {
-            next_words(i, NULL, words);
-            printf("        %s) words='%s", cli_command((enum cli_command)i)->name, words);
-            bash_words(program, i);
-            printf("' ;;\n");
-        }
-        next_words(CLI_admin, "token", words);
-        printf("    esac\n    [[ $command == admin && $before == token ]] && words='%s'\n", words);
+        each_state(program, bash_state);
+        printf("    esac\n    [[ $cur == -* ]] && words=$options\n");
     } else {
         printf("    words='");
-        bash_words(program, 0);
+        bash_words(program, &no_command);
         printf("'\n");
     }
     printf("    COMPREPLY=($(compgen -W \"$words\" -- \"$cur\"))\n}\ncomplete -o bashdefault -o default -F "
@@ -228,7 +295,7 @@ static void fish(const struct program *program) {
     char words[LONGEST];
     printf("# fish completion for %s (generated file)\ncomplete -c %s -f\n", program->name, program->name);
     for (int i = 0; program->has_commands && i < CLI_course; i++) {
-        const struct cli_command_row *row = cli_command((enum cli_command)i);
+        const struct cli_row *row = cli_command((enum cli_command)i);
         printf("complete -c herald -n __fish_use_subcommand -a %s -d '", row->name);
         quoted(row->does, "'\\");
         printf("'\n");
@@ -251,11 +318,11 @@ static void zsh_quoted(const char *text) {
     for (; *text; text++) printf(*text == '\'' ? "'\\''" : strchr("[]:\\", *text) ? "\\%c" : "%c", *text);
 }
 
-static void zsh_options(const struct program *program, int command) {
+static void zsh_options(const struct program *program, const struct state *state) {
     char words[LONGEST];
     for (size_t i = 0; i < program->count; i++) {
         const struct typed *typed = &program->options[i];
-        for (int form = 0; form < 2 && is_for(program, typed, command); form++) {
+        for (int form = 0; form < 2 && is_offered(program, typed, state); form++) {
             if (!typed->forms[form]) continue;
             printf(" \\\n            '*%s[", typed->forms[form]);
             zsh_quoted(typed->help ? typed->help : "");
@@ -269,38 +336,37 @@ static void zsh_options(const struct program *program, int command) {
     }
 }
 
+static void zsh_state(const struct program *program, const struct state *state) {
+    printf("    '%s')\n        _arguments ", state->name);
+    if (state->next[0])
+        printf("'*:argument:(%s)'", state->next);
+    else
+        printf(names_file(state->sub ? state->sub : cli_command(state->command)) ? "'*:file:_files'"
+                                                                                 : "'*: :'");
+    zsh_options(program, state);
+    printf(" ;;\n");
+}
+
 static void zsh(const struct program *program) {
-    char words[LONGEST];
     printf("#compdef %s\n# zsh completion for %s (generated file)\n", program->name, program->name);
     if (!program->has_commands) {
         printf("_arguments");
-        zsh_options(program, 0);
+        zsh_options(program, &no_command);
         printf("\n");
         return;
     }
-    printf("local -a commands=(\n");
+    printf("local -a summaries=(\n    'help:show the help of a command'\n");
     for (int i = 0; i < CLI_course; i++) {
         printf("    '%s:", cli_command((enum cli_command)i)->name);
         zsh_quoted(cli_command((enum cli_command)i)->does);
         printf("'\n");
     }
-    printf(")\nlocal command=${words[(r)(");
-    for (int i = 0; i < CLI_course; i++)
-        printf("%s%s", i > 0 ? "|" : "", cli_command((enum cli_command)i)->name);
-    printf(")]}\n(( ${words[(i)$command]} < CURRENT )) || command=\ncase $command in\n");
-    for (int i = 0; i < CLI_course; i++) {
-        const struct cli_command_row *row = cli_command((enum cli_command)i);
-        next_words(i, NULL, words);
-        printf("    %s)\n        _arguments '1:command:' ", row->name);
-        if (words[0]) printf("'2:action:(%s)' ", words);
-        next_words(i, "token", words);
-        if (words[0]) printf("'3:action:{[[ $words[CURRENT-1] == token ]] && compadd %s}' ", words);
-        printf(takes_files(i) ? "'*:file:_files'" : "'*: :'");
-        zsh_options(program, i);
-        printf(" ;;\n");
-    }
-    printf("    *)\n        _arguments '1:command:{_describe command commands}'");
-    zsh_options(program, CLI_course);
+    printf(")\n");
+    print_state_search(program, "\"${(@)words[2,CURRENT-1]}\"");
+    printf("case $command in\n");
+    each_state(program, zsh_state);
+    printf("    *)\n        _arguments '*:command:{_describe command summaries}'");
+    zsh_options(program, &no_command);
     printf(" ;;\nesac\n");
 }
 

@@ -211,9 +211,9 @@ def tell() -> None:
 The {len(members())}-node cluster is ready. All nodes share the same accounts. Open any of these URLs in a browser, or try:
 
     export HERALD_SERVERS={servers}
-    build/herald create alice Alice --password wonder
+    build/herald user add alice Alice --password wonder
     ./scripts/cluster kill 1
-    build/herald lookup alice
+    build/herald user show alice
     ./scripts/cluster status
     ./scripts/cluster heal
 """)

@@ -14,8 +14,7 @@
     X(app_url, "--url", NULL, "URL", ONE, CLI_IN(app), "where users open the application")                   \
     X(app_scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(app),                                                 \
       "always grant profile, email or groups; repeat it, or use commas or spaces")                           \
-    X(claim_from, "--from", NULL, "SOURCE", ONE, CLI_IN(app),                                                \
-      "claim add: use the user's login, name, email or groups")                                              \
+    X(claim_from, "--from", NULL, "SOURCE", ONE, CLI_IN(app), "use the user's login, name, email or groups") \
     X(app_group, "--group", NULL, "GROUP", ONE, CLI_IN(app),                                                 \
       "admit the members of GROUP (repeatable), or limit a claim rule to them")                              \
     X(everyone, "--everyone", NULL, NULL, NONE, CLI_IN(app), "admit all enabled users")                      \
@@ -28,5 +27,5 @@
       "require PKCE although it has a secret")                                                               \
     X(allow_http, "--allow-http", NULL, NULL, NONE, CLI_IN(app), "allow http URIs beyond loopback")          \
     X(second_factor, "--second-factor", NULL, NULL, NONE, CLI_IN(app), "refuse password-only sessions")      \
-    X(unset, "--unset", NULL, "OPTION", ONE, CLI_IN(app), "modify: turn an option off, such as everyone")    \
-    X(now, "--now", NULL, NULL, NONE, CLI_IN(app), "rotate-key: withdraw the old keys at once, after a leak")
+    X(unset, "--unset", NULL, "OPTION", ONE, CLI_IN(app), "turn an option off, such as everyone")            \
+    X(now, "--now", NULL, NULL, NONE, CLI_IN(app), "withdraw the old keys at once, after a leak")

@@ -8,6 +8,7 @@
 #include "base/nearest.h"
 #include "base/secret.h"
 #include "cli/habits.h"
+#include "cli/spelling.h"
 #include "net/http_client.h"
 #include "render/plain.h"
 #include "wire/change.h"
@@ -64,6 +65,10 @@ int args_set_secret(struct args *args, struct str secret) {
     return 0;
 }
 
+bool args_has_password(const struct args_password *password) {
+    return password->given || password->ask || password->line || password->file;
+}
+
 int args_set_password(struct args_password *password, struct str text) {
     if (keep(&password->text, text)) return -1;
     password->given = true;
@@ -72,43 +77,13 @@ int args_set_password(struct args_password *password, struct str text) {
 
 // --- options --------------------------------------------------------------------------------------------
 
-static bool is_form(struct str typed, const char *long_form, const char *short_form) {
-    return (long_form && str_equal_text(typed, long_form)) ||
-           (short_form && str_equal_text(typed, short_form));
-}
-
-// Finds the option for this command. Falls back to another command's option, so that the error can name it.
-static bool find_option(struct str typed, enum cli_command command, enum cli_option *found) {
-    bool any = false;
-    for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        const struct cli_option_row *row = cli_option((enum cli_option)i);
-        bool fits = cli_accepts(command, (enum cli_option)i);
-        if (!is_form(typed, row->long_form, row->short_form) || (any && !fits)) continue;
-        *found = (enum cli_option)i;
-        any = true;
-        if (fits) break;
-    }
-    return any;
-}
-
-static bool find_command(struct str typed, bool forms, enum cli_command *found) {
-    for (unsigned i = 0; i < CLI_course; i++) {
-        const struct cli_command_row *row = cli_command((enum cli_command)i);
-        if (forms ? !is_form(typed, row->long_form, row->short_form) : !str_equal_text(typed, row->name))
-            continue;
-        *found = (enum cli_command)i;
-        return true;
-    }
-    return false;
-}
-
 static int unknown_option(struct walk *walk, struct str typed) {
     char name[NEAREST_MAX];
     const char *meant = NULL;
     str_copy(is_suspect(walk) ? STR("the argument after the password") : typed, name, sizeof name);
     struct nearest nearest = nearest_to(typed);
     enum cli_command other; // if the option is a command's alias, it is not a typo
-    bool mistyped = !find_command(typed, true, &other);
+    bool mistyped = !spelling_find_command(typed, true, &other);
     for (unsigned i = 0; i < CLI_OPTION_COUNT && mistyped; i++) {
         const char *form = cli_option((enum cli_option)i)->long_form;
         if (form && nearest_offer(&nearest, form)) meant = form;
@@ -120,7 +95,11 @@ static int unknown_option(struct walk *walk, struct str typed) {
     if (meant && cure) return wrong(walk, name, "unknown option; did you mean %s? Otherwise %s", meant, cure);
     if (meant) return wrong(walk, name, "unknown option; did you mean %s?", meant);
     if (cure) return wrong(walk, name, "unknown option; %s", cure);
-    return wrong(walk, name, "unknown option; herald --help lists the options");
+    char command[SUBCOMMAND_NAME_SIZE];
+    enum cli_command noun = walk->args->noun;
+    subcommand_full_name(noun, subcommand_find(noun, walk->words, walk->word_count), command);
+    return wrong(walk, name, "unknown option; herald help %s lists the options",
+                 command[0] ? command : "options");
 }
 
 static int take_number(struct walk *walk, const char *name, const char *value, uint64_t *number) {
@@ -201,8 +180,7 @@ static int take_secret(struct walk *walk, const char *name, char *value) {
 }
 
 static int take_password(struct walk *walk, const char *name, char *value, struct args_password *password) {
-    if (password->given || password->ask || password->line || password->file)
-        return wrong(walk, name, "can be given only once");
+    if (args_has_password(password)) return wrong(walk, name, "can be given only once");
     if (!value) {
         password->ask = true;
         return 0;
@@ -220,8 +198,7 @@ static int take_password(struct walk *walk, const char *name, char *value, struc
 
 static int take_password_file(struct walk *walk, const char *name, const char *value,
                               struct args_password *password) {
-    if (password->given || password->ask || password->line || password->file)
-        return wrong(walk, name, "only one password can be given");
+    if (args_has_password(password)) return wrong(walk, name, "only one password can be given");
     password->file = value;
     return 0;
 }
@@ -397,33 +374,25 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     }
 }
 
-// Returns true if `next` is the value of the preceding option.
-static bool is_value(enum cli_command command, enum cli_option option, const char *next) {
-    if (next[0] != '-') return true;
-    if (next[1] != '\0') return false;
-    // `post -s -` prompts for the password and posts the lines of standard input.
-    return command != CLI_post || option != CLI_OPTION_secret;
-}
-
 // Parses one option. `given` records how each option was spelled, so that the options can be checked once the
 // command is known.
 static int take_option(struct walk *walk, char *argument, const char **given) {
     char *equals = strncmp(argument, "--", 2) == 0 ? strchr(argument, '=') : NULL;
     struct str typed = {argument, equals ? (size_t)(equals - argument) : strlen(argument)};
-    const struct cli_command_row *command = cli_command(walk->args->command);
+    const struct cli_row *command = cli_command(walk->args->noun);
     enum cli_option option;
-    if (!walk->named && is_form(typed, command->long_form, command->short_form)) {
+    if (!walk->named && spelling_is_form(typed, command->long_form, command->short_form)) {
         walk->named = true;
         return 0;
     }
-    if (!find_option(typed, walk->args->command, &option)) return unknown_option(walk, typed);
+    if (!spelling_find_option(typed, walk->args->command, &option)) return unknown_option(walk, typed);
     const struct cli_option_row *row = cli_option(option);
     const char *name = row->long_form ? row->long_form : row->short_form;
     char *value = equals ? equals + 1 : NULL;
     given[option] = row->short_form && str_equal_text(typed, row->short_form) ? row->short_form : name;
     if (row->value == CLI_VALUE_NONE && value) return wrong(walk, name, "takes no value");
     if (row->value != CLI_VALUE_NONE && !value && walk->at < walk->end &&
-        is_value(walk->args->command, option, *walk->at))
+        spelling_is_value(walk->args->command, option, *walk->at))
         value = *walk->at++;
     if (row->value == CLI_VALUE_ONE && !value)
         return wrong(walk, name, "needs a value: %s %s", name, row->word);
@@ -436,29 +405,10 @@ static int take_option(struct walk *walk, char *argument, const char **given) {
 
 // --- positional arguments ---------------------------------------------------------------------------------
 
-// Looks ahead for the command, because -s, -n and -p mean different things to HTTP commands and to messaging
-// commands. The command is the first positional argument or the first option-style alias, such as --create.
-// The lookahead works because those options take a value in both meanings.
-static enum cli_command foresee(char **at, char **end) {
-    enum cli_command command = CLI_course;
-    for (; at < end && strcmp(*at, "--") != 0; at++) {
-        struct str typed = str_of(*at);
-        enum cli_option option;
-        if (typed.len < 2 || typed.ptr[0] != '-') {
-            find_command(typed, false, &command);
-            break;
-        }
-        if (find_command(typed, true, &command)) break;
-        if (!find_option(typed, CLI_course, &option) || cli_option(option)->value == CLI_VALUE_NONE) continue;
-        if (at + 1 < end && is_value(CLI_course, option, at[1])) at++;
-    }
-    return command;
-}
-
 static int take_command(struct walk *walk, const char *word) {
     const char *meant = NULL;
     struct nearest nearest = nearest_to(str_of(word));
-    if (strcmp(word, cli_command(walk->args->command)->name) == 0) {
+    if (strcmp(word, cli_command(walk->args->noun)->name) == 0) {
         walk->named = true;
         return 0;
     }
@@ -482,33 +432,40 @@ static int take_word(struct walk *walk, char *word) {
 
 static int check_count(struct walk *walk) {
     const struct args *args = walk->args;
-    const struct cli_command_row *row = cli_command(args->command);
-    const struct subcommand *sub = args->subcommand;
-    const char *form = sub ? sub->words : row->words;
-    int least = sub ? sub->least : row->least, most = sub ? sub->most : row->most;
-    size_t first = sub ? subcommand_length(sub) : 0, count = args->word_count - first;
-    char name[SUBCOMMAND_NAME_SIZE];
-    subcommand_full_name(args->command, sub, name);
-    if (!sub && most == 0 && cli_accepts(args->command, CLI_OPTION_data)) form = "[--data DIR]";
-    if (most >= 0 && count > (size_t)most) {
-        bool is_safe = first + (size_t)most < walk->safe_words;
-        bool may_need_quotes = !is_safe || (args->command == CLI_room && most > 0);
-        return wrong(walk, is_safe ? args->words[first + (size_t)most] : "the argument after the password",
-                     "unexpected argument; %suse: herald %s%s%s",
+    const struct cli_row *sub = args->subcommand, *row = sub ? sub : cli_command(args->noun);
+    const struct cli_row *other = sub ? subcommand_counterpart(args->noun, sub) : NULL;
+    const char *form = row->words;
+    char name[SUBCOMMAND_NAME_SIZE], instead[120] = "";
+    subcommand_full_name(args->noun, sub, name);
+    if (!sub && row->most == 0 && cli_accepts(args->command, CLI_OPTION_data)) form = "[--data DIR]";
+    if (other && args->word_count > 0)
+        (void)snprintf(instead, sizeof instead, "; to %s: herald %s %s %s", other->does,
+                       cli_command(args->noun)->name, other->name, other->words);
+    if (row->most >= 0 && args->word_count > (size_t)row->most) {
+        bool is_safe = args->words + row->most < walk->words + walk->safe_words;
+        bool may_need_quotes = !is_safe || (args->command == CLI_room && row->most > 0);
+        return wrong(walk, is_safe ? args->words[row->most] : "the argument after the password",
+                     "unexpected argument; %suse: herald %s%s%s%s",
                      may_need_quotes ? "put quotes around a value with spaces; " : "", name,
-                     form[0] ? " " : "", form);
+                     form[0] ? " " : "", form, instead);
     }
-    return count < (size_t)least ? wrong(walk, name, "missing argument; use: herald %s %s", name, form) : 0;
+    if (args->word_count >= (size_t)row->least) return 0;
+    return wrong(walk, name, "missing argument; use: herald %s %s%s", name, form, instead);
 }
 
 // Checks the positional arguments. For register, login and logout, the argument is the user name.
 static int check_words(struct walk *walk) {
     struct args *args = walk->args;
-    const struct cli_command_row *row = cli_command(args->command);
-    args->words = walk->words;
-    args->word_count = walk->word_count;
-    if (!args->subcommand && subcommand_next(args->command, NULL))
-        return subcommand_refuse(args->command, args->words, args->word_count, walk->err);
+    const struct cli_row *row = cli_command(args->command);
+    size_t skipped = args->subcommand ? subcommand_length(args->subcommand) : 0;
+    args->words = walk->words + skipped;
+    args->word_count = walk->word_count - skipped;
+    for (size_t i = 0; i < args->listed_count; i++) {
+        size_t *before = &args->listed[i].words_before;
+        *before = *before > skipped ? *before - skipped : 0;
+    }
+    if (!args->subcommand && subcommand_next(args->noun, NULL))
+        return subcommand_refuse(args->noun, args->words, args->word_count, walk->err);
     if (check_count(walk)) return -1;
     if (args->command == CLI_modify && args->word_count == 2) {
         if (args->login) return wrong(walk, "--login", "is given twice");
@@ -522,9 +479,9 @@ static int check_words(struct walk *walk) {
 
 static int check_options(struct walk *walk, const char *const *given) {
     char name[SUBCOMMAND_NAME_SIZE];
-    subcommand_full_name(walk->args->command, walk->args->subcommand, name);
+    subcommand_full_name(walk->args->noun, walk->args->subcommand, name);
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        if (!given[i] || subcommand_accepts(walk->args->command, walk->args->subcommand, i)) continue;
+        if (!given[i] || subcommand_accepts(walk->args->noun, walk->args->subcommand, i)) continue;
         if (i == CLI_OPTION_password && cli_in_session(walk->args->command))
             return wrong(walk, given[i], "is not available here; use --password");
         if (walk->args->command == CLI_course)
@@ -554,14 +511,19 @@ static int take_question(struct walk *walk) {
     args->help = strcmp(word, "help") == 0;
     args->version = strcmp(word, "version") == 0 && walk->end == walk->at + 1;
     if (!args->help || walk->end == walk->at + 1 || walk->at[1][0] == '-') return 0;
-    if (!find_command(str_of(walk->at[1]), false, &args->command)) return take_command(walk, walk->at[1]);
-    args->subcommand = subcommand_find(args->command, walk->at + 2, (size_t)(walk->end - walk->at) - 2);
+    args->help_options = strcmp(walk->at[1], "options") == 0;
+    if (args->help_options) return 0;
+    if (!spelling_find_command(str_of(walk->at[1]), false, &args->noun))
+        return take_command(walk, walk->at[1]);
+    args->command = args->noun;
+    args->subcommand = subcommand_find(args->noun, walk->at + 2, (size_t)(walk->end - walk->at) - 2);
     return 0;
 }
 
 int args_parse(struct args *args, int argc, char **argv, const char *servers,
                enum default_token (*find_token)(void), struct err *err) {
-    *args = (struct args){.command = foresee(argv + 1, argv + argc)};
+    *args = (struct args){0};
+    args->command = spelling_look_ahead(argv + 1, argv + argc, &args->noun);
     struct walk walk = {.args = args, .err = err, .at = argv + 1, .end = argv + argc, .words = argv + 1};
     const char *given[CLI_OPTION_COUNT] = {0};
     if (take_question(&walk)) return -1;
@@ -574,7 +536,7 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers,
         else if (is_option ? take_option(&walk, argument, given) : take_word(&walk, argument))
             return -1;
     }
-    args->subcommand = subcommand_find(args->command, walk.words, walk.word_count);
+    args->subcommand = subcommand_find(args->noun, walk.words, walk.word_count);
     if (args->help || args->version) return 0;
     const struct args_addresses addresses = {walk.host, walk.port, walk.numport, servers};
     if (check_words(&walk) || check_options(&walk, given) || check_servers(&walk) ||

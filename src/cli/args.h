@@ -33,12 +33,15 @@ enum default_token {
 
 // The string fields point into argv.
 struct args {
-    enum cli_command command;
-    const struct subcommand *subcommand; // NULL if the command has none
+    // The command as it was typed, and the command whose options apply. For `user modify`, they are CLI_user and
+    // CLI_modify (subcommand_resolve).
+    enum cli_command noun, command;
+    const struct cli_row *subcommand; // NULL if the command has none
     bool help, version, save, json, raw, forget, tls, with_key, without_files, yes, with_secrets,
         with_settings, once, both_ways, dry_run, update, disable_missing;
     bool replace_groups, enable_listed, reassign; // import options; each implies `update`
     bool allow_self_registered;
+    bool help_options;  // `herald help options`
     bool discover;      // find the servers on the local network (discover.h)
     bool servers_given; // an option named the servers
     bool named_only;    // the command concerns the named server, so do not fail over to another node
@@ -82,7 +85,7 @@ struct args {
         size_t words_before; // the number of positional arguments that precede it
     } listed[ARGS_LISTED];
     size_t listed_count;
-    char **words; // the positional arguments after the command, including the name of its subcommand
+    char **words; // the positional arguments after the command and its subcommand
     size_t word_count;
 };
 
@@ -105,6 +108,7 @@ bool args_is_anonymous(const struct args *args);
 bool args_is_url(const char *server);
 bool args_is_room_position(const char *text); // Returns true for a message ID or "start". Accepts NULL.
 int args_set_secret(struct args *args, struct str secret); // copies the password; returns -1 if out of memory
+bool args_has_password(const struct args_password *password); // Returns true if any source is set.
 int args_set_password(struct args_password *password, struct str text);
 
 // The values of -rh, -rp, --numport and HERALD_SERVERS. Each may be NULL.
@@ -121,8 +125,3 @@ void args_warn_unused_token(const struct args *args); // for a command that is a
 // `numport` are the values of -rh, -rp and --numport, or NULL. Returns -1 and sets `err` on failure.
 int args_settle_servers(struct args *args, const char *host, const char *port, const char *numport,
                         const char *servers, struct err *err);
-
-#define CLI_COMMAND_RUN(name, run, typed, long_form, short_form, words, least, most, does, more)             \
-    enum exits run(struct args *args);
-CLI_COMMANDS(CLI_COMMAND_RUN)
-#undef CLI_COMMAND_RUN

@@ -1,72 +1,26 @@
-// The tables of cli/commands.h and cli/options.h as rows, and the text of --help.
+// Formats the help from the rows of the commands and options. See help.h.
+#include "cli/help.h"
+
 #include "base/buf.h"
 #include "cli/habits.h"
-#include "cli/options.h"
 #include "cli/subcommands.h"
-#include "lists/columns.h"
+#include "wire/known_settings.h"
 
 #include <string.h>
 
 #define WIDTH          100 // of a line
 #define OPTION_COLUMN  30  // where the description of an option starts
-#define COMMAND_COLUMN 36  // where the summary of a command starts
+#define COMMAND_COLUMN 36  // where the summary of a subcommand starts
+#define NAME_COLUMN    18  // where the summary of a command starts
 #define OWN_MOST       4   // An option of more commands than this is listed after a command's own options.
 
-// Each heading of `herald --help` stands before the first command of its section.
-static const char *const headings[CLI_COMMAND_COUNT] = {
-    [CLI_create] = "Users",
-    [CLI_group] = "Groups and their rooms",
-    [CLI_link] = "Password links and e-mail",
-    [CLI_import] = "Import, export and backup",
-    [CLI_settings] = "Settings",
-    [CLI_admin] = "Admins and admin tokens",
-    [CLI_app] = "Applications and sign-in",
-    [CLI_cluster] = "Cluster and monitoring",
-    [CLI_rooms] = "Messaging",
-};
-
-static const struct cli_command_row commands[CLI_COMMAND_COUNT] = {
-#define COMMAND_ROW(name, run, typed, long_form, short_form, words, least, most, does, more)                 \
-    [CLI_##name] = {(typed), (long_form), (short_form), (words), (least), (most), (does), (more)},
-    CLI_COMMANDS(COMMAND_ROW)
-#undef COMMAND_ROW
-};
-
-static const struct cli_option_row options[CLI_OPTION_COUNT] = {
-#define OPTION_ROW(name, long_form, short_form, word, value, commands, help)                                 \
-    [CLI_OPTION_##name] = {(long_form), (short_form), (word), CLI_VALUE_##value, (help)},
-    CLI_OPTIONS(OPTION_ROW)
-#undef OPTION_ROW
-};
-
-const struct cli_command_row *cli_command(enum cli_command command) {
-    return &commands[command];
-}
-const struct cli_option_row *cli_option(enum cli_option option) {
-    return &options[option];
-}
-
-bool cli_in_http(enum cli_command command) {
-    return CLI_IN_HTTP;
-}
-
-bool cli_in_stream(enum cli_command command) {
-    return CLI_IN_STREAM;
-}
-
-bool cli_in_session(enum cli_command command) {
-    return CLI_IN_SESSION;
-}
-
-bool cli_accepts(enum cli_command command, enum cli_option option) {
-    switch (option) {
-#define OPTION_CASE(name, long_form, short_form, word, value, set, help)                                     \
-    case CLI_OPTION_##name: return (set) & 1u;
-        CLI_OPTIONS(OPTION_CASE)
-#undef OPTION_CASE
-    case CLI_OPTION_COUNT: break;
-    }
-    return false;
+const char *cli_section_title(enum cli_section section) {
+    static const char *const titles[CLI_SECTION_COUNT] = {
+        [CLI_ADMINISTRATION] = "Accounts and administration",
+        [CLI_MESSAGING] = "Messaging",
+        [CLI_SHORT_FORMS] = "Short forms",
+    };
+    return titles[section];
 }
 
 // Appends text and a newline to a line that has `indent` columns. Text that does not fit continues on further
@@ -95,8 +49,8 @@ static void two_columns(struct buf *out, size_t start, size_t column, const char
 }
 
 // Appends a form such as "group mute GROUP LOGIN...".
-static void append_form(struct buf *out, enum cli_command command, const struct subcommand *sub) {
-    const char *words = sub ? sub->words : commands[command].words;
+static void append_form(struct buf *out, enum cli_command command, const struct cli_row *sub) {
+    const char *words = sub ? sub->words : cli_command(command)->words;
     char name[SUBCOMMAND_NAME_SIZE];
     subcommand_full_name(command, sub, name);
     buf_printf(out, "%s%s%s", name, words[0] ? " " : "", words);
@@ -108,84 +62,104 @@ static bool is_common(enum cli_option option) {
     return commands_with > OWN_MOST;
 }
 
-static void help_options(enum cli_command command, const struct subcommand *sub, bool common,
-                         struct buf *out) {
+static void help_options(enum cli_command command, const struct cli_row *sub, bool common, struct buf *out) {
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        const struct cli_option_row *option = &options[i];
+        const struct cli_option_row *option = cli_option(i);
         size_t start = out->len;
-        bool own = sub && subcommand_owns(sub, i);
-        if (!(sub ? subcommand_uses(sub, i) : cli_accepts(command, i)) || (!own && is_common(i)) != common)
-            continue;
-        // The description of a subcommand's option may start with "SUBCOMMAND: ", which is redundant here.
-        const char *colon = own ? strstr(option->help, ": ") : NULL;
+        bool own = sub && subcommand_owns(command, sub, i);
+        if (!subcommand_uses(command, sub, i) || (!own && is_common(i)) != common) continue;
         buf_printf(out, "  %s", option->short_form ? option->short_form : "    ");
         if (option->long_form) buf_printf(out, "%s%s", option->short_form ? ", " : "", option->long_form);
         if (option->word) buf_printf(out, " %s", option->word);
-        two_columns(out, start, OPTION_COLUMN, colon ? colon + 2 : option->help);
+        two_columns(out, start, OPTION_COLUMN, option->help);
     }
 }
 
-// Appends a line for the command, or for each of its subcommands.
-static void help_lines(enum cli_command command, struct buf *out) {
-    const struct subcommand *sub = subcommand_next(command, NULL);
-    do {
+static void help_subcommands(enum cli_command command, struct buf *out) {
+    for (const struct cli_row *sub = NULL; (sub = subcommand_next(command, sub));) {
         size_t start = out->len;
         buf_append_text(out, "  ");
         append_form(out, command, sub);
-        two_columns(out, start, COMMAND_COLUMN, sub ? sub->does : commands[command].does);
-    } while (sub && (sub = subcommand_next(command, sub)));
+        two_columns(out, start, COMMAND_COLUMN, sub->does);
+    }
+    buf_printf(out, "\nFor details, run herald help %s SUBCOMMAND.\n", cli_command(command)->name);
 }
 
-static void help_all(struct buf *out) {
-    buf_append_text(out, "herald is the command-line client for Herald,\n"
-                         "a server for user accounts, single sign-on and messaging.\n\n"
-                         "use: herald COMMAND [OPTION...]\n"
-                         "     herald [-u USER [-s PASSWORD]] [-rh HOST] [-rp PORT]\n");
-    for (unsigned i = 0; i < CLI_course; i++) {
-        if (headings[i]) buf_printf(out, "\n%s:\n", headings[i]);
-        help_lines(i, out);
-    }
-    buf_printf(out, "\nWithout a command:\n%s\n\nOptions:\n", commands[CLI_course].more);
-    help_options(CLI_course, NULL, true, out);
-    help_options(CLI_course, NULL, false, out);
+void cli_help_overview(struct buf *out) {
     buf_append_text(
-        out, "For the options of a command, run herald help COMMAND [SUBCOMMAND].\n\n"
-             "Servers: --server, then HERALD_SERVERS (comma-separated), then 127.0.0.1, with port 3781 for\n"
-             "accounts and settings and port 3780 for messaging. A URL works for every command.\n"
-             "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, "
-             "4 outcome unknown.\n");
+        out,
+        "herald is the command-line client for Herald, a server for accounts, single sign-on and messaging.\n"
+        "use: herald COMMAND [SUBCOMMAND] [OPTION...]\n");
+    for (enum cli_section section = CLI_ADMINISTRATION; section < CLI_SECTION_COUNT; section++) {
+        buf_printf(out, "\n%s:\n", cli_section_title(section));
+        for (unsigned i = 0; i < CLI_course; i++) {
+            const struct cli_row *row = cli_command(i);
+            if (row->section != section) continue;
+            bool same = cli_is_user_subcommand(i);
+            buf_printf(out, "  %-*s%s%s\n", NAME_COLUMN - 2, row->name, same ? "the same as user " : "",
+                       same ? row->name : row->does);
+        }
+    }
+    buf_append_text(
+        out,
+        "\nherald help COMMAND [SUBCOMMAND] shows the subcommands and options, as in: herald help user add\n"
+        "herald help options explains --server, --password, -s and the exit status.\n");
 }
 
-void cli_help(enum cli_command command, const struct subcommand *subcommand, struct buf *out) {
-    const struct cli_command_row *row = &commands[command];
-    const char *more = subcommand ? subcommand->more : row->more;
-    if (command == CLI_course) {
-        help_all(out);
-        return;
-    }
-    char name[SUBCOMMAND_NAME_SIZE];
-    subcommand_full_name(command, subcommand, name);
-    buf_printf(out, "herald %s: %s.\n\nuse: herald ", name, subcommand ? subcommand->does : row->does);
-    append_form(out, command, subcommand);
+static void help_common_options(struct buf *out) {
+    buf_append_text(
+        out,
+        "Servers: --server, then HERALD_SERVERS (comma-separated), then 127.0.0.1, with port 3781 for\n"
+        "accounts and settings and port 3780 for messaging. A URL works for every command.\n"
+        "Credentials: --user LOGIN and --password, or a token in HERALD_TOKEN or --token-file.\n"
+        "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, 4 outcome unknown.\n\n"
+        "Prefer --server and --password to -s, which has two meanings. It is the password for chat, post,\n"
+        "follow, register and login, and without a command. Elsewhere it is the server.\n\n"
+        "Without a command:\n"
+        "use: herald [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n\n");
+}
+
+static void help_usage(enum cli_command command, const struct cli_row *sub, struct buf *out) {
+    const struct cli_row *row = sub ? sub : cli_command(command);
+    char name[SUBCOMMAND_NAME_SIZE], synonym[SUBCOMMAND_NAME_SIZE];
+    subcommand_full_name(command, sub, name);
+    buf_printf(out, "herald %s: %s.\n\nuse: herald ", name, row->does);
+    append_form(out, command, sub);
     buf_append_text(out, " [OPTION...]\n");
-    if (row->long_form)
+    if (sub && subcommand_synonym(command, sub, synonym))
+        buf_printf(out, "     herald %s %s %s [OPTION...]\n", cli_command(command)->name, synonym,
+                   row->words);
+    if (cli_is_user_subcommand(command))
+        buf_printf(out, "     herald user %s %s [OPTION...]\n", row->name, row->words);
+    if (!sub && row->long_form)
         buf_printf(out, "     herald %s %s [OPTION...]\n     herald %s %s [OPTION...]\n", row->long_form,
                    row->words, row->short_form, row->words);
     buf_append_text(out, "\n");
-    if (!subcommand && subcommand_next(command, NULL)) {
-        help_lines(command, out);
-        buf_printf(out, "\nFor details, run herald help %s SUBCOMMAND.\n", row->name);
-    }
-    if (more[0]) {
-        append_wrapped(out, 0, more);
+}
+
+void cli_help(enum cli_command command, const struct cli_row *subcommand, struct buf *out) {
+    const struct cli_row *row = subcommand ? subcommand : cli_command(command);
+    if (command == CLI_course)
+        help_common_options(out);
+    else
+        help_usage(command, subcommand, out);
+    if (row->subcommands) help_subcommands(command, out);
+    if (row->more) {
+        append_wrapped(out, 0, row->more);
         buf_append_text(out, "\n");
     }
     help_options(command, subcommand, false, out);
     help_options(command, subcommand, true, out);
-    if (command == CLI_import) {
-        buf_append_text(
-            out, "\nColumns and JSON fields are recognized by these names, ignoring case and whitespace:\n");
-        columns_help(out);
+    if (row->appendix) row->appendix(out);
+}
+
+void cli_help_settings(struct buf *out) {
+    const struct known_setting *setting;
+    buf_append_text(out, "\nHerald reads these settings. The defaults of a new server are in parentheses.\n");
+    for (size_t i = 0; (setting = known_setting_at(i)) != NULL; i++) {
+        buf_printf(out, "  %-*s%s (%s)\n", OPTION_COLUMN - 2, setting->key, setting->controls,
+                   setting->fallback[0] ? setting->fallback : "none");
+        two_columns(out, out->len, OPTION_COLUMN + 2, setting->values);
     }
 }
 

@@ -1,5 +1,6 @@
 // herald: the command line read, one command run, its outcome the exit status.
 #include "cli/args.h"
+#include "cli/help.h"
 #include "cli/live/locate.h"
 #include "cli/local/access_token.h"
 #include "cli/manage/discover.h"
@@ -9,13 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static enum exits (*const commands[CLI_COMMAND_COUNT])(struct args *) = {
-#define COMMAND_RUN(name, run, typed, long_form, short_form, words, least, most, does, more)                 \
-    [CLI_##name] = (run),
-    CLI_COMMANDS(COMMAND_RUN)
-#undef COMMAND_RUN
-};
-
 static enum exits print(struct buf *text, int status) {
     if (!status) status = say_raw(STDOUT_FILENO, buf_str(text));
     buf_free(text);
@@ -24,15 +18,25 @@ static enum exits print(struct buf *text, int status) {
     return EXIT_REFUSED;
 }
 
+static enum exits dispatch(struct args *args) {
+    const struct cli_row *noun = cli_command(args->noun), *row = args->subcommand ? args->subcommand : noun;
+    if (row->check && !row->check(args)) return EXIT_USAGE;
+    if (row->one_node) args->named_only = true;
+    return row->run ? row->run(args) : noun->run(args);
+}
+
 static enum exits run(struct args *args) {
     struct buf text = {0};
     if (args->help) {
-        cli_help(args->command, args->subcommand, &text);
+        if (args->noun == CLI_course && !args->help_options)
+            cli_help_overview(&text);
+        else
+            cli_help(args->noun, args->subcommand, &text);
         return print(&text, 0);
     }
     if (args->version) return print(&text, buf_append_text(&text, "herald " HERALD_VERSION "\n"));
     enum exits outcome = args->discover ? discover_servers(args) : locate_streams(args);
-    return outcome == EXIT_DONE ? commands[args->command](args) : outcome;
+    return outcome == EXIT_DONE ? dispatch(args) : outcome;
 }
 
 int main(int argc, char **argv) {

@@ -35,7 +35,8 @@
       "omit the value to be prompted; - reads a line of standard input")                                     \
     X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                 \
       "read the password from FILE, which must have mode 0600")                                              \
-    X(secret, "--secret", "-s", "[PASSWORD]", MAYBE, CLI_IN_SESSION, "the same as --password")               \
+    X(secret, "--secret", "-s", "[PASSWORD]", MAYBE, CLI_IN_SESSION,                                         \
+      "the same as --password; -s is not the server here")                                                   \
     X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_PASSWORD, "the same as --password")         \
     X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                     \
       "the same as --password-file")                                                                         \
@@ -43,25 +44,22 @@
       "code from an authenticator app, or a recovery code; as with --password")                              \
     X(login, "--login", NULL, "NEW", ONE, CLI_IN(modify), "the new login")                                   \
     X(name, "--name", NULL, "NAME", ONE, CLI_IN(modify), "the new full name")                                \
-    X(first_name, "--first-name", NULL, "NAME", ONE, CLI_IN(create) | CLI_IN(modify),                        \
-      "the first name; '' for none")                                                                         \
-    X(last_name, "--last-name", NULL, "NAME", ONE, CLI_IN(create) | CLI_IN(modify),                          \
-      "the last name; '' for none")                                                                          \
-    X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN(modify), "the new e-mail address; '' for none")         \
-    X(email_verified, "--email-verified", NULL, "yes|no", ONE, CLI_IN(modify) | CLI_IN(import),              \
+    X(first_name, "--first-name", NULL, "NAME", ONE, CLI_IN_EDITING, "the first name; '' for none")          \
+    X(last_name, "--last-name", NULL, "NAME", ONE, CLI_IN_EDITING, "the last name; '' for none")             \
+    X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN_EDITING, "the e-mail address; '' for none")             \
+    X(email_verified, "--email-verified", NULL, "yes|no", ONE, CLI_IN_EDITING | CLI_IN(import),              \
       "whether the e-mail address is known to be the user's")                                                \
     X(disabled, "--disabled", NULL, "yes|no", ONE, CLI_IN(modify), "disable or enable the account")          \
     X(is_admin, "--admin", NULL, "yes|no", ONE, CLI_IN(modify), "grant or revoke the admin role")            \
-    X(new_password, "--new-password", NULL, "[PASSWORD]", MAYBE, CLI_IN(modify),                             \
+    X(new_password, "--new-password", NULL, "[PASSWORD]", MAYBE, CLI_IN(user) | CLI_IN(modify),              \
       "the new password; omit the value or use -, as with --password")                                       \
-    X(new_password_file, "--new-password-file", NULL, "FILE", ONE, CLI_IN(modify),                           \
+    X(new_password_file, "--new-password-file", NULL, "FILE", ONE, CLI_IN(user) | CLI_IN(modify),            \
       "read the new password from FILE, which must have mode 0600")                                          \
     X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN(post) | CLI_IN(follow),            \
       "read an admin or access token from FILE, which must have mode 0600")                                  \
     X(data, "--data", NULL, "DIR", ONE, CLI_IN(admin) | CLI_IN_OFFLINE | CLI_IN(app) | CLI_IN(status),       \
       "the server's data directory")                                                                         \
-    X(node_data, "--data", NULL, "DIR", ONE, CLI_IN(cluster),                                                \
-      "token, recover, conflicts: the node's data directory")                                                \
+    X(node_data, "--data", NULL, "DIR", ONE, CLI_IN(cluster), "the node's data directory")                   \
     X(yes, "--yes", NULL, NULL, NONE, CLI_IN_CONFIRMING, "proceed without asking for confirmation")          \
     X(save, "--save", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(course),                   \
       "save the password in ~/.config/herald/secrets")                                                       \
@@ -86,9 +84,9 @@
       "print one JSON object per line")                                                                      \
     CLI_LIST_OPTIONS(X)                                                                                      \
     X(file, "--file", NULL, "FILE", ONE, CLI_IN(post), "post the JSON message in FILE")                      \
-    X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "set: read the value from FILE")            \
+    X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "read the value from FILE")                 \
     X(expect, "--expect", NULL, "VERSION", ONE, CLI_IN(settings),                                            \
-      "set, delete: require this version; 0 means the key must not exist")                                   \
+      "require this version; 0 means the key must not exist")                                                \
     X(raw, "--raw", NULL, NULL, NONE, CLI_IN(post),                                                          \
       "accept only JSON objects; stop at the first other line")                                              \
     X(to, "--to", NULL, "GROUP", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat),                          \
@@ -105,13 +103,12 @@
     /* args.listed collects the options from `redirect` to `ttl`. */                                         \
     CLI_APP_OPTIONS(X)                                                                                       \
     X(scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(admin),                                                   \
-      "token add: allow only backup, metrics or act-as; repeat it or use commas")                            \
-    X(act_for, "--act-for", NULL, "GROUP", ONE, CLI_IN(admin),                                               \
-      "token add: may act for the members of GROUP")                                                         \
+      "allow only backup, metrics or act-as; repeat it or use commas")                                       \
+    X(act_for, "--act-for", NULL, "GROUP", ONE, CLI_IN(admin), "may act for the members of GROUP")           \
     X(act_for_everyone, "--act-for-everyone", NULL, NULL, NONE, CLI_IN(admin),                               \
-      "token add: may act for all users except admins")                                                      \
+      "may act for all users except admins")                                                                 \
     X(short_password, "--short", NULL, NULL, NONE, CLI_IN(credential),                                       \
-      "add: 16 characters that are easy to type, such as on a television")                                   \
+      "16 characters that are easy to type, such as on a television")                                        \
     X(whole, "--whole", NULL, NULL, NONE, CLI_IN(post), "post all of standard input as one message")         \
     X(ids, "--ids", NULL, NULL, NONE, CLI_IN(follow), "also print the ID of each message")                   \
     X(all_rooms, "--all-rooms", NULL, NULL, NONE, CLI_IN(follow),                                            \
@@ -121,7 +118,7 @@
     X(as, "--as", NULL, "LOGIN", ONE, CLI_IN(post),                                                          \
       "post for this user, with an admin token that has --act-for")                                          \
     X(attach, "--attach", NULL, "PATH", ONE, CLI_IN(post), "attach this file; repeat it for up to 20 files") \
-    X(force, "--force", NULL, NULL, NONE, CLI_IN(file), "get: replace PATH if it exists")                    \
+    X(force, "--force", NULL, NULL, NONE, CLI_IN(file), "replace PATH if it exists")                         \
     X(avatar, "--avatar", NULL, "PATH", ONE, CLI_IN(modify), "a picture of at most 64 KiB; '' for none")     \
     X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
       "only messages that contain all of these words")                                                       \
@@ -132,25 +129,23 @@
     X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from your read marker")          \
     X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
       "move your read marker to the last printed message")                                                   \
-    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message), "purge: the author's login or UUID")                  \
-    X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "create: only members can see the room")    \
-    X(online, "--online", NULL, NULL, NONE, CLI_IN(group), "list GROUP: only the members who are online")    \
+    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message), "the author's login or UUID")                         \
+    X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "only members can see the room")            \
+    X(online, "--online", NULL, NULL, NONE, CLI_IN(group), "only the members who are online")                \
     X(keep_history, "--history", NULL, "yes|no", ONE, CLI_IN(group),                                         \
-      "options: store messages, or only deliver them live")                                                  \
+      "store messages, or only deliver them live")                                                           \
     X(past, "--past", NULL, "joined|all", ONE, CLI_IN(group),                                                \
-      "options: whether members see messages from before they joined")                                       \
+      "whether members see messages from before they joined")                                                \
     X(max_age, "--max-age", NULL, "TIME", ONE, CLI_IN(group),                                                \
-      "options: delete messages after TIME, such as 90d, or default")                                        \
+      "delete messages after TIME, such as 90d, or default")                                                 \
     X(mail, "--mail", NULL, NULL, NONE, CLI_IN(link), "send the link to the user's e-mail address")          \
-    X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail),                                                    \
-      "invite: skip members who have a valid invitation")                                                    \
-    X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook),                                                \
-      "add: a group, @general, or @NAME for a user room")                                                    \
+    X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail), "skip members who have a valid invitation")        \
+    X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook), "a group, @general, or @NAME for a user room") \
     X(webhook_as, "--as", NULL, "LOGIN", ONE, CLI_IN(webhook),                                               \
-      "add: post as this bot, which is created if necessary")                                                \
-    X(webhook_url, "--url", NULL, "URL", ONE, CLI_IN(webhook), "add: send events to this URL")               \
+      "post as this bot, which is created if necessary")                                                     \
+    X(webhook_url, "--url", NULL, "URL", ONE, CLI_IN(webhook), "send events to this URL")                    \
     X(webhook_accounts, "--accounts", NULL, NULL, NONE, CLI_IN(webhook),                                     \
-      "add: send account events instead of a room's messages")                                               \
+      "send account events instead of a room's messages")                                                    \
     X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")

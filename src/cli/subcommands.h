@@ -1,5 +1,4 @@
-// The subcommands of `herald`, such as `group mute`. The table in subcommands.c drives their argument checks,
-// their help and their shell completions.
+// Lookups among the subcommands of a command, such as `group mute`. Their rows are described in cli/commands.h.
 #pragma once
 
 #include "base/err.h"
@@ -15,33 +14,32 @@
     "admin "                                                                                                 \
     "open Groups > User rooms"
 
-struct subcommand {
-    enum cli_command command;
-    const char *name;  // one or two words, such as "mute" or "token add"
-    const char *words; // its arguments, as the help shows them
-    int least, most;   // the number of arguments; -1 means any number
-    // Its own options, separated by spaces. An option that no subcommand lists belongs to all of them.
-    const char *options;
-    const char *does, *more; // the summary, and the rest of its help
-};
-
 // Returns the command's first subcommand if `previous` is NULL, otherwise the next one, and NULL at the end.
-const struct subcommand *subcommand_next(enum cli_command command, const struct subcommand *previous);
-// Returns the subcommand whose name the positional arguments start with, or NULL.
-const struct subcommand *subcommand_find(enum cli_command command, char *const *words, size_t count);
-size_t subcommand_length(const struct subcommand *subcommand); // the number of words in its name
-bool subcommand_is(const struct subcommand *subcommand, const char *name);
+const struct cli_row *subcommand_next(enum cli_command command, const struct cli_row *previous);
+// Returns the subcommand whose name or synonym the positional arguments start with, or NULL.
+const struct cli_row *subcommand_find(enum cli_command command, char *const *words, size_t count);
+size_t subcommand_length(const struct cli_row *subcommand); // the number of words in its name
+bool subcommand_is(const struct cli_row *subcommand, const char *name);
 // Writes a name such as "group mute". If `subcommand` is NULL, writes the command's name.
-void subcommand_full_name(enum cli_command command, const struct subcommand *subcommand,
+void subcommand_full_name(enum cli_command command, const struct cli_row *subcommand,
                           char name[SUBCOMMAND_NAME_SIZE]);
 
+// "add" and "create" are synonyms, and so are "delete" and "remove", unless the command has both. Returns true
+// and writes the subcommand's second name, such as "token create", if it has one.
+bool subcommand_synonym(enum cli_command command, const struct cli_row *subcommand,
+                        char name[SUBCOMMAND_NAME_SIZE]);
+// If the command has both verbs of such a pair, returns the subcommand with the other verb. Otherwise returns NULL.
+const struct cli_row *subcommand_counterpart(enum cli_command command, const struct cli_row *subcommand);
+
+// Returns the command whose options apply. That is CLI_modify for `user modify`, which is also a command of its
+// own, and usually `command`. `subcommand` may be NULL.
+enum cli_command subcommand_resolve(enum cli_command command, const struct cli_row *subcommand);
 // Returns true if the option is in the subcommand's `options`.
-bool subcommand_owns(const struct subcommand *subcommand, enum cli_option option);
-// Returns true if the option applies to the subcommand.
-bool subcommand_uses(const struct subcommand *subcommand, enum cli_option option);
+bool subcommand_owns(enum cli_command command, const struct cli_row *subcommand, enum cli_option option);
+// Returns true if the option applies to the subcommand. With NULL, it must apply to the whole command.
+bool subcommand_uses(enum cli_command command, const struct cli_row *subcommand, enum cli_option option);
 // Returns true if the parser lets the option pass. `subcommand` may be NULL.
-bool subcommand_accepts(enum cli_command command, const struct subcommand *subcommand,
-                        enum cli_option option);
+bool subcommand_accepts(enum cli_command command, const struct cli_row *subcommand, enum cli_option option);
 
 // Explains why subcommand_find found nothing, and returns -1. The error never quotes an unknown word, which
 // may be part of a password.

@@ -30,7 +30,7 @@ const struct openapi_parameter core_parameters[] = {
     {"encoding", "query", "{type: string}",
      "The encoding of the file if it is neither UTF-8 nor UTF-16, such as `windows-1252`."},
     {"update", "query", "{type: boolean, default: false}",
-     "Update the full name, e-mail address, status and groups of existing users, like `herald import "
+     "Update the full name, e-mail address, status and groups of existing users, like `herald user import "
      "--update`."},
     {"replace_groups", "query", "{type: boolean, default: false}",
      "Like `update`, and listed users leave every group that is not on their line."},

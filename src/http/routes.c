@@ -68,7 +68,7 @@ static const struct route routes[] = {
          "preview codes after",
      .operation = "importPeople", .tag = "identities", .summary = "Import users from a file",
      .about =
-         "Creates users and their groups from a file in any format that `herald import` reads. Existing "
+         "Creates users and their groups from a file in any format that `herald user import` reads. Existing "
          "users are added to the groups that the file lists, and change further only with `update`. Each "
          "request works for about a second. Send the same file again with `after` until `next` is null.",
      .body = "Value", .gives = "200 Import"},

@@ -134,7 +134,7 @@ bool list_record_drop_attributes(struct list_record *record);
     "the first and last name are not updated, because you may not change this account; import as an "        \
     "admin user"
 #define LIST_EMAIL_DROPPED                                                                                   \
-    "the e-mail address is invalid and is left out; set a valid one with herald modify LOGIN --email"
+    "the e-mail address is invalid and is left out; set a valid one with herald user modify LOGIN --email"
 #define LIST_LOCKED "the password hash is locked, so the user is imported as disabled"
 #define LIST_DIGEST                                                                                          \
     "the password looks like a hash (MD5, SHA, DES) but is imported as plain text; use --columns password= " \

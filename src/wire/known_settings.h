@@ -27,6 +27,7 @@ struct known_setting {
     uint64_t least, most; // bytes or milliseconds
     const char *values;   // the valid values, for error messages and the manual
     const char *fallback; // the default in a new database; empty if there is none
+    const char *controls; // the summary in `herald help settings`
 };
 
 // Returns NULL past the last row.

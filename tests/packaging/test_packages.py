@@ -94,7 +94,12 @@ COMPLETE = {"bash": BASH, "fish": 'source {0}; complete -C "herald {1}"'}
 
 TYPED = [("rev", "reverse-lookup"), ("create --pass", "--password-file"), ("settings w", "watch"),
          ("export --format c", "csv"), ("follow --cou", "--count"), ("app rot", "rotate-key"),
-         ("credential rec", "recovery-codes"), ("admin token rev", "revoke")]
+         ("credential rec", "recovery-codes"), ("admin token rev", "revoke"), ("user sh", "show"),
+         ("user add bob --email-v", "--email-verified"), ("user import --dry", "--dry-run")]
+# Only bash and zsh follow each word. Each line has one match, because the options of other subcommands are left out.
+EXACT = [("app claim r", "remove"), ("--user admin group ren", "rename"),
+         ("user create bob --la", "--last-name"), ("user link bob --m", "--mail"), ("help user mo", "modify"),
+         ("group list --h", "--help"), ("admin private of", "off")]
 
 
 @pytest.mark.parametrize("typed, found", TYPED)
@@ -105,10 +110,15 @@ def test_a_shell_completes(plain, tmp_path, name, typed, found):
     assert found in [line.split("\t")[0] for line in said.splitlines()], said
 
 
+@pytest.mark.parametrize("typed, found", EXACT)
+def test_bash_offers_only_what_the_subcommand_accepts(plain, typed, found):
+    assert shell("bash", "-c", BASH.format(plain / "packaging" / "herald", typed)).split() == [found]
+
+
 ZSH = "PS1= fpath=({0} $fpath); autoload -Uz compinit && compinit -D -u; echo re''ady"
 
 
-@pytest.mark.parametrize("typed, found", TYPED)
+@pytest.mark.parametrize("typed, found", TYPED + EXACT)
 def test_zsh_completes(plain, tmp_path, typed, found):
     """It does so at a terminal alone."""
     ours, theirs = pty.openpty()

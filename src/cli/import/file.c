@@ -2,6 +2,7 @@
 #include "cli/import/work.h"
 
 #include "base/clock.h"
+#include "cli/manage/user.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -120,7 +121,8 @@ static enum exits identify(struct api *api) {
     if (!api_authorization(api)) api_warn_plain(api); // the file may hold passwords
     enum exits outcome = api_find_admin(api, user);
     if (outcome != EXIT_DONE || api->is_admin || !user) return outcome;
-    say("%s is not an admin, so nothing was imported; an admin can grant the role: herald modify %s --admin "
+    say("%s is not an admin, so nothing was imported; an admin can grant the role: herald user modify %s "
+        "--admin "
         "yes",
         user, user);
     return EXIT_REFUSED;

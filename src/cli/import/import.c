@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/uuid.h"
 #include "cli/import/work.h"
+#include "cli/output.h"
 #include "cli/signals.h"
 
 #include <inttypes.h>
@@ -325,7 +326,7 @@ static void read_one(struct import *import) {
 static void advance(struct import *import) {
     while (import->first < import->next && work_slot(import, import->first)->done) {
         struct slot *slot = work_slot(import, import->first++);
-        if (slot->told.len > 0) (void)api_print(&slot->told, 0);
+        if (slot->told.len > 0) (void)output_line(&slot->told, 0);
         if (work_created(slot)) handout_add(&import->handout, slot);
         import->mark.offset = slot->mark.offset;
         import->mark.lines = slot->mark.lines;

@@ -101,7 +101,7 @@ bool handout_open(struct handout *handout, const char *path, bool goes_on) {
 void handout_add(struct handout *handout, const struct slot *slot) {
     if (handout->fd < 0 || !slot->password[0]) return;
     if (add_row(handout, buf_str(&slot->record.login), buf_str(&slot->record.name), str_of(slot->password)))
-        say("out of memory: the generated password of %.*s was not saved; reset it with herald link",
+        say("out of memory: the generated password of %.*s was not saved; reset it with herald user link",
             (int)slot->record.login.len, slot->record.login.data);
     handout->count++;
 }

@@ -49,7 +49,7 @@ void reassign_ask(struct import *import, struct slot *slot, unsigned delay_ms) {
     buf_truncate(&slot->change, 0);
     if (slot->reassignment.number > LINE_FORMER_MOST ||
         line_former_login(&slot->record, slot->reassignment.number, &former) != 0)
-        refuse(import, slot, "the old account cannot be renamed; use herald modify LOGIN --login");
+        refuse(import, slot, "the old account cannot be renamed; use herald user modify LOGIN --login");
     else if (step == REASSIGNS_FINDS || step == REASSIGNS_NAMES)
         work_ask(import, slot, "GET", "/v1/identities?login=", str_of(former.name), delay_ms);
     else if (step == REASSIGNS_RELEASES)

@@ -2,6 +2,7 @@
 #include "cli/import/work.h"
 
 #include "base/clock.h"
+#include "cli/output.h"
 
 #include <inttypes.h>
 
@@ -61,9 +62,7 @@ static bool print_counts(struct import *import, const struct import_mark *all) {
             add_count(&line, "refused ", all->refused, true) ||
             buf_printf(&line, "; %.1f s, ", (double)ms / 1000) || progress_number(&line, rate) ||
             buf_append_text(&line, "/s");
-    bool shown = api_print(&line, status);
-    buf_free(&line);
-    return shown;
+    return output_line(&line, status) == EXIT_DONE;
 }
 
 void noted_add(struct noted *noted, struct str login, struct str group) {
@@ -110,7 +109,7 @@ enum exits work_report(struct import *import) {
     if (!import->api.args->passwords)
         say_doubt(&import->reader.no_password,
                   "the password is a placeholder (x, *, !, NULL, ********), so no password was set; set one "
-                  "with herald modify LOGIN --new-password, or generate passwords for new accounts with "
+                  "with herald user modify LOGIN --new-password, or generate passwords for new accounts with "
                   "import --passwords");
     say_doubt(&import->reader.blank_password,
               "the password starts or ends with whitespace, which is kept as part of the password");

@@ -175,9 +175,9 @@ static void take_difference(struct import *import, const struct value *identity,
         return;
     }
     if (new_owner && value_is_true(value_member(identity, "admin"))) {
-        say_rename(
-            import, identity, slot,
-            "refused, because an import never gives an admin's account to another person; use herald modify");
+        say_rename(import, identity, slot,
+                   "refused, because an import never gives an admin's account to another person; use herald "
+                   "user modify");
         work_finish(import, slot, REFUSED);
         return;
     }
@@ -193,7 +193,7 @@ static void take_difference(struct import *import, const struct value *identity,
         say_rename(import, identity, slot,
                    slot->record.has_password || slot->password[0]
                        ? "new owner with a new account"
-                       : "new owner with a new account; use herald link to let the user set a password");
+                       : "new owner with a new account; use herald user link to let the user set a password");
         tell(import, slot, "change  ", buf_str(&slot->change));
         reassign_begin(import, identity, slot);
         return;

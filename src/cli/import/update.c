@@ -3,6 +3,7 @@
 #include "cli/import/work.h"
 
 #include "cli/manage/pages.h"
+#include "cli/output.h"
 #include "render/plain.h"
 #include "wire/change.h"
 
@@ -150,10 +151,8 @@ static int add_moves(void *context, struct buf *out, const struct value *identit
 
 static bool print_move(const char *what, struct str login, struct str group) {
     struct buf line = {0};
-    bool shown = api_print(&line, buf_append_text(&line, what) || plain_append(&line, login) ||
-                                      plain_append_after(&line, "  ", group));
-    buf_free(&line);
-    return shown;
+    return output_line(&line, buf_append_text(&line, what) || plain_append(&line, login) ||
+                                  plain_append_after(&line, "  ", group)) == EXIT_DONE;
 }
 
 static enum exits tell_moves(const struct moves *moves) {

@@ -40,7 +40,7 @@ static bool check_options(const struct args *args) {
     else if (reads_input || args->file != NULL || args->raw || args_listed(args, CLI_OPTION_whole) != NULL)
         say("--attach: takes the message's text only as arguments, and not from --file or standard input");
     else if (args_listed(args, CLI_OPTION_as) != NULL)
-        say("--attach: cannot be combined with --as; use an access token from herald token LOGIN");
+        say("--attach: cannot be combined with --as; use an access token from herald user token LOGIN");
     else if (args_listed(args, CLI_OPTION_key) != NULL)
         say("--attach: cannot be combined with --key, because each run uploads new files");
     else

@@ -491,13 +491,42 @@ static enum exits refuse_token(const char *command) {
     return EXIT_USAGE;
 }
 
-enum exits chat_run(struct args *args) {
+static enum exits chat_run(struct args *args) {
     return args->with_token ? refuse_token("chat") : start(args, false);
 }
 
-enum exits chat_course(struct args *args) {
+const struct cli_row chat_command = {
+    .name = "chat",
+    .words = "",
+    .does = "read and post messages interactively",
+    .section = CLI_MESSAGING,
+    .run = chat_run,
+    .more = "Needs a terminal. Type /help to list the chat commands. Exit with /quit, Ctrl-D or Ctrl-C.",
+    .manual = "`/undo` deletes the last message that USER posted at this server, including a message sent "
+              "with `post`. Use --since 1h to load earlier messages first. Clients that received the message "
+              "are notified of the deletion, and the message is no longer delivered. In a room, `/edit TEXT` "
+              "replaces the user's last message.\n\n"
+              "A room opens with its latest 50 messages, unless --since or a saved cursor chooses the start. "
+              "`/rooms` lists the user's rooms with their unread counts. Messages that are shown count as "
+              "read, unless earlier unread messages were not shown. The chat then prints their number and "
+              "the command that shows them. All of this needs the address of the HTTP API, as described "
+              "under --to. `/to GROUP`, `/with LOGIN` and `/public` change to another room, a direct "
+              "conversation or the public stream. After such a change, --cursor-file is no longer updated.",
+};
+
+static enum exits chat_course(struct args *args) {
     if (args->with_token) return refuse_token("herald without a command");
     args_warn_unused_token(args);
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || args->json) return follow_course(args);
     return start(args, enter_registers(args));
 }
+
+const struct cli_row course_command = {
+    .name = "",
+    .words = "",
+    .does = "",
+    .run = chat_course,
+    .more =
+        "On a terminal, herald runs chat. Otherwise it posts standard input and prints incoming messages.\n"
+        "If the user has no given or saved password, the user is registered first.",
+};

@@ -112,7 +112,7 @@ static void say_perhaps(const struct args *args) {
     if (args->made_secret) say("if so, the password is %s", args->secret.data);
 }
 
-enum exits enter_register(struct args *args) {
+static enum exits enter_register(struct args *args) {
     struct live_call call;
     struct herald_event event;
     enum exits outcome;
@@ -130,7 +130,18 @@ enum exits enter_register(struct args *args) {
     return outcome;
 }
 
-enum exits enter_login(struct args *args) {
+const struct cli_row register_command = {
+    .name = "register",
+    .words = "[USER]",
+    .most = 1,
+    .does = "create an account over the message stream",
+    .section = CLI_MESSAGING,
+    .run = enter_register,
+    .more =
+        "If you give no password, one is generated and printed once. --save stores it for later commands.",
+};
+
+static enum exits enter_login(struct args *args) {
     struct live_call call;
     struct herald_event event;
     enum exits outcome;
@@ -145,7 +156,19 @@ enum exits enter_login(struct args *args) {
     return outcome;
 }
 
-enum exits enter_logout(struct args *args) {
+const struct cli_row login_command = {
+    .name = "login",
+    .words = "[USER]",
+    .most = 1,
+    .does = "check that a user can log in",
+    .section = CLI_MESSAGING,
+    .run = enter_login,
+    .more = "Logs in, prints the user and the server, and logs out. The default user is anonymous.\n"
+            "You do not need to run this first: every other command logs in by itself.",
+    .manual = "Other commands need `-u` even after --save.",
+};
+
+static enum exits enter_logout(struct args *args) {
     struct err err = {0};
     struct buf line = {0};
     if (args_is_anonymous(args)) {
@@ -166,3 +189,13 @@ enum exits enter_logout(struct args *args) {
             args->servers[0]);
     return EXIT_REFUSED;
 }
+
+const struct cli_row logout_command = {
+    .name = "logout",
+    .words = "[USER]",
+    .most = 1,
+    .does = "forget a saved password",
+    .section = CLI_MESSAGING,
+    .run = enter_logout,
+    .more = "No connection stays open between commands, so this command does not contact a server.",
+};

@@ -2,6 +2,7 @@
 #include "base/size_text.h"
 #include "cli/confirm.h"
 #include "cli/live/room_messages.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/file_get.h"
 #include "cli/manage/file_transfer.h"
 #include "cli/manage/pages.h"
@@ -9,13 +10,12 @@
 #include "render/plain.h"
 
 #include <inttypes.h>
-#include <unistd.h>
 
 #define USAGE_PATH "/v1/file-usage"
 
 static enum exits get(struct api *api) {
     const struct args *args = api->args;
-    return file_get(api, args->words[1], args->words[2], args_listed(args, CLI_OPTION_force) != NULL);
+    return file_get(api, args->words[0], args->words[1], args_listed(args, CLI_OPTION_force) != NULL);
 }
 
 // --- lists ------------------------------------------------------------------------------------------------
@@ -26,27 +26,22 @@ static int add_size(struct buf *out, const struct value *entry, const char *fiel
 }
 
 // Appends "ID  SIZE  STATE  NAME". The name is last, because it can contain anything.
-static int add_file(void *context, struct buf *out, const struct value *file) {
-    const struct api *api = context;
-    if (api->args->json) return value_write(api->parser, file, out) || buf_append_text(out, "\n");
+static int add_file(struct buf *out, const struct value *file) {
     const char *state = value_member(file, "message") != NULL ? "attached"
                         : file_field_number(file, "received") < file_field_number(file, "size")
                             ? "incomplete"
                             : "unattached";
     return plain_append(out, value_member_text(file, "id")) || add_size(out, file, "size") ||
-           buf_printf(out, "%-10s  ", state) || plain_append(out, value_member_text(file, "name")) ||
-           buf_append_text(out, "\n");
+           buf_printf(out, "%-10s  ", state) || plain_append(out, value_member_text(file, "name"));
 }
 
 // Appends "UUID  SIZE  3 files  LOGIN".
-static int add_uploader(void *context, struct buf *out, const struct value *uploader) {
-    const struct api *api = context;
-    if (api->args->json) return value_write(api->parser, uploader, out) || buf_append_text(out, "\n");
+static int add_uploader(struct buf *out, const struct value *uploader) {
     uint64_t count = file_field_number(uploader, "count");
     struct str login = value_member_text(uploader, "login");
     return plain_append(out, value_member_text(uploader, "uuid")) || add_size(out, uploader, "used") ||
            buf_printf(out, "%6" PRIu64 " %s  ", count, count == 1 ? "file " : "files") ||
-           plain_append(out, login.len > 0 ? login : STR("(deleted user)")) || buf_append_text(out, "\n");
+           plain_append(out, login.len > 0 ? login : STR("(deleted user)"));
 }
 
 // The total goes to standard error, so that each line of the output is one entry. `off_field` is 0 while uploads are off.
@@ -56,53 +51,32 @@ static enum exits print_total(struct api *api, const char *path, const char *lim
     struct ask ask;
     api_fill(api, &ask, "GET", path, STR(""));
     api_add_parameter(&ask, "limit", "1");
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *page = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (page != NULL && file_field_number(page, off_field) == 0)
+    const struct value *page;
+    enum exits outcome = exchange_send(api, &ask, &page);
+    if (outcome != EXIT_DONE) return outcome;
+    if (file_field_number(page, off_field) == 0)
         say("%s used; " UPLOADS_OFF, size_text(file_field_number(page, "used"), used));
-    else if (page != NULL)
+    else
         say("%s of %s used", size_text(file_field_number(page, "used"), used),
             size_text(file_field_number(page, limit_field), limit));
-    ask_fini(&ask);
-    return outcome == EXIT_DONE && page == NULL ? EXIT_REFUSED : outcome;
-}
-
-static enum exits visit_entries(struct api *api, const char *path, const char *field,
-                                int (*add)(void *context, struct buf *out, const struct value *entry),
-                                void *context) {
-    return pages_write(&(struct pages){.api = api,
-                                       .path = path,
-                                       .things = field,
-                                       .fd = STDOUT_FILENO,
-                                       .where = "standard output",
-                                       .add = add,
-                                       .context = context});
+    return EXIT_DONE;
 }
 
 static enum exits list(struct api *api) {
-    enum exits outcome = visit_entries(api, FILES_PATH "?" PAGES_LIMIT, "files", add_file, api);
+    enum exits outcome = pages_print(api, FILES_PATH "?" PAGES_LIMIT, NULL, "files", add_file);
     return outcome == EXIT_DONE && !api->args->json ? print_total(api, FILES_PATH, "quota", "max") : outcome;
 }
 
 static enum exits show_usage(struct api *api) {
-    enum exits outcome = visit_entries(api, USAGE_PATH "?" PAGES_LIMIT, "uploaders", add_uploader, api);
+    enum exits outcome = pages_print(api, USAGE_PATH "?" PAGES_LIMIT, NULL, "uploaders", add_uploader);
     return outcome == EXIT_DONE && !api->args->json ? print_total(api, USAGE_PATH, "limit", "limit")
                                                     : outcome;
 }
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-static enum exits send_delete(struct api *api, const char *path, const char *uuid) {
-    struct ask ask;
-    api_fill(api, &ask, "DELETE", path, str_of(uuid));
-    ask.changes = true;
-    enum exits outcome = api_ask(api, &ask);
-    ask_fini(&ask);
-    return outcome;
-}
-
 static enum exits delete_file(struct api *api) {
-    return send_delete(api, FILES_PATH "/", api->args->words[1]);
+    return exchange_write(api, "DELETE", FILES_PATH "/", api->args->words[0], NULL, NULL);
 }
 
 struct uploader {
@@ -121,7 +95,7 @@ static int take_usage(void *context, struct buf *out, const struct value *entry)
 
 // Only a UUID can name a deleted user.
 static enum exits purge(struct api *api) {
-    const char *user = api->args->words[1];
+    const char *user = api->args->words[0];
     char size[SIZE_TEXT_SIZE];
     struct uploader uploader = {0};
     struct uuid uuid;
@@ -131,8 +105,9 @@ static enum exits purge(struct api *api) {
     if (outcome != EXIT_DONE) return outcome;
     if (!confirm(api->args, api->signals, "this permanently deletes all files of %s", user))
         return EXIT_REFUSED;
-    outcome = visit_entries(api, USAGE_PATH "?" PAGES_LIMIT, "uploaders", take_usage, &uploader);
-    if (outcome == EXIT_DONE) outcome = send_delete(api, USAGE_PATH "/", uploader.uuid);
+    outcome = pages_visit(api, USAGE_PATH "?" PAGES_LIMIT, NULL, "uploaders", take_usage, &uploader);
+    if (outcome == EXIT_DONE)
+        outcome = exchange_write(api, "DELETE", USAGE_PATH "/", uploader.uuid, NULL, NULL);
     if (outcome == EXIT_DONE)
         say("deleted %" PRIu64 " %s (%s) of %s", uploader.count, uploader.count == 1 ? "file" : "files",
             size_text(uploader.used, size), user);
@@ -140,30 +115,52 @@ static enum exits purge(struct api *api) {
 }
 
 static enum exits set_logo(struct api *api) {
-    return picture_set_logo(api, api->args->words[1]);
+    return picture_set_logo(api, api->args->words[0]);
 }
 
 // --- the command ------------------------------------------------------------------------------------------
 
-static const struct file_action {
-    const char *word;
-    enum exits (*run)(struct api *api);
-    bool takes_id;
-} actions[] = {{"get", get, true},           {"list", list, false},   {"delete", delete_file, true},
-               {"usage", show_usage, false}, {"purge", purge, false}, {"logo", set_logo, false}};
-
-enum exits file_command_run(struct args *args) {
-    const struct file_action *action = actions;
-    struct api api;
+static bool check_id(const struct args *args) {
     struct uuid id;
-    enum exits outcome;
-    while (!subcommand_is(args->subcommand, action->word)) action++;
-    if (action->takes_id && !uuid_parse(str_of(args->words[1]), &id)) {
-        say("ID must be a file's UUID, as herald history and herald file list show it");
-        return EXIT_USAGE;
-    }
-    if (!message_api_open(&api, args, &outcome)) return outcome;
-    outcome = action->run(&api);
-    api_close(&api);
-    return outcome;
+    if (uuid_parse(str_of(args->words[0]), &id)) return true;
+    say("ID must be a file's UUID, as herald history and herald file list show it");
+    return false;
 }
+
+static enum exits file_command_run(struct args *args) {
+    return message_api_run(args, args->subcommand->action);
+}
+
+static const struct cli_row subcommands[] = {
+    {"get", "ID PATH", 2, 2, "download a file", .action = get, .check = check_id, .options = "--force",
+     .more =
+         "herald history shows the IDs. PATH appears when the file is complete, and - is standard output.\n"
+         "The download resumes after interruptions, until --timeout (2m) passes without "
+         "progress.\n" NEEDS_USER,
+     .manual = "The file must be the user's own, or belong to a message that the user can read. `follow` "
+               "also shows the IDs. PATH appears only if its checksum is right, and has mode 0600. An "
+               "existing file is replaced only with --force. Standard output must not be a terminal. The "
+               "download can resume at any of the servers."},
+    {"list", "", 0, 0, "list your files, largest first, and your quota", .action = list, .more = NEEDS_USER,
+     .manual = "Each line has the ID, size, state and name. The use of the quota goes to standard error."},
+    {"delete", "ID", 1, 1, "delete one of your files", .action = delete_file, .check = check_id,
+     .more = "Its message remains.\n" NEEDS_USER, .manual = "The file's preview is deleted too."},
+    {"usage", "", 0, 0, "show the space that each user's files take", .action = show_usage,
+     .more = NEEDS_ADMIN, .manual = "The total goes to standard error."},
+    {"purge", "LOGIN", 1, 1, "delete all files of a user", .action = purge, .options = "--yes",
+     .more = "The messages remain. For a deleted user, give the UUID from herald file usage.\n" NEEDS_ADMIN,
+     .manual = "The command reports the number and size of the files."},
+    {"logo", "PATH", 1, 1, "set the logo of the sign-in page", .action = set_logo,
+     .more = "PATH is a PNG, JPEG, GIF or WebP image of at most 64 KiB, or '' for none.\n" NEEDS_ADMIN},
+    {0},
+};
+
+const struct cli_row file_command = {
+    .name = "file",
+    .words = "SUBCOMMAND",
+    .does = "download, list and delete files",
+    .section = CLI_MESSAGING,
+    .run = file_command_run,
+    .subcommands = subcommands,
+    .more = "To upload a file, attach it to a message: herald post -u USER --to GROUP --attach PATH",
+};

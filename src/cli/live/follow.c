@@ -391,12 +391,25 @@ static enum exits start(struct args *args, bool feeds) {
     return outcome;
 }
 
-enum exits follow_run(struct args *args) {
+static enum exits follow_run(struct args *args) {
     if (args_listed(args, CLI_OPTION_all_rooms) == NULL || (!args->to && !args->with))
         return start(args, false);
     say("--all-rooms: cannot be combined with --to or --with; use only one of them");
     return EXIT_USAGE;
 }
+
+const struct cli_row follow_command = {
+    .name = "follow",
+    .words = "",
+    .does = "print messages as they arrive",
+    .section = CLI_MESSAGING,
+    .run = follow_run,
+    .more = "Reconnects automatically. Stop it with Ctrl-C or a limit: timeout 1m herald follow -n 1",
+    .manual = "Each message is one line, with the time when it was posted. After a lost connection, the "
+              "command reconnects to any of the servers and replays the messages that it missed. It reports "
+              "how many messages are no longer available. A deleted or edited message is reported on a line "
+              "of its own. With --json, an edit is an Update whose `object` is the new content.",
+};
 
 enum exits follow_course(struct args *args) {
     return start(args, true);

@@ -239,7 +239,7 @@ static enum exits post_all(struct post *post) {
     return outcome;
 }
 
-enum exits post_run(struct args *args) {
+static enum exits post_run(struct args *args) {
     if (args_listed(args, CLI_OPTION_attach) != NULL) return attach_post(args);
     bool from_input = args->word_count == 1 && strcmp(args->words[0], "-") == 0;
     bool whole = args_listed(args, CLI_OPTION_whole) != NULL, by_lines = from_input && !whole;
@@ -282,3 +282,25 @@ enum exits post_run(struct args *args) {
     free(post);
     return outcome;
 }
+
+const struct cli_row post_command = {
+    .name = "post",
+    .words = "TEXT... | - | --file FILE",
+    .most = -1,
+    .does = "post messages",
+    .section = CLI_MESSAGING,
+    .run = post_run,
+    .more =
+        "TEXT is posted as an Activity Streams Create of a Note. FILE contains one message (activity) in "
+        "JSON. With -, each JSON object on standard input is posted as it is, and other lines become notes.\n"
+        "Invalid lines are reported and skipped, and the command reconnects if the connection is lost.\n"
+        "The exit status is 0 only if the server accepted everything and closed the connection.\n"
+        "Without -u, an access token in HERALD_TOKEN or --token-file posts as its user, over HTTP.\n"
+        "--attach uploads files over HTTP, and resumes after interruptions. TEXT is then optional.\n"
+        "To delete a message, type /undo in herald chat --since 1h, or use herald message for a room.",
+    .manual = "An object can span several lines. Input that cannot be posted, such as malformed JSON, is "
+              "reported with its line numbers and skipped; the rest is posted, and the exit status is 1. "
+              "Invalid UTF-8 is replaced with U+FFFD. If the connection is lost while standard input is "
+              "being posted, the command keeps trying to reconnect to any of the servers. It then resends "
+              "unacknowledged room messages, without duplicating them.",
+};

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/live/display.h"
 #include "cli/live/room_messages.h"
+#include "cli/manage/exchange.h"
 #include "render/plain.h"
 
 #include <errno.h>
@@ -46,14 +47,6 @@ static void fill_room(struct api *api, struct ask *ask, const char *method, cons
     api_add_parameter(ask, "with", api->args->with);
 }
 
-// Sends the request and releases it. *value lives until the next request.
-static enum exits fetch(struct api *api, struct ask *ask, const struct value **value) {
-    enum exits outcome = api_ask(api, ask);
-    *value = outcome == EXIT_DONE ? api_value(api, ask) : NULL;
-    ask_fini(ask);
-    return outcome == EXIT_DONE && *value == NULL ? EXIT_REFUSED : outcome;
-}
-
 // Fetches the page "before" or "after" *position, and advances *position, to NONE after the last page.
 static enum exits fetch_page(struct api *api, const char *direction, uint64_t *position, uint64_t limit,
                              const struct value **page) {
@@ -62,7 +55,7 @@ static enum exits fetch_page(struct api *api, const char *direction, uint64_t *p
     add_number(&ask, direction, *position);
     add_number(&ask, "limit", limit < PAGE_MAX ? limit : PAGE_MAX);
     api_add_parameter(&ask, "q", args_listed(api->args, CLI_OPTION_search));
-    enum exits outcome = fetch(api, &ask, page);
+    enum exits outcome = exchange_send(api, &ask, page);
     uint64_t next = number_of(*page, "next");
     if (outcome == EXIT_DONE && next != NONE && next == *position) {
         say("the server returned the same page twice; check that this is a Herald server");
@@ -95,7 +88,7 @@ static enum exits find_marker(struct history_reader *reader) {
     struct ask ask;
     const struct value *response;
     fill_room(&reader->api, &ask, "GET", "/v1/read");
-    enum exits outcome = fetch(&reader->api, &ask, &response);
+    enum exits outcome = exchange_send(&reader->api, &ask, &response);
     struct value_walk rooms = value_walk(value_member(response, "rooms"));
     uint64_t marker = number_of(value_next(&rooms), "read");
     reader->after = marker != NONE ? marker : 0;
@@ -228,7 +221,7 @@ static bool read_options(const struct args *args, struct history_reader *reader)
     return false;
 }
 
-enum exits room_history_run(struct args *args) {
+static enum exits room_history_run(struct args *args) {
     struct history_reader reader = {.after = NONE,
                                     .before = NONE,
                                     .limit = args->json ? NONE : DEFAULT_LIMIT,
@@ -248,3 +241,14 @@ enum exits room_history_run(struct args *args) {
     api_close(&reader.api);
     return outcome;
 }
+
+const struct cli_row history_command = {
+    .name = "history",
+    .words = "",
+    .does = "print, search or export stored room messages",
+    .section = CLI_MESSAGING,
+    .run = room_history_run,
+    .more = "Each line starts with the message's ID, oldest first. Without --to or --with, all of your rooms "
+            "are read. The default is the latest 100 messages, and with --json all of them. It needs --user.",
+    .manual = "On a terminal, each line ends with the message's pin and reactions.",
+};

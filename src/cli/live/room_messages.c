@@ -6,16 +6,16 @@
 #include "cli/live/locate.h"
 #include "cli/live/note.h"
 #include "cli/local/saved.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "render/plain.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#define ROOM_LOG   "/v1/activities/log.rooms/"
 #define UNREAD_MAX "100" // The server stops counting here.
-#define JSON_TYPE  "Content-Type: application/json"
 
 // Passwords are saved by the address of the message stream. They are used only for the default servers, so
 // that a password never goes to a server that was named just for this command.
@@ -50,6 +50,15 @@ bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
     return false;
 }
 
+enum exits message_api_run(struct args *args, enum exits (*action)(struct api *api)) {
+    struct api api;
+    enum exits outcome;
+    if (!message_api_open(&api, args, &outcome)) return outcome;
+    outcome = action(&api);
+    api_close(&api);
+    return outcome;
+}
+
 // --- post --as --------------------------------------------------------------------------------------------
 
 bool message_key_is_valid(const char *key) {
@@ -61,9 +70,7 @@ bool message_key_is_valid(const char *key) {
 enum exits message_print_id(uint64_t id) {
     struct buf line = {0};
     if (id == 0) say("the message was delivered but not stored, so it has no ID and --key has no effect");
-    bool shown = id == 0 || api_print(&line, buf_append_u64(&line, id));
-    buf_free(&line);
-    return shown ? EXIT_DONE : EXIT_REFUSED;
+    return id == 0 ? EXIT_DONE : output_line(&line, buf_append_u64(&line, id));
 }
 
 enum exits message_post_as(struct args *args, const char *user, struct str activity) {
@@ -104,20 +111,6 @@ enum exits message_post_as(struct args *args, const char *user, struct str activ
 
 // --- message ----------------------------------------------------------------------------------------------
 
-// Replaces the message with `activity`, or deletes it if `activity` is NULL.
-static enum exits change_message(struct api *api, const char *id, const struct buf *activity) {
-    struct ask ask;
-    api_fill(api, &ask, activity != NULL ? "PUT" : "DELETE", "/v1/activities/log.rooms/", str_of(id));
-    ask.changes = true;
-    if (activity != NULL) {
-        ask.body = buf_str(activity);
-        ask.type = JSON_TYPE;
-    }
-    enum exits outcome = api_ask(api, &ask);
-    ask_fini(&ask);
-    return outcome;
-}
-
 static enum exits edit_text(struct api *api) {
     struct buf activity = {0};
     enum exits outcome = EXIT_REFUSED;
@@ -125,8 +118,9 @@ static enum exits edit_text(struct api *api) {
         say("only the author can edit a message; add --user LOGIN, or use the author's access token");
         return EXIT_USAGE;
     }
-    if (note_write_words(&activity, api->args, 2, api->args->user, 0) == 0)
-        outcome = change_message(api, api->args->words[1], &activity);
+    if (note_write_words(&activity, api->args, 1, api->args->user, 0) == 0 &&
+        buf_append(&activity, "", 1) == 0)
+        outcome = exchange_write(api, "PUT", ROOM_LOG, api->args->words[0], activity.data, NULL);
     else
         say("out of memory");
     buf_free(&activity);
@@ -136,8 +130,8 @@ static enum exits edit_text(struct api *api) {
 // Continues after a refusal, and returns the worst exit status.
 static enum exits delete_messages(struct api *api) {
     enum exits worst = EXIT_DONE;
-    for (size_t i = 1; i < api->args->word_count && !api->interrupted; i++) {
-        enum exits outcome = change_message(api, api->args->words[i], NULL);
+    for (size_t i = 0; i < api->args->word_count && !api->interrupted; i++) {
+        enum exits outcome = exchange_write(api, "DELETE", ROOM_LOG, api->args->words[i], NULL, NULL);
         if (outcome == EXIT_REFUSED) say("message %s was not deleted", api->args->words[i]);
         if (outcome > worst) worst = outcome;
     }
@@ -154,9 +148,7 @@ static enum exits purge_messages(struct api *api) {
     api_add_parameter(&ask, "to", to);
     api_add_parameter(&ask, "by", by);
     ask.changes = true;
-    enum exits outcome = api_ask(api, &ask);
-    ask_fini(&ask);
-    return outcome;
+    return exchange_send(api, &ask, NULL);
 }
 
 static bool are_ids(char *const *words, size_t count) {
@@ -166,52 +158,74 @@ static bool are_ids(char *const *words, size_t count) {
     return true;
 }
 
-enum exits message_run(struct args *args) {
-    const struct subcommand *sub = args->subcommand;
-    enum exits (*action)(struct api *) = subcommand_is(sub, "edit")     ? edit_text
-                                         : subcommand_is(sub, "delete") ? delete_messages
-                                                                        : purge_messages;
-    struct api api;
-    enum exits outcome;
-    if (!are_ids(args->words + 1, action == edit_text ? 1 : args->word_count - 1)) {
-        say("an ID must be a number from herald history; use: herald message %s %s", sub->name, sub->words);
-        return EXIT_USAGE;
-    }
-    if (action == purge_messages && args->to == NULL && args_listed(args, CLI_OPTION_by) == NULL) {
-        say("message purge: needs --by LOGIN, --to GROUP or both");
-        return EXIT_USAGE;
-    }
-    if (!message_api_open(&api, args, &outcome)) return outcome;
-    outcome = action(&api);
-    api_close(&api);
-    return outcome;
+static bool check_ids(const struct args *args) {
+    const struct cli_row *sub = args->subcommand;
+    if (are_ids(args->words, sub->action == edit_text ? 1 : args->word_count)) return true;
+    say("an ID must be a number from herald history; use: herald message %s %s", sub->name, sub->words);
+    return false;
 }
+
+static bool check_purge(const struct args *args) {
+    if (args->to != NULL || args_listed(args, CLI_OPTION_by) != NULL) return true;
+    say("message purge: needs --by LOGIN, --to GROUP or both");
+    return false;
+}
+
+static enum exits message_run(struct args *args) {
+    return message_api_run(args, args->subcommand->action);
+}
+
+static const struct cli_row subcommands[] = {
+    {"edit", "ID TEXT...", 2, -1, "edit a stored room message", .action = edit_text, .check = check_ids,
+     .more = "herald history shows the IDs. Only the author can edit, with --user or an access token.",
+     .manual = "The message is replaced with a note."},
+    {"delete", "ID...", 1, -1, "delete stored room messages", .action = delete_messages, .check = check_ids,
+     .more = "herald history shows the IDs. The author, a moderator of the room or an admin can delete."},
+    {"purge", "", 0, 0, "delete all messages of a user or a room", .action = purge_messages,
+     .check = check_purge, .options = "--by --to --yes",
+     .more = "Give --by, --to, or both for that user's messages in that room.\n" NEEDS_ADMIN,
+     .manual = "This cannot be undone."},
+    {0},
+};
+
+const struct cli_row message_command = {
+    .name = "message",
+    .words = "SUBCOMMAND",
+    .does = "edit or delete stored room messages",
+    .section = CLI_MESSAGING,
+    .run = message_run,
+    .subcommands = subcommands,
+    .more = "herald history shows the IDs of messages.",
+};
 
 // --- rooms ------------------------------------------------------------------------------------------------
 
 // Appends a row such as "to 7b: 3 unread" or "with bob: 0 unread".
-static int add_room(void *context, struct buf *out, const struct value *room) {
-    const struct api *api = context;
+static int add_room(struct buf *out, const struct value *room) {
     const char *field = value_member(room, "with") != NULL ? "with" : "to";
     struct str unread = value_member_text(room, "unread");
-    if (api->args->json) return value_write(api->parser, room, out) || buf_append_text(out, "\n");
     return buf_printf(out, "%s ", field) || plain_append(out, value_member_text(room, field)) ||
            plain_append_after(out, ": ", unread) ||
-           buf_append_text(out, str_equal_text(unread, UNREAD_MAX) ? "+ unread\n" : " unread\n");
+           buf_append_text(out, str_equal_text(unread, UNREAD_MAX) ? "+ unread" : " unread");
 }
 
-enum exits rooms_run(struct args *args) {
-    struct api api;
-    enum exits outcome;
-    if (!message_api_open(&api, args, &outcome)) return outcome;
-    outcome = pages_write(&(struct pages){.api = &api,
-                                          .path = args->to != NULL ? "/v1/read?to=" : "/v1/read",
-                                          .tail = str_of(args->to),
-                                          .things = "rooms",
-                                          .fd = STDOUT_FILENO,
-                                          .where = "standard output",
-                                          .add = add_room,
-                                          .context = &api});
-    api_close(&api);
-    return outcome;
+static enum exits list_rooms(struct api *api) {
+    const char *to = api->args->to;
+    return pages_print(api, to != NULL ? "/v1/read?to=" : "/v1/read", to, "rooms", add_room);
 }
+
+static enum exits rooms_run(struct args *args) {
+    return message_api_run(args, list_rooms);
+}
+
+const struct cli_row rooms_command = {
+    .name = "rooms",
+    .words = "",
+    .does = "list your rooms and their unread counts",
+    .section = CLI_MESSAGING,
+    .run = rooms_run,
+    .more =
+        "The list has your groups, user rooms, General (@general) and direct conversations. It needs --user.",
+    .manual = "Unread counts stop at 100. This command, `room`, `history`, `message` and `file` use a saved "
+              "password unless an option names the server. They also accept an access token.",
+};

@@ -8,6 +8,8 @@
 // Opens the API with the user's password, which may be a saved one. Without --user, it uses the token from the
 // environment. Prints the cause, sets *outcome and returns false on failure.
 bool message_api_open(struct api *api, struct args *args, enum exits *outcome);
+// Calls `action` between message_api_open and api_close.
+enum exits message_api_run(struct args *args, enum exits (*action)(struct api *api));
 
 bool message_key_is_valid(const char *key); // The key must also work as an HTTP header.
 // Prints the ID of a stored message. For 0, it explains that the message was only delivered live.

@@ -1,5 +1,6 @@
 // `herald room`: creates, lists, joins and leaves user rooms, and adds members to them.
 #include "cli/live/room_messages.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/server_features.h"
 #include "render/plain.h"
@@ -9,27 +10,21 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #define ROOMS "/v1/rooms"
 
 struct room_command {
-    struct api api;
+    struct api *api;
     struct login name; // the argument NAME without its "@"
     char uuid[UUID_TEXT_SIZE];
     bool all; // Lists include every private room, which only admins may request.
 };
 
-static enum exits out_of_memory(void) {
-    say("out of memory");
-    return EXIT_REFUSED;
-}
-
-// Prints the line unless `status` reports that it could not be built, and frees it.
-static enum exits print_line(struct buf *line, int status) {
-    bool shown = api_print(line, status);
-    buf_free(line);
-    return shown ? EXIT_DONE : EXIT_REFUSED;
+static bool read_name(const char *typed, struct login *name) {
+    struct err err;
+    if (group_name_parse(str_of(typed + (typed[0] == '@')), name, &err) == 0) return true;
+    say("NAME: %s; use a room's name, such as lunch", err.text);
+    return false;
 }
 
 // --- create and list --------------------------------------------------------------------------------------
@@ -43,27 +38,28 @@ static enum exits print_created(struct api *api, const struct value *room) {
             "herald room add NAME LOGIN");
         say(APPOINT_MODERATOR);
     }
-    return print_line(&line, api->args->json ? value_write(api->parser, room, &line)
-                                             : plain_append(&line, value_member_text(room, "to")) ||
-                                                   buf_append_text(&line, ": created"));
+    return output_line(&line, api->args->json ? value_write(api->parser, room, &line)
+                                              : plain_append(&line, value_member_text(room, "to")) ||
+                                                    buf_append_text(&line, ": created"));
 }
 
-static enum exits create(struct room_command *command) {
-    struct api *api = &command->api;
+static enum exits create(struct api *api) {
+    struct login name;
     struct buf body = {0};
     struct intent intent;
     struct ask ask;
+    if (!read_name(api->args->words[0], &name)) return EXIT_USAGE;
     struct json_writer json = json_begin(&body);
-    json_put_text(&json, "name", command->name.name);
+    json_put_text(&json, "name", name.name);
     json_put_bool(&json, "private", args_listed(api->args, CLI_OPTION_private_room) != NULL);
     if (json_end(&json) != 0) {
         buf_free(&body);
-        return out_of_memory();
+        return output_out_of_memory();
     }
     intent_begin(&intent, buf_str(&body));
     api_fill(api, &ask, "POST", ROOMS, STR(""));
     ask.body = buf_str(&body);
-    ask.type = "Content-Type: application/json";
+    ask.type = JSON_TYPE;
     enum exits outcome = api_change(api, &ask, &intent, STR(""));
     if (outcome == EXIT_DONE) outcome = print_created(api, api_value(api, &ask));
     ask_fini(&ask);
@@ -76,8 +72,8 @@ static int add_row(void *context, struct buf *out, const struct value *room) {
     static const char *const flags[] = {"private", "archived", "joined"};
     const struct room_command *command = context;
     struct str members = value_member_text(room, "members"), topic = value_member_text(room, "topic");
-    if (command->api.args->json)
-        return value_write(command->api.parser, room, out) || buf_append_text(out, "\n");
+    if (command->api->args->json)
+        return value_write(command->api->parser, room, out) || buf_append_text(out, "\n");
     int status = plain_append(out, value_member_text(room, "to")) || plain_append_after(out, ": ", members) ||
                  buf_append_text(out, str_equal_text(members, "1") ? " member" : " members");
     for (size_t i = 0; i < sizeof flags / sizeof *flags && status == 0; i++)
@@ -88,7 +84,7 @@ static int add_row(void *context, struct buf *out, const struct value *room) {
 // Sets command->all if the credentials have an admin's rights. The account's flag does not prove that, because the
 // server may require a second factor, and a token may have scopes. So this function tries a route for admins.
 static enum exits find_rights(struct room_command *command) {
-    struct api *api = &command->api;
+    struct api *api = command->api;
     struct ask ask;
     enum exits outcome = api_find_admin(api, api->args->user);
     if (outcome != EXIT_DONE || !api->is_admin || api->is_access_token) return outcome;
@@ -106,19 +102,13 @@ static enum exits each_room(struct room_command *command, const char *search,
     char path[sizeof ROOMS "?" PAGES_LIMIT "&all=true&q="];
     (void)snprintf(path, sizeof path, ROOMS "?" PAGES_LIMIT "%s%s", command->all ? "&all=true" : "",
                    search != NULL ? "&q=" : "");
-    return pages_write(&(struct pages){.api = &command->api,
-                                       .path = path,
-                                       .tail = str_of(search),
-                                       .things = "rooms",
-                                       .fd = STDOUT_FILENO,
-                                       .where = "standard output",
-                                       .add = add,
-                                       .context = command});
+    return pages_visit(command->api, path, search, "rooms", add, command);
 }
 
-static enum exits list(struct room_command *command) {
-    enum exits outcome = find_rights(command);
-    return outcome == EXIT_DONE ? each_room(command, NULL, add_row) : outcome;
+static enum exits list(struct api *api) {
+    struct room_command command = {.api = api};
+    enum exits outcome = find_rights(&command);
+    return outcome == EXIT_DONE ? each_room(&command, NULL, add_row) : outcome;
 }
 
 // --- members ----------------------------------------------------------------------------------------------
@@ -134,8 +124,9 @@ static int note_match(void *context, struct buf *out, const struct value *room) 
 }
 
 static enum exits find_room(struct room_command *command) {
-    const char *typed = command->api.args->words[1];
+    const char *typed = command->api->args->words[0];
     struct uuid uuid;
+    if (!read_name(typed, &command->name)) return EXIT_USAGE;
     if (uuid_parse(str_of(typed), &uuid)) {
         uuid_format(&uuid, command->uuid);
         return EXIT_DONE;
@@ -151,17 +142,14 @@ static enum exits find_room(struct room_command *command) {
 
 // Finds the UUID of the user who runs the command.
 static enum exits find_self(struct api *api, char uuid[UUID_TEXT_SIZE]) {
-    struct ask ask;
+    const struct value *claims;
     if (!api->is_token) return api_find_uuid(api, api->args->user, uuid);
     if (!api->is_access_token) {
         say("an admin token is not a member of rooms; add --user LOGIN, or use a user's access token");
         return EXIT_USAGE;
     }
-    api_fill(api, &ask, "GET", "/oauth/userinfo", STR(""));
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *claims = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    enum exits outcome = exchange_get(api, "/oauth/userinfo", "", &claims);
     bool found = claims != NULL && str_copy(value_member_text(claims, "sub"), uuid, UUID_TEXT_SIZE);
-    ask_fini(&ask);
     return outcome == EXIT_DONE && !found ? EXIT_REFUSED : outcome;
 }
 
@@ -169,19 +157,19 @@ static enum exits find_self(struct api *api, char uuid[UUID_TEXT_SIZE]) {
 static enum exits print_membership(struct room_command *command, const char *login, const char *user,
                                    bool joined) {
     struct buf line = {0};
-    if (command->api.args->json) {
+    if (command->api->args->json) {
         struct json_writer json = json_begin(&line);
         json_put_text(&json, "room", command->uuid);
         json_put_text(&json, "user", user);
         json_put_bool(&json, "joined", joined);
-        return print_line(&line, json_end(&json));
+        return output_line(&line, json_end(&json));
     }
-    bool is_uuid = strcasecmp(command->api.args->words[1], command->uuid) == 0;
+    bool is_uuid = strcasecmp(command->api->args->words[0], command->uuid) == 0;
     int status = plain_append_after(&line, is_uuid ? "" : "@", str_of(command->name.name));
     if (login == NULL)
-        return print_line(&line, status || buf_printf(&line, ": %s", joined ? "joined" : "left"));
-    return print_line(&line, status || plain_append_after(&line, ": ", str_of(login)) ||
-                                 buf_append_text(&line, " is a member"));
+        return output_line(&line, status || buf_printf(&line, ": %s", joined ? "joined" : "left"));
+    return output_line(&line, status || plain_append_after(&line, ": ", str_of(login)) ||
+                                  buf_append_text(&line, " is a member"));
 }
 
 static bool lacks_member(struct api *api, const struct ask *ask) {
@@ -190,15 +178,15 @@ static bool lacks_member(struct api *api, const struct ask *ask) {
 }
 
 // A NULL `login` stands for the user who runs the command. Repeating the request is harmless, so it needs no key.
-static enum exits set_membership(struct room_command *command, const char *login, bool joined) {
-    struct api *api = &command->api;
+static enum exits set_membership(struct api *api, const char *login, bool joined) {
+    struct room_command command = {.api = api};
     struct ask ask;
     char user[UUID_TEXT_SIZE], path[sizeof ROOMS "//members/" + UUID_TEXT_SIZE];
-    enum exits outcome = find_room(command);
+    enum exits outcome = find_room(&command);
     if (outcome == EXIT_DONE)
         outcome = login != NULL ? api_find_uuid(api, login, user) : find_self(api, user);
     if (outcome != EXIT_DONE) return outcome;
-    (void)snprintf(path, sizeof path, ROOMS "/%s/members/", command->uuid);
+    (void)snprintf(path, sizeof path, ROOMS "/%s/members/", command.uuid);
     api_fill(api, &ask, joined ? "PUT" : "DELETE", path, str_of(user));
     ask.changes = true;
     (void)api_wait(api, &ask);
@@ -209,44 +197,57 @@ static enum exits set_membership(struct room_command *command, const char *login
         outcome = refusal_say(api, &ask);
     }
     ask_fini(&ask);
-    return outcome == EXIT_DONE ? print_membership(command, login, user, joined) : outcome;
+    return outcome == EXIT_DONE ? print_membership(&command, login, user, joined) : outcome;
 }
 
-static enum exits join(struct room_command *command) {
-    return set_membership(command, NULL, true);
+static enum exits join(struct api *api) {
+    return set_membership(api, NULL, true);
 }
 
-static enum exits leave(struct room_command *command) {
-    return set_membership(command, NULL, false);
+static enum exits leave(struct api *api) {
+    return set_membership(api, NULL, false);
 }
 
-static enum exits add_member(struct room_command *command) {
-    return set_membership(command, command->api.args->words[2], true);
+static enum exits add_member(struct api *api) {
+    return set_membership(api, api->args->words[1], true);
 }
 
 // --- the command ------------------------------------------------------------------------------------------
 
-static const struct room_action {
-    const char *word;
-    enum exits (*run)(struct room_command *command);
-} actions[] = {{"create", create}, {"list", list}, {"join", join}, {"leave", leave}, {"add", add_member}};
-
-static bool read_name(const char *typed, struct login *name) {
-    struct err err;
-    if (group_name_parse(str_of(typed + (typed[0] == '@')), name, &err) == 0) return true;
-    say("NAME: %s; use a room's name, such as lunch", err.text);
-    return false;
+static enum exits run_action(struct api *api) {
+    enum exits outcome = server_features_require(api, "rooms", "user rooms");
+    return outcome == EXIT_DONE ? api->args->subcommand->action(api) : outcome;
 }
 
-enum exits user_room_run(struct args *args) {
-    struct room_command command = {0};
-    const struct room_action *action = actions;
-    enum exits outcome;
-    while (!subcommand_is(args->subcommand, action->word)) action++;
-    if (args->word_count > 1 && !read_name(args->words[1], &command.name)) return EXIT_USAGE;
-    if (!message_api_open(&command.api, args, &outcome)) return outcome;
-    outcome = server_features_require(&command.api, "rooms", "user rooms");
-    if (outcome == EXIT_DONE) outcome = action->run(&command);
-    api_close(&command.api);
-    return outcome;
+static enum exits user_room_run(struct args *args) {
+    struct login name;
+    if (args->word_count > 0 && !read_name(args->words[0], &name)) return EXIT_USAGE;
+    return message_api_run(args, run_action);
 }
+
+static const struct cli_row subcommands[] = {
+    {"create", "NAME", 1, 1, "create a room, and become its moderator", .action = create,
+     .options = "--private",
+     .more = "Every user can find and join the room, unless it is private.\n" NEEDS_USER,
+     .manual = "With an admin token, the room has no members and no moderator."},
+    {"list", "", 0, 0, "list the open rooms and your private rooms", .action = list,
+     .more = "An admin sees all private rooms.\n" NEEDS_USER,
+     .manual = "The list has each room's topic and number of members."},
+    {"join", "NAME", 1, 1, "join an open room", .action = join,
+     .more = "An admin can also join a private room.\n" NEEDS_USER},
+    {"leave", "NAME", 1, 1, "leave a room", .action = leave,
+     .more = "To return to a private room, a member must add you again.\n" NEEDS_USER},
+    {"add", "NAME LOGIN", 2, 2, "add a user to a room", .action = add_member,
+     .more = "The command needs a member of the room or an admin. NAME can also be the room's UUID."},
+    {0},
+};
+
+const struct cli_row room_command = {
+    .name = "room",
+    .words = "SUBCOMMAND",
+    .does = "create, join and leave user rooms",
+    .section = CLI_MESSAGING,
+    .run = user_room_run,
+    .subcommands = subcommands,
+    .more = "Other commands name such a room with an @: herald chat -u USER --to @lunch",
+};

@@ -4,10 +4,11 @@
 //
 // What has begun is found again by its intent, and goes on with the same UUID: the login may be another one
 // by then. Where that UUID is refused, the login is looked up after all.
-#include "cli/args.h"
+#include "cli/manage/user.h"
 
 #include "base/uuid.h"
 #include "cli/local/password.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/mail.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/picture.h"
@@ -21,7 +22,6 @@
 #include <unistd.h>
 
 #define IDENTITIES "/v1/identities"
-#define JSON_TYPE  "Content-Type: application/json"
 
 // --- showing --------------------------------------------------------------------------------------------
 
@@ -53,43 +53,26 @@ static int add_attribute_lines(struct buf *line, const struct value *identity) {
     return 0;
 }
 
-static bool show(struct api *api, const struct value *identity) {
-    struct buf line = {0};
+static int describe(struct buf *line, const struct value *identity) {
     struct str from = value_member_text(identity, "created_from"); // some servers keep it to themselves
-    int status;
-    if (api->args->json) {
-        status = value_write(api->parser, identity, &line);
-    } else {
-        status = plain_append_after(&line, "login     ", value_member_text(identity, "login")) ||
-                 plain_append_after(&line, "\nname      ", value_member_text(identity, "name")) ||
-                 add_attribute_lines(&line, identity) ||
-                 plain_append_after(&line, "\nuuid      ", value_member_text(identity, "uuid")) ||
-                 plain_append_after(&line, "\ncreated   ", value_member_text(identity, "created_at")) ||
-                 (from.len > 0 && plain_append_after(&line, " from ", from)) ||
-                 plain_append_after(&line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
-                 add_own(&line, identity);
-    }
-    bool shown = api_print(&line, status);
-    buf_free(&line);
-    return shown;
+    return plain_append_after(line, "login     ", value_member_text(identity, "login")) ||
+           plain_append_after(line, "\nname      ", value_member_text(identity, "name")) ||
+           add_attribute_lines(line, identity) ||
+           plain_append_after(line, "\nuuid      ", value_member_text(identity, "uuid")) ||
+           plain_append_after(line, "\ncreated   ", value_member_text(identity, "created_at")) ||
+           (from.len > 0 && plain_append_after(line, " from ", from)) ||
+           plain_append_after(line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
+           add_own(line, identity);
 }
 
 // "created alice: 7c9e6679-7425-40de-944b-e07fc1f90ae7"
-static enum exits show_done(struct api *api, const struct ask *ask, const char *did) {
-    const struct value *identity = api_value(api, ask);
+static enum exits show_done(struct api *api, const struct value *identity, const char *did) {
     struct buf line = {0};
     if (!identity) return EXIT_REFUSED;
-    if (api->args->json) return show(api, identity) ? EXIT_DONE : EXIT_REFUSED;
+    if (api->args->json) return output_json(api->parser, identity);
     int status = plain_append_after(&line, did, value_member_text(identity, "login")) ||
                  plain_append_after(&line, ": ", value_member_text(identity, "uuid"));
-    bool shown = api_print(&line, status);
-    buf_free(&line);
-    return shown ? EXIT_DONE : EXIT_REFUSED;
-}
-
-static enum exits out_of_memory(void) {
-    say("out of memory");
-    return EXIT_REFUSED;
+    return output_line(&line, status);
 }
 
 // --- create ---------------------------------------------------------------------------------------------
@@ -103,8 +86,12 @@ static bool has_attributes(const struct args *args) {
     return false;
 }
 
-// Takes the full name from the arguments, or else from the Unix user who runs the command. With a first or last name,
-// it stays empty instead, and the server joins them.
+// Only `create` has this default. With a first or last name, the full name stays empty, and the server joins them.
+static bool uses_unix_name(const struct args *args) {
+    return args->command == CLI_create && args->word_count == 1 && !has_attributes(args);
+}
+
+// Takes the full name from the arguments, or else from the Unix user who runs the command.
 static int write_name(const struct args *args, struct buf *name) {
     if (args->word_count > 1) {
         int status = 0;
@@ -112,7 +99,7 @@ static int write_name(const struct args *args, struct buf *name) {
             status = (i > 1 && buf_append_text(name, " ")) || buf_append_text(name, args->words[i]);
         return status;
     }
-    const struct passwd *user = has_attributes(args) ? NULL : getpwuid(getuid());
+    const struct passwd *user = uses_unix_name(args) ? getpwuid(getuid()) : NULL;
     if (!user) return 0;
     struct str real = {user->pw_gecos, user->pw_gecos ? strcspn(user->pw_gecos, ",") : 0};
     if (real.len == 0 || !text_is_utf8(real)) real = str_of(user->pw_name);
@@ -136,10 +123,6 @@ static int add_attributes(struct buf *body, const struct args *args) {
     return 0;
 }
 
-static bool is_chosen(const struct args_password *password) {
-    return password->given || password->ask || password->line || password->file;
-}
-
 // The body is what is to be done, and the intent's name; the password joins it last. -1: it was said what is
 // wrong.
 static int add_password(struct buf *body, const struct args_password *password) {
@@ -156,33 +139,78 @@ static struct str password_text(const struct args_password *password) {
 static void say_default_name(const struct value *identity) {
     struct str name = value_member_text(identity, "name");
     if (name.len == 0 || say_unread()) return;
-    say("the full name is \"%.*s\", taken from your Unix account; change it with: herald modify LOGIN --name "
+    say("the full name is \"%.*s\", taken from your Unix account; change it with: herald user modify LOGIN "
+        "--name "
         "NAME",
         (int)name.len, name.ptr);
 }
 
-static enum exits create(struct api *api, struct buf *body) {
+static void warn_if_unverified(struct api *api, const struct ask *ask) {
+    const struct args *args = api->args;
+    if (args->email && args->email[0] && !args->email_verified &&
+        !value_is_true(value_member(api_value(api, ask), "email_verified")))
+        say("the e-mail address is not verified, so applications do not receive it; an admin can verify it "
+            "with %s--email-verified yes",
+            args->command == CLI_modify ? "" : "herald user modify LOGIN ");
+}
+
+static int add_option(struct buf *line, const char *option, const char *value) {
+    return value != NULL && (output_shell_word(line, option) || output_shell_word(line, value));
+}
+
+// The printed command repeats the options that name the server and the admin, but no password.
+static void say_link_command(const struct api *api, const struct ask *ask) {
+    const struct args *args = api->args;
+    const char *login = args->words[0];
+    bool anonymous = api_authorization(api) == NULL, like_option = login[0] == '-';
+    struct buf line = {0};
+    if (!((!like_option && output_shell_word(&line, login)) ||
+          add_option(&line, "--server", args->servers_given ? api->urls[ask->server] : NULL) ||
+          add_option(&line, "--ca", args->ca) || add_option(&line, "--token-file", args->token_file) ||
+          add_option(&line, "--user", anonymous ? "ADMIN" : args->user) ||
+          add_option(&line, "--", like_option ? login : NULL)))
+        say("%s has no password yet; for a link to choose one, run: herald user link%.*s", login,
+            (int)line.len, line.data);
+    buf_free(&line);
+}
+
+static void say_after_create(struct api *api, const struct ask *ask, bool has_password) {
+    if (uses_unix_name(api->args)) say_default_name(api_value(api, ask));
+    warn_if_unverified(api, ask);
+    if (has_password) return;
+    if (api->args->command != CLI_create)
+        say_link_command(api, ask);
+    else if (!api->is_token)
+        say("the account has no password, so only an admin can change or delete it; use --password to set "
+            "one");
+}
+
+static enum exits create(struct api *api, const struct args_password *password, struct buf *body) {
     struct args *args = api->args;
     struct buf name = {0};
     struct intent intent;
     struct ask ask;
     int status = write_name(args, &name) || buf_append_text(body, "{") ||
                  add_member(body, "login", str_of(args->words[0])) ||
-                 add_member(body, "name", buf_str(&name)) || add_attributes(body, args);
+                 add_member(body, "name", buf_str(&name)) || add_attributes(body, args) ||
+                 (args->email && args->email[0] && add_member(body, "email", str_of(args->email))) ||
+                 (args->email_verified && add_word(body, "email_verified", args->email_verified));
     buf_free(&name);
-    if (status) return out_of_memory();
+    if (status) return output_out_of_memory();
     intent_begin(&intent, buf_str(body));
-    if (add_password(body, &args->password)) return out_of_memory();
+    if (add_password(body, password)) return output_out_of_memory();
     api_fill(api, &ask, "POST", IDENTITIES, (struct str){0});
     ask.body = buf_str(body);
     ask.type = JSON_TYPE;
-    enum exits outcome = api_change(api, &ask, &intent, password_text(&args->password));
-    if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "created ");
-    if (outcome == EXIT_DONE && args->word_count == 1 && !has_attributes(args) && !args->json)
-        say_default_name(api_value(api, &ask));
-    if (outcome == EXIT_DONE && !args->password.given && !api->is_token && !args->json)
-        say("the account has no password, so only an admin can change or delete it; use --password to set "
-            "one");
+    enum exits outcome = api_change(api, &ask, &intent, password_text(password));
+    if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "created ");
+    if (outcome == EXIT_DONE && !args->json) say_after_create(api, &ask, password->given);
+    if ((ask.status == 401 || ask.status == 403) && args->command != CLI_create &&
+        api_authorization(api) == NULL)
+        say("to add the user with an admin's password instead of a token, add --user ADMIN");
+    if (ask.status == 401 && args->user && !api->is_token && !password->given)
+        say("with --user, --password is the password of %s; give the new user's password with --new-password",
+            args->user);
     ask_fini(&ask);
     return outcome;
 }
@@ -201,51 +229,71 @@ static bool check_full_name(const struct args *args) {
     return true;
 }
 
-enum exits account_create(struct args *args) {
+// Creates the account with an admin token or without credentials. `option` has given its password.
+static enum exits create_without_user(struct args *args, struct args_password *password, const char *option) {
     struct api api;
     struct buf body = {0};
     enum exits outcome;
-    if (!check_full_name(args)) return EXIT_USAGE;
-    if (is_chosen(&args->password) && !password_settle(&args->password, "--password", "password: ", true))
+    if (args_has_password(password) && !password_settle(password, option, "password: ", true))
         return EXIT_USAGE;
     if (!api_open(&api, args, &outcome)) return outcome;
     outcome = EXIT_USAGE;
     if (api_identify_token(&api)) {
-        if (args->password.given || api.is_token) api_warn_plain(&api);
-        outcome = create(&api, &body);
+        if (password->given || api.is_token) api_warn_plain(&api);
+        outcome = create(&api, password, &body);
     }
     buf_wipe(&body);
     api_close(&api);
     return outcome;
 }
 
-// --- lookup ---------------------------------------------------------------------------------------------
-
-static enum exits look_up(struct args *args, const char *path) {
-    struct api api;
-    struct ask ask;
-    enum exits outcome;
-    if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = EXIT_USAGE;
-    if (api_identify(&api, args->user, false)) {
-        api_fill(&api, &ask, "GET", path, str_of(args->words[0]));
-        outcome = api_ask(&api, &ask);
-        const struct value *identity = outcome == EXIT_DONE ? api_value(&api, &ask) : NULL;
-        if (outcome == EXIT_DONE && (!identity || !show(&api, identity))) outcome = EXIT_REFUSED;
-        ask_fini(&ask);
-    }
-    api_close(&api);
+static enum exits create_as_user(struct api *api) {
+    struct args_password *password = &api->args->new_password;
+    struct buf body = {0};
+    if (args_has_password(password) && !password_settle(password, "--new-password", "new password: ", true))
+        return EXIT_USAGE;
+    enum exits outcome = create(api, password, &body);
+    buf_wipe(&body);
     return outcome;
 }
 
+enum exits account_create(struct args *args) {
+    return check_full_name(args) ? create_without_user(args, &args->password, "--password") : EXIT_USAGE;
+}
+
+// As with `modify`, --password belongs to --user, and without --user to the account that the command names.
+enum exits account_add(struct args *args) {
+    bool has_new = args_has_password(&args->new_password);
+    if (!check_full_name(args)) return EXIT_USAGE;
+    if (args->user) return exchange_run(args, args->user, CREDENTIALS_REQUIRED, create_as_user);
+    if (args_has_password(&args->code) || (has_new && args_has_password(&args->password))) {
+        say("%s needs the admin's login; add --user ADMIN",
+            args_has_password(&args->code) ? "--code" : "--password together with --new-password");
+        return EXIT_USAGE;
+    }
+    return has_new ? create_without_user(args, &args->new_password, "--new-password") : account_create(args);
+}
+
+// --- lookup ---------------------------------------------------------------------------------------------
+
+static enum exits look_up(struct api *api) {
+    const struct args *args = api->args;
+    const struct value *identity;
+    struct uuid uuid;
+    bool by_uuid = args->command != CLI_lookup && uuid_parse(str_of(args->words[0]), &uuid);
+    enum exits outcome =
+        exchange_get(api, by_uuid ? IDENTITIES "/" : IDENTITIES "?login=", args->words[0], &identity);
+    return outcome == EXIT_DONE ? output_value(args, api->parser, identity, describe) : outcome;
+}
+
 enum exits account_lookup(struct args *args) {
-    return look_up(args, IDENTITIES "?login=");
+    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, look_up);
 }
 
 enum exits account_reverse_lookup(struct args *args) {
     struct uuid uuid;
-    if (uuid_parse(str_of(args->words[0]), &uuid)) return look_up(args, IDENTITIES "/");
-    say("%s is not a UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald list all shows the UUIDs",
+    if (uuid_parse(str_of(args->words[0]), &uuid)) return account_lookup(args);
+    say("%s is not a UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald user list shows the UUIDs",
         args->words[0]);
     return EXIT_USAGE;
 }
@@ -254,11 +302,9 @@ enum exits account_reverse_lookup(struct args *args) {
 
 // Which identity it is about: noted by an earlier command that did not learn the outcome, else looked up.
 static enum exits find(struct api *api, struct intent *intent) {
-    struct ask ask;
+    const struct value *identity;
     if (intent->note[0]) return EXIT_DONE;
-    api_fill(api, &ask, "GET", IDENTITIES "?login=", str_of(api->args->words[0]));
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *identity = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    enum exits outcome = exchange_get(api, IDENTITIES "?login=", api->args->words[0], &identity);
     struct uuid uuid;
     char text[UUID_TEXT_SIZE];
     if (identity && uuid_parse(value_member_text(identity, "uuid"), &uuid)) {
@@ -267,7 +313,6 @@ static enum exits find(struct api *api, struct intent *intent) {
     } else if (outcome == EXIT_DONE) {
         outcome = EXIT_REFUSED;
     }
-    ask_fini(&ask);
     return outcome;
 }
 
@@ -309,7 +354,7 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
     enum exits outcome;
     if (buf_printf(&what, "%s %s ", method, args->words[0]) || buf_append_str(&what, buf_str(body)) ||
         (body->len > 0 && add_password(body, &args->new_password))) {
-        outcome = out_of_memory();
+        outcome = output_out_of_memory();
     } else {
         const struct change change = {.method = method,
                                       .what = buf_str(&what),
@@ -329,14 +374,11 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
 
 // The API verifies only an address that the request names, so that it cannot verify one that has just changed.
 static enum exits find_email(struct api *api, char email[CHANGE_EMAIL_MAX + 1]) {
-    struct ask ask;
-    api_fill(api, &ask, "GET", IDENTITIES "?login=", str_of(api->args->words[0]));
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *identity = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    const struct value *identity;
+    enum exits outcome = exchange_get(api, IDENTITIES "?login=", api->args->words[0], &identity);
     bool found =
         identity && str_copy(value_member_text(identity, "email"), email, CHANGE_EMAIL_MAX + 1) && email[0];
     if (identity && !found) say("%s has no e-mail address; add --email ADDRESS", api->args->words[0]);
-    ask_fini(&ask);
     return outcome == EXIT_DONE && !found ? EXIT_REFUSED : outcome;
 }
 
@@ -356,30 +398,25 @@ static enum exits modify(struct api *api, struct buf *body) {
         (email && (email[0] ? add_member(body, "email", str_of(email)) : add_word(body, "email", "null"))) ||
         (args->disabled && add_word(body, "disabled", args->disabled)) ||
         (args->is_admin && add_word(body, "admin", args->is_admin)))
-        return out_of_memory();
+        return output_out_of_memory();
     enum exits outcome = change(api, "PATCH", body, &ask);
-    if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "modified ");
+    if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "modified ");
     // Without quotes, `--name Otto Berg` makes "Berg" the new login.
     if (outcome == EXIT_DONE && args->login && args->name)
         say("renamed the user from %s to %s%s", args->words[0], args->login,
             args->word_count > 1
                 ? "; if that was meant as a part of the full name, rename the user back and quote the name"
                 : "");
-    if (outcome == EXIT_DONE && email && email[0] && !args->email_verified &&
-        !value_is_true(value_member(api_value(api, &ask), "email_verified")))
-        say("the e-mail address is not verified, so applications do not receive it; an admin can verify it "
-            "with --email-verified yes");
+    if (outcome == EXIT_DONE) warn_if_unverified(api, &ask);
     ask_fini(&ask);
     return outcome;
 }
 
 // The response to a new avatar does not describe the user.
 static enum exits show_modified(struct api *api) {
-    struct ask ask;
-    api_fill(api, &ask, "GET", IDENTITIES "?login=", str_of(api->args->words[0]));
-    enum exits outcome = api_ask(api, &ask);
-    if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "modified ");
-    ask_fini(&ask);
+    const struct value *identity;
+    enum exits outcome = exchange_get(api, IDENTITIES "?login=", api->args->words[0], &identity);
+    if (outcome == EXIT_DONE) outcome = show_done(api, identity, "modified ");
     return outcome;
 }
 
@@ -387,7 +424,7 @@ enum exits account_modify(struct args *args) {
     struct api api;
     struct buf body = {0};
     enum exits outcome;
-    bool renews = is_chosen(&args->new_password);
+    bool renews = args_has_password(&args->new_password);
     const char *avatar = args_listed(args, CLI_OPTION_avatar);
     bool has_fields = args->login || args->name || args->email || args->email_verified || args->disabled ||
                       args->is_admin || has_attributes(args) || renews;
@@ -416,19 +453,6 @@ enum exits account_modify(struct args *args) {
     return outcome;
 }
 
-static enum exits say_deleted(struct api *api) {
-    struct buf line = {0};
-    int status;
-    if (api->args->json)
-        status = buf_append_text(&line, "{\"deleted\":") ||
-                 value_write_text(&line, str_of(api->args->words[0])) || buf_append_text(&line, "}");
-    else
-        status = plain_append_after(&line, "deleted ", str_of(api->args->words[0]));
-    bool shown = api_print(&line, status);
-    buf_free(&line);
-    return shown ? EXIT_DONE : EXIT_REFUSED;
-}
-
 enum exits account_delete(struct args *args) {
     struct api api;
     struct buf body = {0};
@@ -438,7 +462,7 @@ enum exits account_delete(struct args *args) {
     outcome = EXIT_USAGE;
     if (api_identify(&api, args->user ? args->user : args->words[0], true)) {
         outcome = change(&api, "DELETE", &body, &ask);
-        if (outcome == EXIT_DONE) outcome = say_deleted(&api);
+        if (outcome == EXIT_DONE) outcome = output_done(args, "deleted", args->words[0]);
         ask_fini(&ask);
     }
     api_close(&api);
@@ -447,52 +471,27 @@ enum exits account_delete(struct args *args) {
 
 // --- link -----------------------------------------------------------------------------------------------
 
-static enum exits link_to(struct api *api, const char *uuid) {
-    struct ask ask;
-    struct buf line = {0};
-    char path[128];
+static enum exits create_link(struct api *api) {
+    const struct args *args = api->args;
+    const struct value *link;
+    char uuid[UUID_TEXT_SIZE] = "", path[128];
+    enum exits outcome = api_find_uuid(api, args->words[0], uuid);
+    if (outcome != EXIT_DONE) return outcome;
+    if (args_listed(args, CLI_OPTION_mail)) return mail_invite(api, args->words[0], uuid);
     (void)snprintf(path, sizeof path, IDENTITIES "/%s/links", uuid);
-    api_fill(api, &ask, "POST", path, (struct str){0});
-    ask.changes = true;
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *link = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (link) {
-        int status = api->args->json ? value_write(api->parser, link, &line)
-                                     : plain_append(&line, value_member_text(link, "address"));
-        if (!api_print(&line, status)) outcome = EXIT_REFUSED;
-        if (outcome == EXIT_DONE && !api->args->json)
-            say("anyone with this link can set the password of %s; it works once and expires in 7 days",
-                api->args->words[0]);
-    } else if (outcome == EXIT_DONE) {
-        outcome = EXIT_REFUSED;
-    }
-    buf_wipe(&line);
-    ask_fini(&ask);
+    outcome = exchange_write(api, "POST", path, "", NULL, &link);
+    if (outcome == EXIT_DONE) outcome = output_field(args, api->parser, link, "", "address");
+    if (outcome == EXIT_DONE && !args->json)
+        say("anyone with this link can set the password of %s; it works once and expires in 7 days",
+            args->words[0]);
     return outcome;
 }
 
 enum exits account_link(struct args *args) {
-    struct api api;
-    char uuid[UUID_TEXT_SIZE] = "";
-    enum exits outcome;
-    if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = EXIT_USAGE;
-    if (api_identify(&api, args->user, true)) outcome = api_find_uuid(&api, args->words[0], uuid);
-    if (outcome == EXIT_DONE)
-        outcome = args_listed(args, CLI_OPTION_mail) ? mail_invite(&api, args->words[0], uuid)
-                                                     : link_to(&api, uuid);
-    api_close(&api);
-    return outcome;
+    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, create_link);
 }
 
 // --- list -----------------------------------------------------------------------------------------------
-
-enum columns { USERS, UUIDS, ALL };
-
-struct listing {
-    struct api api;
-    enum columns columns;
-};
 
 static int add_padded(struct buf *line, struct str text, size_t columns) {
     size_t start = line->len;
@@ -501,56 +500,46 @@ static int add_padded(struct buf *line, struct str text, size_t columns) {
     return buf_printf(line, "%*s  ", width < columns ? (int)(columns - width) : 0, "");
 }
 
-static int add_row(void *context, struct buf *out, const struct value *identity) {
-    const struct listing *listing = context;
-    enum columns columns = listing->columns;
-    int status;
-    if (listing->api.args->json)
-        status = value_write(listing->api.parser, identity, out);
-    else if (columns != ALL)
-        status =
-            plain_append_after(out, "", value_member_text(identity, columns == USERS ? "login" : "uuid"));
-    else
-        status = add_padded(out, value_member_text(identity, "uuid"), 36) ||
-                 add_padded(out, value_member_text(identity, "created_at"), 24) ||
-                 add_padded(out, value_member_text(identity, "login"), 16) ||
-                 plain_append(out, value_member_text(identity, "name"));
-    return status || buf_append_text(out, "\n") ? -1 : 0;
+static int add_login(struct buf *out, const struct value *identity) {
+    return plain_append(out, value_member_text(identity, "login"));
 }
 
-static enum exits list(struct listing *listing) {
-    const struct args *args = listing->api.args;
+static int add_uuid(struct buf *out, const struct value *identity) {
+    return plain_append(out, value_member_text(identity, "uuid"));
+}
+
+static int add_row(struct buf *out, const struct value *identity) {
+    return add_padded(out, value_member_text(identity, "uuid"), 36) ||
+           add_padded(out, value_member_text(identity, "created_at"), 24) ||
+           add_padded(out, value_member_text(identity, "login"), 16) ||
+           plain_append(out, value_member_text(identity, "name"));
+}
+
+// Returns NULL if the first argument of `herald list` is unknown.
+static output_describe *columns_of(const struct args *args) {
+    if (args->command != CLI_list || strcmp(args->words[0], "all") == 0) return add_row;
+    return strcmp(args->words[0], "users") == 0   ? add_login
+           : strcmp(args->words[0], "uuids") == 0 ? add_uuid
+                                                  : NULL;
+}
+
+static enum exits list(struct api *api) {
+    const struct args *args = api->args;
+    size_t first = args->command == CLI_list ? 1 : 0;
     struct buf words = {0};
-    for (size_t i = 1; i < args->word_count; i++)
-        if (buf_append_text(&words, i > 1 ? " " : "") || buf_append_text(&words, args->words[i]))
-            return out_of_memory();
-    struct pages pages = {.api = &listing->api,
-                          .path = words.len > 0 ? IDENTITIES "?" PAGES_LIMIT "&begins="
-                                                : IDENTITIES "?" PAGES_LIMIT,
-                          .tail = buf_str(&words),
-                          .things = "identities",
-                          .fd = STDOUT_FILENO,
-                          .where = "standard output",
-                          .add = add_row,
-                          .context = listing};
-    enum exits outcome = pages_write(&pages);
+    int status = 0;
+    for (size_t i = first; i < args->word_count && !status; i++)
+        status = buf_append_text(&words, i > first ? " " : "") || buf_append_text(&words, args->words[i]);
+    const char *path = words.len > 0 ? IDENTITIES "?" PAGES_LIMIT "&begins=" : IDENTITIES "?" PAGES_LIMIT;
+    enum exits outcome = status || buf_append(&words, "", 1)
+                             ? output_out_of_memory()
+                             : pages_print(api, path, words.data, "identities", columns_of(args));
     buf_free(&words);
     return outcome;
 }
 
 enum exits account_list(struct args *args) {
-    static const char *const names[] = {[USERS] = "users", [UUIDS] = "uuids", [ALL] = "all"};
-    struct listing listing;
-    enum exits outcome;
-    unsigned columns = 0;
-    while (columns <= ALL && strcmp(args->words[0], names[columns]) != 0) columns++;
-    if (columns > ALL) {
-        say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
-        return EXIT_USAGE;
-    }
-    listing.columns = (enum columns)columns;
-    if (!api_open(&listing.api, args, &outcome)) return outcome;
-    outcome = api_identify(&listing.api, args->user, false) ? list(&listing) : EXIT_USAGE;
-    api_close(&listing.api);
-    return outcome;
+    if (columns_of(args) != NULL) return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, list);
+    say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
+    return EXIT_USAGE;
 }

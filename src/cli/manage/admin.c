@@ -2,9 +2,9 @@
 #include "cli/args.h"
 
 #include "base/uuid.h"
-#include "cli/manage/api.h"
 #include "cli/manage/control.h"
 #include "cli/manage/privacy.h"
+#include "cli/output.h"
 #include "render/plain.h"
 #include "wire/token_scopes.h"
 
@@ -14,16 +14,13 @@
 // --- showing --------------------------------------------------------------------------------------------
 
 // The token on a line of its own, so that it can be piped into a file; what else there is to say beside it.
-static bool show_added(struct parser *parser, const struct args *args, const struct value *answer) {
+static enum exits show_added(struct parser *parser, const struct args *args, const struct value *answer) {
     struct str id = value_member_text(answer, "id");
     char words[80];
-    struct buf line = {0};
-    int status = args->json ? value_write(parser, answer, &line)
-                            : plain_append(&line, value_member_text(answer, "token"));
-    bool shown = api_print(&line, status);
-    buf_wipe(&line);
+    enum exits outcome = output_field(args, parser, answer, "", "token");
     if (say_unread()) say("the token was created, but the output was closed before it was read");
-    if (!shown || say_unread() || args->json) return shown && !say_unread();
+    if (outcome != EXIT_DONE || say_unread()) return EXIT_REFUSED;
+    if (args->json) return EXIT_DONE;
     if (args_listed(args, CLI_OPTION_scope))
         say("this token is shown only once; save it in a file (chmod 600) for --token-file, or in "
             "HERALD_TOKEN");
@@ -35,7 +32,7 @@ static bool show_added(struct parser *parser, const struct args *args, const str
             "act-as");
     (void)snprintf(words, sizeof words, "admin token revoke %.*s", (int)id.len, id.ptr);
     control_hint(args, "to revoke it", words);
-    return true;
+    return EXIT_DONE;
 }
 
 static int add_scopes(struct buf *line, const struct value *token) {
@@ -55,107 +52,54 @@ static int add_users(struct buf *line, const struct value *token) {
            (plain_append_after(line, "  (acts for the group ", group) || buf_append_text(line, ")"));
 }
 
-static bool show_list(struct parser *parser, const struct args *args, const struct value *answer) {
-    struct value_walk walk = value_walk(value_member(answer, "tokens"));
-    const struct value *token;
-    struct buf line = {0};
-    bool shown = true;
-    while (shown && (token = value_next(&walk))) {
-        int status = args->json
-                         ? value_write(parser, token, &line)
-                         : plain_append_after(&line, "", value_member_text(token, "id")) ||
-                               plain_append_after(&line, "  ", value_member_text(token, "created_at")) ||
-                               plain_append_after(&line, "  ", value_member_text(token, "label")) ||
-                               add_scopes(&line, token) || add_users(&line, token);
-        shown = api_print(&line, status);
-    }
-    buf_free(&line);
-    return shown;
+static int describe_token(struct buf *line, const struct value *token) {
+    return plain_append(line, value_member_text(token, "id")) ||
+           plain_append_after(line, "  ", value_member_text(token, "created_at")) ||
+           plain_append_after(line, "  ", value_member_text(token, "label")) || add_scopes(line, token) ||
+           add_users(line, token);
 }
 
-static bool show_revoked(struct parser *parser, const struct args *args, const struct value *answer) {
-    struct buf line = {0};
+static enum exits show_list(struct parser *parser, const struct args *args, const struct value *answer) {
+    return output_each(args, parser, value_member(answer, "tokens"), describe_token);
+}
+
+static enum exits show_revoked(struct parser *parser, const struct args *args, const struct value *answer) {
     (void)parser;
     (void)answer;
-    int status = args->json
-                     ? buf_append_text(&line, "{\"revoked\":") ||
-                           value_write_text(&line, str_of(args->words[2])) || buf_append_text(&line, "}")
-                     : plain_append_after(&line, "revoked ", str_of(args->words[2]));
-    bool shown = api_print(&line, status);
-    buf_free(&line);
-    return shown;
+    return output_done(args, "revoked", args->words[0]);
 }
 
 // --- which ----------------------------------------------------------------------------------------------
 
-static bool show_login(const struct args *args, const struct value *answer, const char *what) {
-    struct str login = value_member_text(answer, "login");
-    struct buf line = {0};
-    int status = args->json ? buf_append_text(&line, "{\"login\":") || value_write_text(&line, login) ||
-                                  buf_append_text(&line, "}")
-                            : plain_append(&line, login) || buf_append_text(&line, what);
-    bool shown = api_print(&line, status);
-    buf_free(&line);
-    return shown;
-}
-
-static bool show_made(struct parser *parser, const struct args *args, const struct value *answer) {
+static enum exits show_made(struct parser *parser, const struct args *args, const struct value *answer) {
     (void)parser;
-    return show_login(args, answer, " is an admin");
+    return output_sentence(args, "login", "", value_member_text(answer, "login"), " is an admin");
 }
 
-static bool show_unmade(struct parser *parser, const struct args *args, const struct value *answer) {
+static enum exits show_unmade(struct parser *parser, const struct args *args, const struct value *answer) {
     (void)parser;
-    return show_login(args, answer, say_wording(" is no admin any more", " is no longer an admin"));
+    return output_sentence(args, "login", "", value_member_text(answer, "login"),
+                           say_wording(" is no admin any more", " is no longer an admin"));
 }
 
-static bool show_link(struct parser *parser, const struct args *args, const struct value *answer) {
+static enum exits show_link(struct parser *parser, const struct args *args, const struct value *answer) {
     struct str login = value_member_text(answer, "login");
-    struct buf line = {0};
-    int status = args->json ? value_write(parser, answer, &line)
-                            : plain_append(&line, value_member_text(answer, "address"));
-    bool shown = api_print(&line, status);
-    buf_wipe(&line);
-    if (shown && !args->json)
+    enum exits outcome = output_field(args, parser, answer, "", "address");
+    if (outcome == EXIT_DONE && !args->json)
         say("open this link in a browser to set the password of %.*s; it works once and expires in 7 days",
             (int)login.len, login.ptr);
-    return shown;
+    return outcome;
 }
 
-static bool show_privacy(struct parser *parser, const struct args *args, const struct value *answer) {
+static enum exits show_privacy(struct parser *parser, const struct args *args, const struct value *answer) {
     return privacy_show(parser, args, value_member(answer, "privacy"));
 }
 
-static const struct action {
-    const char *words, *command, *member; // what the last word is; NULL: there is none
-    bool (*show)(struct parser *parser, const struct args *args, const struct value *answer);
-} actions[] = {
-    {"token add", "token_add", "label", show_added},      {"token list", "token_list", NULL, show_list},
-    {"token revoke", "token_revoke", "id", show_revoked}, {"add", "admin_add", "login", show_made},
-    {"remove", "admin_remove", "login", show_unmade},     {"link", "admin_link", "login", show_link},
-    {"private", "private", "value", show_privacy},
+// The `request` of a subcommand's row.
+struct action {
+    const char *command, *member; // the control socket's command, and its field for the argument
+    enum exits (*show)(struct parser *parser, const struct args *args, const struct value *answer);
 };
-
-// Then it is that of "admin".
-static bool is_bare_link(const struct action *action, const struct args *args) {
-    return action->show == show_link && args->word_count == 1;
-}
-
-static enum exits show(const struct action *action, const struct args *args, const struct buf *answer) {
-    struct parser *parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
-    struct err err = {0};
-    const struct value *value = parser ? value_read(parser, buf_str(answer), &err) : NULL;
-    enum exits outcome = EXIT_REFUSED;
-    if (!value) {
-        say("cannot parse the response: %s", parser ? err.text : "out of memory");
-    } else if (value_kind(value_member(value, "error")) == VALUE_TEXT) {
-        control_say_refusal(value_member_text(value, "error"));
-    } else if (action->show(parser, args, value)) {
-        outcome = EXIT_DONE;
-    }
-    if (parser) parser_close(parser);
-    return outcome;
-}
 
 // Adds the scopes of one --scope to *scopes. Returns false after it has printed the error.
 static bool take_scopes(const char *list, unsigned *scopes) {
@@ -207,27 +151,66 @@ static int write_command(struct buf *line, const struct action *action, const st
     return status;
 }
 
-enum exits admin_run(struct args *args) {
-    const struct action *action = actions;
-    struct buf line = {0}, answer = {0};
-    enum exits outcome = EXIT_REFUSED;
-    while (!subcommand_is(args->subcommand, action->words)) action++;
+static enum exits admin_run(struct args *args) {
+    const struct action *action = args->subcommand->request;
+    const char *argument = args->word_count > 0 ? args->words[0] : action->show == show_link ? "admin" : NULL;
+    struct control_response response = {0};
+    struct buf line = {0};
     unsigned scopes = 0;
     if (!read_rights(args, &scopes)) return EXIT_USAGE;
     int status = write_command(&line, action, args, scopes);
-    bool is_privacy = action->show == show_privacy;
-    if (!status && action->member && !(is_privacy && args->word_count == 1))
-        status = buf_printf(&line, ",\"%s\":", action->member) ||
-                 value_write_text(
-                     &line, str_of(is_bare_link(action, args) ? "admin" : args->words[args->word_count - 1]));
-    if (status)
-        say("out of memory");
-    else
-        outcome = control_ask(args, &line, &answer);
+    if (!status && argument)
+        status = buf_printf(&line, ",\"%s\":", action->member) || value_write_text(&line, str_of(argument));
+    enum exits outcome = status ? output_out_of_memory() : control_request(args, &line, &response);
     if (outcome == EXIT_UNKNOWN)
-        control_hint(args, "to check the result", is_privacy ? "admin private" : "admin token list");
-    if (outcome == EXIT_DONE) outcome = show(action, args, &answer);
+        control_hint(args, "to check the result",
+                     action->show == show_privacy ? "admin private" : "admin token list");
+    if (outcome == EXIT_DONE) outcome = action->show(response.parser, args, response.value);
     buf_free(&line);
-    buf_wipe(&answer);
+    control_response_fini(&response);
     return outcome;
 }
+
+#define RUNS_HERE "Run it on the server's machine, as the server's user or as root."
+
+static const struct cli_row subcommands[] = {
+    {"link", "[LOGIN]", 0, 1, "print a link that sets an admin's password",
+     .request = &(const struct action){"admin_link", "login", show_link},
+     .more = "Use it for the first admin, or after a lockout. The link works once. LOGIN defaults to admin.\n"
+             "The account is created if needed. An account that this command promotes to admin loses its "
+             "password and sessions; herald admin add keeps both.\n" RUNS_HERE,
+     .manual = "The link expires in 7 days. Using the link also removes the account's second factors and app "
+               "passwords."},
+    {"add", "LOGIN", 1, 1, "make a user an admin",
+     .request = &(const struct action){"admin_add", "login", show_made}, .more = RUNS_HERE},
+    {"remove", "LOGIN", 1, 1, "remove the admin role from a user",
+     .request = &(const struct action){"admin_remove", "login", show_unmade},
+     .more = "The last admin who has a password cannot be demoted.\n" RUNS_HERE},
+    {"private", "[on|off]", 0, 1, "show or change whether the server is private",
+     .request = &(const struct action){"private", "value", show_privacy},
+     .more = "On a private server, the command also lists self-registered accounts and federated "
+             "servers.\n" RUNS_HERE,
+     .manual = "The state is the setting `herald.private`."},
+    {"token add", "LABEL", 1, 1, "create an admin token",
+     .request = &(const struct action){"token_add", "label", show_added},
+     .options = "--scope --act-for --act-for-everyone",
+     .more = "The token is shown only once. Pass it to other commands in HERALD_TOKEN or --token-file.\n"
+             "A token without --scope has full rights, even with --act-for.\n" RUNS_HERE},
+    {"token list", "", 0, 0, "list the admin tokens",
+     .request = &(const struct action){"token_list", NULL, show_list}, .more = RUNS_HERE},
+    {"token revoke", "ID", 1, 1, "revoke an admin token",
+     .request = &(const struct action){"token_revoke", "id", show_revoked},
+     .more = "herald admin token list shows the IDs.\n" RUNS_HERE},
+    {0},
+};
+
+const struct cli_row admin_command = {
+    .name = "admin",
+    .words = "SUBCOMMAND",
+    .does = "manage admins and admin tokens, on the server's machine",
+    .section = CLI_ADMINISTRATION,
+    .run = admin_run,
+    .subcommands = subcommands,
+    .more = "The command uses control.sock in the server's data directory, so run it as the server's user.",
+    .manual = "The server must be running. Only the server's user and root have access to that socket.",
+};

@@ -391,30 +391,22 @@ const struct value *api_value(struct api *api, const struct ask *ask) {
     return NULL;
 }
 
-bool api_print(struct buf *line, int status) {
-    if (!status) status = buf_append_text(line, "\n") || say_raw(STDOUT_FILENO, buf_str(line));
-    buf_truncate(line, 0);
-    if (status && say_unread()) return true;
-    if (status) say("cannot write to standard output");
-    return !status;
-}
-
 // --- refusals: what an ask that was not done has come to, and what to do next ---------------------------
 
 // What to do next where the server's words do not say it in terms of this command.
 static const struct {
     const char *code, *next;
 } advice[] = {
-    {"identity_absent", "to list the users: herald list users"},
+    {"identity_absent", "to list the users: herald user list"},
     {"setting_absent", "to list the settings: herald settings list"},
-    {"login_taken", "to see who has this login: herald lookup LOGIN"},
+    {"login_taken", "to see who has this login: herald user show LOGIN"},
     {"version_mismatch", "to see the current version: herald settings get KEY --json"},
     {"changes_gone", "to see the current settings: herald settings list"},
     {"no_such_resource", "the server may be older than this client; compare with herald --version"},
 };
 // By who has asked.
 static const char wrong_password[] = "check the login and the password; an admin can reset a forgotten "
-                                     "password: herald modify LOGIN --new-password";
+                                     "password: herald user modify LOGIN --new-password";
 static const char no_password[] =
     "use --user LOGIN --password, or an admin token with --token-file or HERALD_TOKEN";
 
@@ -503,7 +495,7 @@ static void say_next(const struct api *api, const struct ask *ask) {
         ask->status == 403;
     bool is_about_files = strncmp(ask->path, "/v1/files", strlen("/v1/files")) == 0;
     if (is_about_files && ask->status == 403 && api->is_token && !api->is_access_token)
-        say("an admin token has no files; use --user LOGIN, or an access token from herald token LOGIN");
+        say("an admin token has no files; use --user LOGIN, or an access token from herald user token LOGIN");
     if (command == CLI_file && str_equal_text(code, "identity_absent"))
         say("for a deleted user, give the UUID from herald file usage");
     needs_person |= is_about_files || (strstr(ask->path, "/avatar") != NULL && ask->status == 403);

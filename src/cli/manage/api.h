@@ -1,6 +1,6 @@
 // One command's talk with the servers of a roll: who asks, what is remembered, and how it ended.
 //
-//   argv ─► args_parse ─► commands[] ─► api_open: ranking_order, the latest clock, known keys
+//   argv ─► args_parse ─► row->run ───► api_open: ranking_order, the latest clock, known keys
 //                                           │
 //   what changes something: intent_begin, with its idempotency key, also that of an earlier try
 //                                           │
@@ -91,6 +91,3 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
 
 // The answer as a value; NULL: it was said that it cannot be understood.
 const struct value *api_value(struct api *api, const struct ask *ask);
-// Writes the line and a newline to standard output, and empties it. False: it was said that this cannot be
-// done.
-bool api_print(struct buf *line, int status);

@@ -4,9 +4,10 @@
 // Both take the same body and return the same result.
 #include "cli/args.h"
 
-#include "cli/manage/api.h"
 #include "cli/manage/app_claim.h"
+#include "cli/manage/app_fields.h"
 #include "cli/manage/control.h"
+#include "cli/manage/exchange.h"
 #include "render/plain.h"
 #include "wire/app.h"
 #include "wire/json_writer.h"
@@ -18,58 +19,9 @@
 
 // --- options -----------------------------------------------------------------------------------------------
 
-enum field_type { FIELD_LIST, FIELD_TEXT, FIELD_FLAG };
-
-static const struct app_field {
-    enum cli_option option;
-    enum field_type type;
-    const char *name; // in JSON
-} fields[] = {
-    {CLI_OPTION_display_name, FIELD_TEXT, "display_name"},
-    {CLI_OPTION_app_url, FIELD_TEXT, "url"},
-    {CLI_OPTION_forward, FIELD_TEXT, "forward"},
-    {CLI_OPTION_allow_origin, FIELD_LIST, "allow_origin"},
-    {CLI_OPTION_redirect, FIELD_LIST, "redirect_uris"},
-    {CLI_OPTION_after_logout, FIELD_LIST, "after_logout_uris"},
-    {CLI_OPTION_app_group, FIELD_LIST, "groups"},
-    {CLI_OPTION_app_scope, FIELD_LIST, "scopes"},
-    {CLI_OPTION_app_account, FIELD_TEXT, "account"},
-    {CLI_OPTION_everyone, FIELD_FLAG, "everyone"},
-    {CLI_OPTION_public_client, FIELD_FLAG, "public"},
-    {CLI_OPTION_stream, FIELD_FLAG, "stream"},
-    {CLI_OPTION_directory, FIELD_FLAG, "directory"},
-    {CLI_OPTION_require_pkce, FIELD_FLAG, "require_pkce"},
-    {CLI_OPTION_allow_http, FIELD_FLAG, "allow_http"},
-    {CLI_OPTION_second_factor, FIELD_FLAG, "second_factor"},
-};
-#define FIELDS (sizeof fields / sizeof *fields)
-
-// Returns the name of a field's option without its dashes, which is how --unset and `show` spell it.
-static const char *label_of(const struct app_field *field) {
-    return cli_option(field->option)->long_form + 2;
-}
-
 // Returns the first argument after the subcommand: an application's name, or the login to release.
 static const char *name_of(const struct args *args) {
-    return args->words[subcommand_length(args->subcommand)];
-}
-
-static bool is_unset(const struct args *args, const char *label) {
-    for (size_t i = 0; i < args->listed_count; i++)
-        if (args->listed[i].option == CLI_OPTION_unset && strcmp(args->listed[i].value, label) == 0)
-            return true;
-    return false;
-}
-
-static bool check_unset(const struct args *args, const char *label) {
-    for (size_t i = 0; i < FIELDS; i++) {
-        if (strcmp(label, label_of(&fields[i])) != 0) continue;
-        if (args_listed(args, fields[i].option) == NULL) return true;
-        say("--%s and --unset %s contradict each other; use only one", label, label);
-        return false;
-    }
-    say("--unset needs the name of an option without its dashes, such as: --unset everyone");
-    return false;
+    return args->words[0];
 }
 
 static bool check_once(const struct args *args, enum cli_option option) {
@@ -87,50 +39,7 @@ static bool check_not_empty(enum cli_option option, const char *value) {
     return value[0] != '\0';
 }
 
-// Commas and spaces separate scopes. A value without any scope is sent as it is, and the server refuses it.
-static void put_items(struct json_writer *json, enum cli_option option, const char *value) {
-    const char *item = value + strspn(value, ", ");
-    if (option != CLI_OPTION_app_scope || item[0] == '\0') {
-        json_put_text(json, NULL, value);
-        return;
-    }
-    while (item[0] != '\0') {
-        size_t len = strcspn(item, ", ");
-        json_put_str(json, NULL, (struct str){item, len});
-        item += len + strspn(item + len, ", ");
-    }
-}
-
-static void put_field(struct json_writer *json, const struct args *args, const struct app_field *field) {
-    const char *value = args_listed(args, field->option);
-    if (value == NULL && !is_unset(args, label_of(field))) return;
-    if (field->type == FIELD_FLAG) json_put_bool(json, field->name, value != NULL);
-    if (field->type == FIELD_TEXT) json_put_text(json, field->name, value);
-    if (field->type != FIELD_LIST) return;
-    json_begin_array(json, field->name);
-    for (size_t i = 0; i < args->listed_count; i++)
-        if (args->listed[i].option == field->option) put_items(json, field->option, args->listed[i].value);
-    json_end_array(json);
-}
-
 // --- output ------------------------------------------------------------------------------------------------
-
-static int add_label(struct buf *out, const char *label) {
-    return buf_printf(out, "%s%-15s", out->len > 0 ? "\n" : "", label);
-}
-
-static int add_row(struct buf *out, const char *label, struct str value) {
-    return value.len > 0 && (add_label(out, label) || plain_append(out, value));
-}
-
-static int add_field(struct buf *out, const struct app_field *field, const struct value *app) {
-    const struct value *value = value_member(app, field->name), *item;
-    struct value_walk walk = value_walk(value);
-    int status = add_row(out, label_of(field), value_is_true(value) ? STR("yes") : value_text(value));
-    while (!status && (item = value_next(&walk)) != NULL)
-        status = add_row(out, label_of(field), value_text(item));
-    return status;
-}
 
 static void say_warnings(const struct value *app) {
     struct value_walk walk = value_walk(value_member(app, "warnings"));
@@ -146,7 +55,7 @@ static int add_credentials(struct buf *out, const struct value *app, bool as_jso
     for (size_t i = 0; i < sizeof names / sizeof *names && !status; i++) {
         struct str value = value_member_text(app, names[i]);
         if (!as_json)
-            status = add_row(out, names[i], value);
+            status = app_fields_add_row(out, names[i], value);
         else if (value.len > 0)
             json_put_str(&json, names[i], value);
     }
@@ -174,7 +83,8 @@ struct result {
 
 static bool show_credentials(struct result *result) {
     bool has_secret = value_member(result->value, "client_secret") != NULL;
-    bool shown = api_print(&result->out, add_credentials(&result->out, result->value, result->args->json));
+    bool shown = output_line(&result->out,
+                             add_credentials(&result->out, result->value, result->args->json)) == EXIT_DONE;
     if (has_secret && (!shown || say_unread())) {
         say("the secret could not be printed; create another with: herald app secret %s",
             name_of(result->args));
@@ -190,20 +100,20 @@ static int add_settings(struct result *result) {
     const struct value *app = result->value;
     struct value_walk rules = value_walk(value_member(app, "claims"));
     struct buf *out = &result->out;
-    int status = is_only_a_site(app) ? add_row(out, "name", value_member_text(app, "name"))
+    int status = is_only_a_site(app) ? app_fields_add_row(out, "name", value_member_text(app, "name"))
                                      : add_credentials(out, app, false);
-    if (!status) status = add_row(out, "ldap_url", value_member_text(app, "ldap_url"));
-    for (size_t i = 0; i < FIELDS && !status; i++) status = add_field(out, &fields[i], app);
-    if (!status && admits_nobody(app)) status = add_row(out, "admits", STR("nobody"));
+    if (!status) status = app_fields_add_row(out, "ldap_url", value_member_text(app, "ldap_url"));
+    if (!status) status = app_fields_describe(out, app);
+    if (!status && admits_nobody(app)) status = app_fields_add_row(out, "admits", STR("nobody"));
     for (const struct value *rule; !status && (rule = value_next(&rules)) != NULL;)
-        status = add_label(out, "claim") || claim_describe(out, result->parser, rule);
+        status = app_fields_add_label(out, "claim") || claim_describe(out, result->parser, rule);
     return status;
 }
 
 static bool show_app(struct result *result) {
     struct buf *out = &result->out;
-    bool shown = api_print(out, result->args->json ? value_write(result->parser, result->value, out)
-                                                   : add_settings(result));
+    bool shown = output_line(out, result->args->json ? value_write(result->parser, result->value, out)
+                                                     : add_settings(result)) == EXIT_DONE;
     say_warnings(result->value);
     return shown;
 }
@@ -230,9 +140,8 @@ static bool print_configuration(const struct args *args, struct str text) {
     struct buf out = {0};
     struct json_writer json = args->json ? json_begin(&out) : (struct json_writer){0};
     if (args->json) json_put_str(&json, "configuration", text);
-    bool shown = api_print(&out, args->json ? json_end(&json) : buf_append(&out, text.ptr, text.len - 1));
-    buf_free(&out);
-    return shown;
+    return output_line(&out, args->json ? json_end(&json) : buf_append(&out, text.ptr, text.len - 1)) ==
+           EXIT_DONE;
 }
 
 static bool show_configuration(struct result *result) {
@@ -275,7 +184,7 @@ static bool show_modified(struct result *result) {
             name_of(args));
     warn_of_old_url(args, app);
     say_proxy_step(result, "update your reverse proxy with the new configuration");
-    if (!args->json && is_unset(args, "forward"))
+    if (!args->json && app_fields_is_unset(args, "forward"))
         say("next, update your reverse proxy: it refuses all requests for the site while it still asks "
             "Herald");
     return shown;
@@ -286,8 +195,8 @@ static bool show_rules(struct result *result) {
     struct buf *out = &result->out;
     bool shown = true;
     for (const struct value *rule; shown && (rule = value_next(&walk)) != NULL;)
-        shown = api_print(out, result->args->json ? value_write(result->parser, rule, out)
-                                                  : claim_describe(out, result->parser, rule));
+        shown = output_line(out, result->args->json ? value_write(result->parser, rule, out)
+                                                    : claim_describe(out, result->parser, rule)) == EXIT_DONE;
     return shown;
 }
 
@@ -306,27 +215,13 @@ static int add_summary(struct buf *out, const struct value *app) {
 }
 
 static bool show_list(struct result *result) {
-    struct value_walk walk = value_walk(value_member(result->value, "apps"));
-    struct buf *out = &result->out;
-    bool shown = true;
-    for (const struct value *app; shown && (app = value_next(&walk)) != NULL;)
-        shown = api_print(out,
-                          result->args->json ? value_write(result->parser, app, out) : add_summary(out, app));
-    return shown;
-}
-
-static bool show_done(struct result *result, const char *done, const char *name) {
-    struct buf *out = &result->out;
-    if (!result->args->json)
-        return api_print(out, buf_append_text(out, done) || plain_append_after(out, " ", str_of(name)));
-    struct json_writer json = json_begin(out);
-    json_put_text(&json, done, name);
-    return api_print(out, json_end(&json));
+    return output_each(result->args, result->parser, value_member(result->value, "apps"), add_summary) ==
+           EXIT_DONE;
 }
 
 static bool show_deleted(struct result *result) {
     struct str site = value_member_text(result->value, "forward");
-    bool shown = show_done(result, "deleted", name_of(result->args));
+    bool shown = output_done(result->args, "deleted", name_of(result->args)) == EXIT_DONE;
     if (!result->args->json && site.len > 0)
         say("next, remove %.*s from your reverse proxy, which now refuses all requests for it", (int)site.len,
             site.ptr);
@@ -334,26 +229,28 @@ static bool show_deleted(struct result *result) {
 }
 
 static bool show_released(struct result *result) {
-    return show_done(result, "released", name_of(result->args));
+    return output_done(result->args, "released", name_of(result->args)) == EXIT_DONE;
 }
 
 static bool show_rule_added(struct result *result) {
-    bool shown = show_done(result, "added", claim_name(result->args));
+    bool shown = output_done(result->args, "added", claim_name(result->args)) == EXIT_DONE;
     say_warnings(result->value);
     return shown;
 }
 
 static bool show_rules_removed(struct result *result) {
-    return show_done(result, "removed", claim_name(result->args));
+    return output_done(result->args, "removed", claim_name(result->args)) == EXIT_DONE;
 }
 
 static bool show_rotated(struct result *result) {
     struct buf *out = &result->out;
-    if (result->args->json) return api_print(out, value_write(result->parser, result->value, out));
+    if (result->args->json) return output_json(result->parser, result->value) == EXIT_DONE;
     if (args_listed(result->args, CLI_OPTION_now) == NULL)
-        return api_print(out, buf_append_text(out, "published a new key, which starts signing in two days"));
+        return output_line(out,
+                           buf_append_text(out, "published a new key, which starts signing in two days")) ==
+               EXIT_DONE;
     say("all tokens are now invalid; restart the applications that cache keys");
-    return api_print(out, buf_append_text(out, "replaced the keys"));
+    return output_line(out, buf_append_text(out, "replaced the keys")) == EXIT_DONE;
 }
 
 // --- actions -----------------------------------------------------------------------------------------------
@@ -361,28 +258,18 @@ static bool show_rotated(struct result *result) {
 // Over HTTP, BODY_SELECTION is sent as query parameters, and BODY_PROXY as the end of the path.
 enum body { BODY_NONE, BODY_NEW_APP, BODY_CHANGES, BODY_ROTATION, BODY_RULE, BODY_SELECTION, BODY_PROXY };
 
-static const struct action {
-    const char *word, *command; // on the command line; on the control socket
-    const char *method, *path;  // over HTTP; the name follows a path that ends with a slash
-    const char *suffix;         // what follows the name in the path
-    size_t words;               // 2 if a name follows the subcommand, and otherwise 1
+// The `request` of a subcommand's row.
+struct action {
+    const char *command;       // on the control socket
+    const char *method, *path; // over HTTP; the name follows a path that ends with a slash
+    const char *suffix;        // what follows the name in the path
     enum body body;
     bool (*show)(struct result *result);
-} actions[] = {
-    {"add", "app_add", "POST", "/v1/apps", "", 2, BODY_NEW_APP, show_added},
-    {"list", "app_list", "GET", "/v1/apps", "", 1, BODY_NONE, show_list},
-    {"show", "app_show", "GET", "/v1/apps/", "", 2, BODY_NONE, show_details},
-    {"show", "app_proxy", "GET", "/v1/apps/", "/proxies/", 2, BODY_PROXY, show_configuration},
-    {"modify", "app_modify", "PATCH", "/v1/apps/", "", 2, BODY_CHANGES, show_modified},
-    {"secret", "app_secret", "POST", "/v1/apps/", "/secret", 2, BODY_NONE, show_credentials},
-    {"delete", "app_delete", "DELETE", "/v1/apps/", "", 2, BODY_NONE, show_deleted},
-    {"claim add", "app_claim_add", "POST", "/v1/apps/", "/claims", 2, BODY_RULE, show_rule_added},
-    {"claim list", "app_show", "GET", "/v1/apps/", "", 2, BODY_NONE, show_rules},
-    {"claim remove", "app_claim_remove", "DELETE", "/v1/apps/", "/claims", 2, BODY_SELECTION,
-     show_rules_removed},
-    {"rotate-key", "keys_rotate", "POST", "/v1/keys", "", 1, BODY_ROTATION, show_rotated},
-    {"release", "login_release", "DELETE", "/v1/reserved-logins/", "", 2, BODY_NONE, show_released},
 };
+
+// `app show --proxy` sends this request instead of its own.
+static const struct action proxy_action = {"app_proxy", "GET",      "/v1/apps/",
+                                           "/proxies/", BODY_PROXY, show_configuration};
 
 static bool is_about_a_rule(const struct action *action) {
     return action->body == BODY_RULE || action->body == BODY_SELECTION;
@@ -399,7 +286,7 @@ static bool check_proxy(const char *proxy) {
 static bool check_usage(const struct args *args, const struct action *action) {
     for (size_t i = 0; i < args->listed_count; i++) {
         enum cli_option option = args->listed[i].option;
-        if (option == CLI_OPTION_unset && !check_unset(args, args->listed[i].value)) return false;
+        if (option == CLI_OPTION_unset && !app_fields_check_unset(args, args->listed[i].value)) return false;
         if (option == CLI_OPTION_proxy && !check_proxy(args->listed[i].value)) return false;
         bool is_text =
             option == CLI_OPTION_forward || option == CLI_OPTION_app_url || option == CLI_OPTION_display_name;
@@ -408,11 +295,11 @@ static bool check_usage(const struct args *args, const struct action *action) {
         if (is_single && !check_once(args, option)) return false;
     }
     if (is_about_a_rule(action) && !claim_check_usage(args)) return false;
-    if (action->words == 2 && action->show != show_released && !app_name_valid(str_of(name_of(args)))) {
+    if (args->word_count > 0 && action->show != show_released && !app_name_valid(str_of(name_of(args)))) {
         say("the name must have 1 to 64 ASCII letters, digits, dots, hyphens or underscores, such as wiki");
         return false;
     }
-    if (action->words == 2 && !text_is_utf8(str_of(name_of(args)))) {
+    if (args->word_count > 0 && !text_is_utf8(str_of(name_of(args)))) {
         say("the login must be UTF-8");
         return false;
     }
@@ -434,16 +321,14 @@ static int write_body(const struct args *args, const struct action *action, stru
     if (is_about_a_rule(action))
         claim_put_rule(&json, args);
     else
-        for (size_t i = 0; i < FIELDS; i++) put_field(&json, args, &fields[i]);
+        app_fields_put(&json, args);
     return json_end(&json);
 }
 
 static enum exits show(const struct args *args, const struct action *action, struct parser *parser,
                        const struct value *value) {
     struct result result = {.args = args, .parser = parser, .value = value};
-    bool shown = action->show(&result);
-    buf_wipe(&result.out);
-    return shown ? EXIT_DONE : EXIT_REFUSED;
+    return action->show(&result) ? EXIT_DONE : EXIT_REFUSED;
 }
 
 // `server` is a response with the field "registration".
@@ -459,7 +344,7 @@ static enum exits run_here(const struct args *args, const struct action *action,
     struct buf line = {0};
     enum exits outcome = EXIT_REFUSED;
     if (buf_printf(&line, "{\"command\":\"%s\"", action->command) ||
-        (action->words == 2 &&
+        (args->word_count > 0 &&
          (buf_append_text(&line, ",\"name\":") || value_write_text(&line, str_of(name_of(args))))) ||
         (body.len > 0 && (buf_append_text(&line, ",\"body\":") || buf_append_str(&line, body))))
         say("out of memory");
@@ -503,7 +388,7 @@ static enum exits send_request(struct api *api, const struct action *action, str
     if (action->body == BODY_SELECTION || action->body == BODY_PROXY) body = (struct str){0};
     ask.changes = strcmp(action->method, "GET") != 0;
     ask.body = body;
-    ask.type = body.len > 0 ? "Content-Type: application/json" : NULL;
+    ask.type = body.len > 0 ? JSON_TYPE : NULL;
     enum exits outcome = api_ask(api, &ask);
     if (outcome == EXIT_DONE && action->body == BODY_PROXY) {
         outcome = print_configuration(api->args, buf_str(&ask.answer)) ? EXIT_DONE : EXIT_REFUSED;
@@ -544,12 +429,10 @@ static bool is_local(const struct args *args) {
                                   getenv("HERALD_SERVERS") == NULL);
 }
 
-enum exits app_run(struct args *args) {
-    const struct action *action = actions;
+static enum exits app_run(struct args *args) {
+    const struct action *action =
+        args_listed(args, CLI_OPTION_proxy) != NULL ? &proxy_action : args->subcommand->request;
     struct buf body = {0};
-    bool has_proxy = args_listed(args, CLI_OPTION_proxy) != NULL;
-    while (!subcommand_is(args->subcommand, action->word) || (action->body == BODY_PROXY) != has_proxy)
-        action++;
     if (!check_usage(args, action)) return EXIT_USAGE;
     enum exits outcome = EXIT_REFUSED;
     if (write_body(args, action, &body) != 0)
@@ -561,3 +444,78 @@ enum exits app_run(struct args *args) {
     buf_free(&body);
     return outcome;
 }
+
+#define CHANGES_APP "Run it on the server's machine (--data), or with an admin's --user."
+#define APP_OPTIONS                                                                                          \
+    "--redirect --after-logout --group --everyone --account --public --stream --directory --require-pkce "   \
+    "--allow-http --second-factor --forward --allow-origin --display-name --url --scope"
+
+static const struct cli_row subcommands[] = {
+    {"add", "NAME", 1, 1, "register an application or a protected site",
+     .request = &(const struct action){"app_add", "POST", "/v1/apps", "", BODY_NEW_APP, show_added},
+     .options = APP_OPTIONS,
+     .more = "The command needs --group, --everyone or --account. A client secret is printed only "
+             "once.\n" CHANGES_APP,
+     .manual =
+         "The command warns about problems of the setup. A site that uses only --forward needs no secret."},
+    {"list", "", 0, 0, "list the applications",
+     .request = &(const struct action){"app_list", "GET", "/v1/apps", "", BODY_NONE, show_list}},
+    {"show", "NAME", 1, 1, "show an application's configuration",
+     .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_details},
+     .options = "--proxy",
+     .more = "With --proxy, the command prints a reverse proxy's configuration for the site of --forward."},
+    {"modify", "NAME", 1, 1, "change an application",
+     .request = &(const struct action){"app_modify", "PATCH", "/v1/apps/", "", BODY_CHANGES, show_modified},
+     .options = APP_OPTIONS " --unset",
+     .more = "Only the given options change. Each given list replaces the previous list.\n" CHANGES_APP},
+    {"secret", "NAME", 1, 1, "replace an application's client secret",
+     .request =
+         &(const struct action){"app_secret", "POST", "/v1/apps/", "/secret", BODY_NONE, show_credentials},
+     .more = "The new secret is shown only once.\n" CHANGES_APP},
+    {"delete", "NAME", 1, 1, "delete an application",
+     .request = &(const struct action){"app_delete", "DELETE", "/v1/apps/", "", BODY_NONE, show_deleted},
+     .more = CHANGES_APP},
+    {"claim add", "APP CLAIM [VALUE]", 2, 3, "add a claim to an application's tokens",
+     .request =
+         &(const struct action){"app_claim_add", "POST", "/v1/apps/", "/claims", BODY_RULE, show_rule_added},
+     .options = "--from --group",
+     .more = "VALUE is JSON, such as '[\"admin\"]' or '\"admin\"'. Instead of VALUE, use --from.\n"
+             "Matching arrays are merged. For other values, the first matching rule wins.\n" CHANGES_APP,
+     .manual = "The claim is added to ID tokens and userinfo responses. A string needs its double quotes, as "
+               "in `'\"admin\"'`, and a negative number must follow `--`. The names of registered JWT claims "
+               "and of Herald's own claims are refused."},
+    {"claim list", "APP", 1, 1, "list an application's claim rules",
+     .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_rules}},
+    {"claim remove", "APP CLAIM", 2, 2, "remove the rules for a claim",
+     .request = &(const struct action){"app_claim_remove", "DELETE", "/v1/apps/", "/claims", BODY_SELECTION,
+                                       show_rules_removed},
+     .options = "--group", .more = "With --group, only the rules for that group are removed.\n" CHANGES_APP},
+    {"rotate-key", "", 0, 0, "replace the key that signs tokens",
+     .request = &(const struct action){"keys_rotate", "POST", "/v1/keys", "", BODY_ROTATION, show_rotated},
+     .options = "--now",
+     .more =
+         "The new key starts signing after two days. The old key is withdrawn 30 days later.\n" CHANGES_APP},
+    {"release", "LOGIN", 1, 1, "free the login of a renamed or deleted user",
+     .request = &(const struct action){"login_release", "DELETE", "/v1/reserved-logins/", "", BODY_NONE,
+                                       show_released},
+     .more = "Such a login is reserved because applications may identify the user by it.\n" CHANGES_APP,
+     .manual = "Logins stay reserved while any application exists."},
+    {0},
+};
+
+const struct cli_row app_command = {
+    .name = "app",
+    .words = "SUBCOMMAND",
+    .does = "manage the applications that users sign in to",
+    .section = CLI_ADMINISTRATION,
+    .run = app_run,
+    .subcommands = subcommands,
+    .more =
+        "Run it on the server's machine (--data), or with an admin's --user. An admin token can only read.",
+    .manual = "Applications use OpenID Connect, LDAP or forward authentication. NAME is the client ID, and "
+              "consists of ASCII letters, digits, dots, hyphens and underscores. Names are unique without "
+              "regard to case.\n\n"
+              "Without --user, --server, --token-file and `HERALD_SERVERS`, these commands use "
+              "`control.sock`, like `admin`. Otherwise a change needs an admin's --user, because an admin "
+              "token can only list and show applications.",
+};

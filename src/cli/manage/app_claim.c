@@ -7,7 +7,7 @@
 
 #include <limits.h>
 
-enum { WORD_CLAIM = 3, WORD_VALUE }; // as in: claim add APP CLAIM VALUE
+enum { WORD_CLAIM = 1, WORD_VALUE }; // as in: claim add APP CLAIM VALUE
 
 const char *claim_name(const struct args *args) {
     return args->words[WORD_CLAIM];

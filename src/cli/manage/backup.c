@@ -150,7 +150,7 @@ static enum exits save(struct saving *saving, struct backup_summary *files) {
     return outcome == EXIT_DONE ? check(saving, files) : outcome;
 }
 
-enum exits backup_run(struct args *args) {
+static enum exits backup_run(struct args *args) {
     static struct saving saving;
     struct backup_summary files = {0};
     enum exits outcome;
@@ -168,6 +168,24 @@ enum exits backup_run(struct args *args) {
     api_close(&saving.api);
     return outcome;
 }
+
+const struct cli_row backup_command = {
+    .name = "backup",
+    .words = "FILE | -",
+    .least = 1,
+    .most = 1,
+    .does = "back up the database and the files while the server runs",
+    .section = CLI_ADMINISTRATION,
+    .run = backup_run,
+    .more =
+        "The command needs an admin token. FILE is created or replaced only when the backup is complete.\n"
+        "It contains all stored messages, password hashes and TOTP seeds, so keep it private.\n"
+        "With - (standard output), an incomplete backup exits nonzero. For scheduled backups, set the "
+        "server's option backup_dir.",
+    .manual = "The backup is a consistent snapshot, and FILE has mode 0600. The scope `backup` is enough for "
+              "the token. Files that are missing or damaged on the server cause a warning, and the exit "
+              "status is still 0.",
+};
 
 // --- herald restore: creates a data directory from a backup, without a server -----------------------------
 
@@ -269,7 +287,7 @@ static enum exits restore(int from, const char *path, const char *directory) {
     return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 
-enum exits restore_run(struct args *args) {
+static enum exits restore_run(struct args *args) {
     char usual[PLACE_MAX];
     struct err err = {0};
     if (secret_init(&err) != 0 || (!args->data && place_data(1, usual, &err) != 0)) {
@@ -286,3 +304,18 @@ enum exits restore_run(struct args *args) {
     if (from != STDIN_FILENO) close(from);
     return outcome;
 }
+
+const struct cli_row restore_command = {
+    .name = "restore",
+    .words = "FILE | -",
+    .least = 1,
+    .most = 1,
+    .does = "create a data directory from a backup",
+    .section = CLI_ADMINISTRATION,
+    .run = restore_run,
+    .more = "The command contacts no server and never overwrites an existing database. Changes and messages "
+            "after the backup are lost. Clients and other servers need no reconfiguration.",
+    .manual = "An existing directory keeps its owner. It also keeps its uploaded files, and the command "
+              "reports how many files are still missing. The restored server is standalone, even if the "
+              "backup came from a cluster node.",
+};

@@ -7,9 +7,9 @@
 #include "cli/manage/cluster.h"
 
 #include "base/clock.h"
-#include "cli/manage/api.h"
 #include "cli/manage/cluster_events.h"
 #include "cli/manage/control.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/transfer.h"
 #include "render/plain.h"
 
@@ -19,17 +19,6 @@
 #include <time.h>
 
 #define CLUSTER "/v1/cluster"
-
-static enum exits printed(bool shown) {
-    return shown ? EXIT_DONE : EXIT_REFUSED;
-}
-
-static enum exits print_answer(struct api *api, const struct value *answer) {
-    struct buf line = {0};
-    bool shown = api_print(&line, value_write(api->parser, answer, &line));
-    buf_free(&line);
-    return printed(shown);
-}
 
 // --- status -----------------------------------------------------------------------------------------------
 
@@ -76,19 +65,13 @@ int cluster_write(const struct value *cluster, struct buf *out) {
 static enum exits status(struct api *api) {
     struct ask ask;
     struct buf lines = {0};
+    const struct value *cluster;
     api_fill(api, &ask, "GET", CLUSTER, (struct str){0});
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *cluster = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (cluster) known_nodes_take(api, cluster, ask.server);
-    if (cluster && api->args->json)
-        outcome = print_answer(api, cluster);
-    else if (cluster)
-        outcome = printed(api_print(&lines, cluster_write(cluster, &lines)));
-    else if (outcome == EXIT_DONE)
-        outcome = EXIT_REFUSED;
-    buf_free(&lines);
-    ask_fini(&ask);
-    return outcome;
+    enum exits outcome = exchange_send(api, &ask, &cluster);
+    if (outcome != EXIT_DONE) return outcome;
+    known_nodes_take(api, cluster, ask.server);
+    return api->args->json ? output_json(api->parser, cluster)
+                           : output_line(&lines, cluster_write(cluster, &lines));
 }
 
 // --- token, remove, leave ---------------------------------------------------------------------------------
@@ -96,46 +79,31 @@ static enum exits status(struct api *api) {
 // Prints a join token alone on standard output, so that it can be redirected to a file. The explanation goes
 // to standard error.
 static enum exits print_token(const struct args *args, struct parser *parser, const struct value *answer) {
-    struct buf line = {0};
-    int status = args->json ? value_write(parser, answer, &line)
-                            : plain_append(&line, value_member_text(answer, "token"));
-    enum exits outcome = printed(api_print(&line, status));
+    enum exits outcome = output_field(args, parser, answer, "", "token");
     if (!args->json)
         say("this token lets one node join within an hour: save it in FILE (mode 0600) and run heraldd "
             "--cluster ADDRESS --join-file FILE");
-    buf_wipe(&line);
     return outcome;
 }
 
 static enum exits token(struct api *api) {
     struct ask ask;
+    const struct value *answer;
     api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *answer = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (outcome == EXIT_DONE) outcome = answer ? print_token(api->args, api->parser, answer) : EXIT_REFUSED;
-    ask_fini(&ask);
-    return outcome;
+    enum exits outcome = exchange_send(api, &ask, &answer);
+    return outcome == EXIT_DONE ? print_token(api->args, api->parser, answer) : outcome;
 }
 
 static enum exits take_out(struct api *api, const char *path, const char *tail, const char *said) {
     struct ask ask;
-    struct buf line = {0};
     api_fill(api, &ask, "DELETE", path, str_of(tail));
-    enum exits outcome = api_ask(api, &ask);
-    if (outcome == EXIT_DONE) {
-        int rc = api->args->json
-                     ? buf_append_text(&line, "{\"leaving\":") || value_write_text(&line, str_of(said)) ||
-                           buf_append_text(&line, "}")
-                     : plain_append(&line, str_of(said)) || buf_append_text(&line, " is leaving the cluster");
-        outcome = printed(api_print(&line, rc));
-    }
-    buf_free(&line);
-    ask_fini(&ask);
-    return outcome;
+    enum exits outcome = exchange_send(api, &ask, NULL);
+    if (outcome != EXIT_DONE) return outcome;
+    return output_sentence(api->args, "leaving", "", str_of(said), " is leaving the cluster");
 }
 
 static enum exits take_away(struct api *api) {
-    return take_out(api, CLUSTER "/members/", api->args->words[1], api->args->words[1]);
+    return take_out(api, CLUSTER "/members/", api->args->words[0], api->args->words[0]);
 }
 
 static enum exits leave(struct api *api) {
@@ -145,16 +113,6 @@ static enum exits leave(struct api *api) {
 // --- requests to the control socket, which src/http/internal/control.c handles ----------------------------
 
 #define LOOK_MS 100
-
-// Sends a command to the control socket. Prints the cause on failure.
-static enum exits ask(const struct args *args, const char *command, struct control_response *response) {
-    struct buf line = {0};
-    enum exits outcome = buf_printf(&line, "{\"command\":\"%s\"", command) == 0
-                             ? control_request(args, &line, response)
-                             : EXIT_REFUSED;
-    buf_free(&line);
-    return outcome;
-}
 
 static uint64_t number_of(const struct value *object, const char *name) {
     uint64_t number = 0;
@@ -186,7 +144,7 @@ static enum exits await_generation(const struct args *args) {
     struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     for (;;) {
         struct control_response response = {0};
-        enum exits outcome = ask(args, "cluster_standing", &response);
+        enum exits outcome = control_command(args, "cluster_standing", &response);
         bool there = outcome == EXIT_DONE && value_is_true(value_member(response.value, "majority"));
         uint64_t generation = number_of(response.value, "generation");
         control_response_fini(&response);
@@ -207,7 +165,7 @@ static enum exits await_generation(const struct args *args) {
 
 static enum exits recover_run(struct args *args) {
     struct control_response losses = {0}, begun = {0};
-    enum exits outcome = ask(args, "cluster_losses", &losses);
+    enum exits outcome = control_command(args, "cluster_losses", &losses);
     if (outcome == EXIT_DONE) tell_losses(losses.value);
     control_response_fini(&losses);
     if (outcome != EXIT_DONE) return outcome;
@@ -215,7 +173,7 @@ static enum exits recover_run(struct args *args) {
         control_hint(args, "nothing was changed; to recover from this node's data", "cluster recover --yes");
         return EXIT_REFUSED;
     }
-    outcome = ask(args, "cluster_recover", &begun);
+    outcome = control_command(args, "cluster_recover", &begun);
     control_response_fini(&begun);
     return outcome == EXIT_DONE ? await_generation(args) : outcome;
 }
@@ -249,58 +207,71 @@ static int put_change(struct buf *line, const struct value *change) {
 
 static enum exits recover_conflicts(struct args *args) {
     struct control_response response = {0};
-    struct buf line = {0};
-    const struct value *change;
-    enum exits outcome = ask(args, "cluster_conflicts", &response);
-    struct value_walk walk = value_walk(value_member(response.value, "changes"));
-    while (outcome == EXIT_DONE && (change = value_next(&walk))) {
-        int rc = args->json ? value_write(response.parser, change, &line) : put_change(&line, change);
-        if (!api_print(&line, rc)) outcome = EXIT_REFUSED;
-    }
-    buf_free(&line);
+    enum exits outcome = control_command(args, "cluster_conflicts", &response);
+    if (outcome == EXIT_DONE)
+        outcome = output_each(args, response.parser, value_member(response.value, "changes"), put_change);
     control_response_fini(&response);
     return outcome;
 }
 
 // --- dispatch ---------------------------------------------------------------------------------------------
 
-static const struct {
-    const char *name;
-    enum exits (*run)(struct api *api);
-} actions[] = {{"status", status},    {"events", cluster_watch},  {"token", token},
-               {"remove", take_away}, {"transfer", transfer_run}, {"leave", leave}};
-
 static enum exits token_here(const struct args *args) {
     struct control_response response = {0};
-    enum exits outcome = ask(args, "cluster_token", &response);
+    enum exits outcome = control_command(args, "cluster_token", &response);
     if (outcome == EXIT_DONE)
         outcome = print_token(args, response.parser, value_member(response.value, "result"));
     control_response_fini(&response);
     return outcome;
 }
 
-// Runs `recover`, `conflicts` or `token --data`, which use this machine's control socket. Returns false for other actions.
-static bool runs_here(struct args *args, enum exits *outcome) {
-    bool recover = strcmp(args->words[0], "recover") == 0,
-         conflicts = strcmp(args->words[0], "conflicts") == 0;
-    bool join = strcmp(args->words[0], "token") == 0 && args->data != NULL;
-    if (!recover && !conflicts && !join) return false;
-    *outcome = join ? token_here(args) : recover ? recover_run(args) : recover_conflicts(args);
-    return true;
-}
-
-enum exits cluster_run(struct args *args) {
-    struct api api;
-    enum exits outcome = EXIT_USAGE;
-    size_t i = 0;
-    if (runs_here(args, &outcome)) return outcome;
-    while (!subcommand_is(args->subcommand, actions[i].name)) i++;
+static enum exits cluster_run(struct args *args) {
+    if (args->data != NULL && args->subcommand->action == token) return token_here(args);
     if (args->data != NULL) // Released versions accept the option, so it is no error.
         say("warning: herald cluster %s ignores --data; name the node with --server or HERALD_SERVERS",
-            actions[i].name);
-    args->named_only = actions[i].run == leave;
-    if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, args->user, false) ? actions[i].run(&api) : EXIT_USAGE;
-    api_close(&api);
-    return outcome;
+            args->subcommand->name);
+    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, args->subcommand->action);
 }
+
+static const struct cli_row subcommands[] = {
+    {"status", "", 0, 0, "show the nodes, the coordinator and any lag", .action = status,
+     .manual = "An offline node is shown as `away`."},
+    {"events", "", 0, 0, "print cluster events as they happen", .action = cluster_watch,
+     .more = "Press Ctrl-C to stop.",
+     .manual = "The events are nodes joining, leaving, going offline, coming back, or becoming a voter or a "
+               "standby; a new coordinator or election rule; and the loss or return of quorum."},
+    {"token", "", 0, 0, "print a token that lets one node join", .action = token, .options = "--data",
+     .more = "Pass the token to heraldd --join-file within an hour. The command needs an admin's --user, or "
+             "--data on a node's machine. An admin token works only while no application exists."},
+    {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
+     .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN},
+    {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
+     .more = "The command waits for the handover.\n" NEEDS_ADMIN,
+     .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "
+               "coordinator until it goes offline. Under a chain rule, the node moves to the front of the "
+               "chain. Other rules choose the coordinator automatically, so the transfer is refused."},
+    {"leave", "", 0, 0, "remove the node that receives the request", .action = leave, .one_node = true,
+     .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
+     .manual = "When the last node leaves, the cluster ends, and that node restarts as a standalone server."},
+    {"recover", "", 0, 0, "restart the cluster after quorum is lost for good", .run = recover_run,
+     .options = "--data --yes",
+     .more = "Run it on a surviving node. Without --yes, it only shows which changes may be lost.\n"
+             "With --yes, it restarts the cluster from this node's data.",
+     .manual = "The command shows the revision of the node on this machine and the last known revisions of "
+               "the others. It uses `control.sock`, like `admin`. Recovery is refused while a reachable node "
+               "has quorum or has more changes."},
+    {"conflicts", "", 0, 0, "list a node's changes that the cluster lacks", .run = recover_conflicts,
+     .options = "--data", .more = "Run it on a node that rejoined after the cluster continued without it.",
+     .manual = "For each change it shows the node's version and the cluster's version."},
+    {0},
+};
+
+const struct cli_row cluster_command = {
+    .name = "cluster",
+    .words = "SUBCOMMAND",
+    .does = "show the cluster's status, and add or remove nodes",
+    .section = CLI_ADMINISTRATION,
+    .run = cluster_run,
+    .subcommands = subcommands,
+    .more = "status and events need no credentials.",
+};

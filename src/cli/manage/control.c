@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cli/local/place.h"
 #include "cli/manage/api.h"
+#include "cli/output.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -37,21 +38,9 @@ const char *control_token(bool here) {
     return "herald admin token add LABEL --data DIR, where DIR is the server's data directory";
 }
 
-// As a shell takes it for one word.
-static int append_word(struct buf *line, const char *word) {
-    bool plain =
-        word[0] && strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=@%+,-") ==
-                       strlen(word);
-    if (plain) return buf_append_text(line, " ") || buf_append_text(line, word);
-    int status = buf_append_text(line, " '");
-    for (; *word && !status; word++)
-        status = *word == '\'' ? buf_append_text(line, "'\\''") : buf_append(line, word, 1);
-    return status || buf_append_text(line, "'");
-}
-
 static void hint(const struct args *args, bool root, const char *why, const char *words) {
     struct buf data = {0};
-    int status = args->data ? buf_append_text(&data, " --data") || append_word(&data, args->data) : 0;
+    int status = args->data ? buf_append_text(&data, " --data") || output_shell_word(&data, args->data) : 0;
     if (!status && buf_append(&data, "", 1) == 0)
         say("%s: %sherald %s%s", why, root ? "sudo " : "", words, data.data);
     buf_free(&data);
@@ -64,8 +53,11 @@ void control_hint(const struct args *args, const char *why, const char *words) {
 // What was typed, for root.
 static void say_sudo(const struct args *args, const char *why) {
     struct buf line = {0};
-    int status = buf_append_text(&line, cli_command(args->command)->name);
-    for (size_t i = 0; i < args->word_count && !status; i++) status = append_word(&line, args->words[i]);
+    char name[SUBCOMMAND_NAME_SIZE];
+    subcommand_full_name(args->noun, args->subcommand, name);
+    int status = buf_append_text(&line, name);
+    for (size_t i = 0; i < args->word_count && !status; i++)
+        status = output_shell_word(&line, args->words[i]);
     if (!status && buf_append(&line, "", 1) == 0) hint(args, true, why, line.data);
     buf_free(&line);
 }
@@ -171,4 +163,13 @@ void control_response_fini(struct control_response *response) {
     if (response->parser) parser_close(response->parser);
     buf_wipe(&response->text);
     *response = (struct control_response){0};
+}
+
+enum exits control_command(const struct args *args, const char *command, struct control_response *response) {
+    struct buf line = {0};
+    enum exits outcome = buf_printf(&line, "{\"command\":\"%s\"", command) == 0
+                             ? control_request(args, &line, response)
+                             : output_out_of_memory();
+    buf_free(&line);
+    return outcome;
 }

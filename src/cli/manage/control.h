@@ -34,4 +34,6 @@ struct control_response {
 };
 // Like control_ask, but also parses the response. Prints the cause if the server refuses the command.
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response);
+// Like control_request, for a command without parameters.
+enum exits control_command(const struct args *args, const char *command, struct control_response *response);
 void control_response_fini(struct control_response *response);

@@ -7,6 +7,7 @@
 #include "cli/manage/group_settings.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/progress.h"
+#include "cli/manage/user.h"
 #include "lists/row.h"
 
 #include <errno.h>

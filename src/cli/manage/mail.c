@@ -1,41 +1,19 @@
 // `herald mail`: sends a test e-mail, shows the mail queue and unsent invitations, invites a group and verifies an address.
 #include "cli/manage/mail.h"
 
+#include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "render/plain.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#define JSON_TYPE "Content-Type: application/json"
-
-static enum exits out_of_memory(void) {
-    say("out of memory");
-    return EXIT_REFUSED;
-}
-
-// Prints `text` and then `value`, or with --json the whole response.
-static enum exits print_result(struct api *api, const struct value *response, const char *text,
-                               struct str value) {
+static enum exits print_queued(struct api *api, const char *login, const struct value *queued) {
     struct buf line = {0};
-    int status = api->args->json ? value_write(api->parser, response, &line)
-                                 : plain_append(&line, str_of(text)) || plain_append_after(&line, " ", value);
-    bool printed = api_print(&line, status);
-    buf_free(&line);
-    return printed ? EXIT_DONE : EXIT_REFUSED;
-}
-
-// Sends a request whose body has one text field.
-static enum exits post_field(struct api *api, struct ask *ask, const char *name, const char *value) {
-    struct buf body = {0};
-    int status = buf_printf(&body, "{\"%s\":", name) || value_write_text(&body, str_of(value)) ||
-                 buf_append_text(&body, "}");
-    ask->body = buf_str(&body);
-    ask->type = JSON_TYPE;
-    enum exits outcome = status ? out_of_memory() : api_ask(api, ask);
-    buf_wipe(&body);
-    return outcome;
+    if (api->args->json) return output_json(api->parser, queued);
+    return output_line(
+        &line, plain_append(&line, str_of(login)) ||
+                   plain_append_after(&line, ": e-mail queued for ", value_member_text(queued, "to")));
 }
 
 // `collection` is "invitations" or "verifications", with an optional query. Sets *skipped if the server saw no need for
@@ -43,9 +21,8 @@ static enum exits post_field(struct api *api, struct ask *ask, const char *name,
 static enum exits mail_link(struct api *api, const char *login, const char *uuid, const char *collection,
                             bool *skipped) {
     struct ask ask;
-    char path[128], text[LOGIN_MAX_BYTES + 64];
+    char path[128];
     (void)snprintf(path, sizeof path, "/v1/identities/%s/%s", uuid, collection);
-    (void)snprintf(text, sizeof text, "%s: e-mail queued for", login);
     api_fill(api, &ask, "POST", path, STR(""));
     ask.changes = true;
     enum exits outcome = api_ask(api, &ask);
@@ -53,7 +30,7 @@ static enum exits mail_link(struct api *api, const char *login, const char *uuid
         *skipped = true;
     } else if (outcome == EXIT_DONE) {
         const struct value *queued = api_value(api, &ask);
-        outcome = queued ? print_result(api, queued, text, value_member_text(queued, "to")) : EXIT_REFUSED;
+        outcome = queued ? print_queued(api, login, queued) : EXIT_REFUSED;
     }
     ask_fini(&ask);
     return outcome;
@@ -66,16 +43,21 @@ enum exits mail_invite(struct api *api, const char *login, const char *uuid) {
 // --- test and status --------------------------------------------------------------------------------------
 
 static enum exits send_test(struct api *api) {
+    const struct args *args = api->args;
     struct ask ask;
+    struct buf body = {0};
+    struct json_writer json = json_begin(&body);
+    json_put_text(&json, "to", args->words[0]);
+    int status = json_end(&json);
     api_fill(api, &ask, "POST", "/v1/mail/test", STR(""));
-    ask.timeout_ms =
-        (unsigned)api->args->timeout_ms; // The server limits how long it waits for the mail server.
-    enum exits outcome = post_field(api, &ask, "to", api->args->words[1]);
-    if (outcome == EXIT_DONE && !api->args->json)
-        outcome = print_result(api, NULL, "the mail server accepted a test e-mail for",
-                               str_of(api->args->words[1]));
-    ask_fini(&ask);
-    return outcome;
+    ask.body = buf_str(&body);
+    ask.type = JSON_TYPE;
+    ask.timeout_ms = (unsigned)args->timeout_ms; // The server limits how long it waits for the mail server.
+    enum exits outcome = status ? output_out_of_memory() : exchange_send(api, &ask, NULL);
+    buf_free(&body);
+    if (outcome != EXIT_DONE || args->json) return outcome;
+    return output_sentence(args, "to", "the mail server accepted a test e-mail for ", str_of(args->words[0]),
+                           "");
 }
 
 static int add_field(struct buf *out, const char *before, const struct value *object, const char *name) {
@@ -98,38 +80,19 @@ static int describe_status(struct buf *out, const struct value *status) {
 }
 
 static enum exits show_status(struct api *api) {
-    struct ask ask;
-    struct buf out = {0};
-    api_fill(api, &ask, "GET", "/v1/mail", STR(""));
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *status = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (outcome == EXIT_DONE &&
-        (status == NULL || !api_print(&out, api->args->json ? value_write(api->parser, status, &out)
-                                                            : describe_status(&out, status))))
-        outcome = EXIT_REFUSED;
-    buf_free(&out);
-    ask_fini(&ask);
-    return outcome;
+    const struct value *status;
+    enum exits outcome = exchange_get(api, "/v1/mail", "", &status);
+    return outcome == EXIT_DONE ? output_value(api->args, api->parser, status, describe_status) : outcome;
 }
 
-static int describe_invitation(void *context, struct buf *out, const struct value *invitation) {
-    const struct api *api = context;
-    int status = api->args->json
-                     ? value_write(api->parser, invitation, out)
-                     : add_field(out, "", invitation, "login") || add_field(out, "\t", invitation, "state") ||
-                           plain_append_after(out, "\t", value_member_text(invitation, "email")) ||
-                           add_field(out, "\t", invitation, "error");
-    return status || buf_append_text(out, "\n");
+static int describe_invitation(struct buf *out, const struct value *invitation) {
+    return add_field(out, "", invitation, "login") || add_field(out, "\t", invitation, "state") ||
+           plain_append_after(out, "\t", value_member_text(invitation, "email")) ||
+           add_field(out, "\t", invitation, "error");
 }
 
 static enum exits list_invitations(struct api *api) {
-    return pages_write(&(struct pages){.api = api,
-                                       .path = "/v1/mail/invitations?" PAGES_LIMIT,
-                                       .things = "invitations",
-                                       .fd = STDOUT_FILENO,
-                                       .where = "standard output",
-                                       .add = describe_invitation,
-                                       .context = api});
+    return pages_print(api, "/v1/mail/invitations?" PAGES_LIMIT, NULL, "invitations", describe_invitation);
 }
 
 // --- inviting a group -------------------------------------------------------------------------------------
@@ -148,23 +111,13 @@ static int collect_member(void *context, struct buf *out, const struct value *me
 }
 
 static enum exits list_members(struct api *api, const char *name, struct buf *uuids) {
-    struct ask ask;
-    char path[128];
-    api_fill(api, &ask, "GET", "/v1/groups?name=", str_of(name));
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *group = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    char uuid[UUID_TEXT_SIZE] = "";
-    if (group != NULL) str_copy(value_member_text(group, "uuid"), uuid, sizeof uuid);
-    ask_fini(&ask);
-    if (group == NULL) return outcome == EXIT_DONE ? EXIT_REFUSED : outcome;
+    const struct value *group;
+    char path[128], uuid[UUID_TEXT_SIZE] = "";
+    enum exits outcome = exchange_get(api, "/v1/groups?name=", name, &group);
+    if (outcome != EXIT_DONE) return outcome;
+    str_copy(value_member_text(group, "uuid"), uuid, sizeof uuid);
     (void)snprintf(path, sizeof path, "/v1/groups/%s/members?" PAGES_LIMIT, uuid);
-    return pages_write(&(struct pages){.api = api,
-                                       .path = path,
-                                       .things = "members",
-                                       .fd = STDOUT_FILENO,
-                                       .where = "standard output",
-                                       .add = collect_member,
-                                       .context = uuids});
+    return pages_visit(api, path, NULL, "members", collect_member, uuids);
 }
 
 // Returns why a member without a password cannot be invited, or NULL.
@@ -174,16 +127,11 @@ static const char *obstacle(const struct value *user) {
 }
 
 static enum exits invite_member(struct api *api, const char *uuid, struct tally *tally) {
-    struct ask ask;
+    const struct value *user;
     char path[128], login[LOGIN_MAX_BYTES + 1];
     (void)snprintf(path, sizeof path, "/v1/identities/%s?has_password=true", uuid);
-    api_fill(api, &ask, "GET", path, STR(""));
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *user = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (user == NULL) {
-        ask_fini(&ask);
-        return outcome == EXIT_DONE ? EXIT_REFUSED : outcome;
-    }
+    enum exits outcome = exchange_get(api, path, "", &user);
+    if (outcome != EXIT_DONE) return outcome;
     str_copy(value_member_text(user, "login"), login, sizeof login);
     if (value_is_true(value_member(user, "has_password"))) {
         tally->with_password++;
@@ -198,7 +146,6 @@ static enum exits invite_member(struct api *api, const char *uuid, struct tally 
         if (outcome == EXIT_DONE && !skipped) tally->invited++;
         if (outcome != EXIT_DONE) say("%s was not invited", login);
     }
-    ask_fini(&ask);
     return outcome;
 }
 
@@ -208,7 +155,7 @@ static enum exits invite_group(struct api *api) {
     struct buf uuids = {0};
     struct tally tally = {.only_unsent = args_listed(api->args, CLI_OPTION_unsent) != NULL};
     unsigned refusals = 0;
-    enum exits worst = list_members(api, api->args->words[1], &uuids);
+    enum exits worst = list_members(api, api->args->words[0], &uuids);
     size_t count = worst == EXIT_DONE ? uuids.len / UUID_TEXT_SIZE : 0, done = 0;
     bool listed = worst == EXIT_DONE;
     for (; done < count && refusals < REFUSALS_IN_A_ROW && !api->interrupted; done++) {
@@ -231,46 +178,54 @@ static enum exits invite_group(struct api *api) {
 
 static enum exits confirm_address(struct api *api, const char *link) {
     const char *token = strrchr(link, '='); // The whole link and its token are both accepted.
-    struct ask ask;
-    api_fill(api, &ask, "POST", "/v1/verifications", STR(""));
-    ask.changes = true;
-    enum exits outcome = post_field(api, &ask, "link", token != NULL ? token + 1 : link);
-    const struct value *user = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (outcome == EXIT_DONE)
-        outcome = user ? print_result(api, user, "verified", value_member_text(user, "email")) : EXIT_REFUSED;
-    ask_fini(&ask);
-    return outcome;
+    const struct value *user;
+    struct buf body = {0};
+    struct json_writer json = json_begin(&body);
+    json_put_text(&json, "link", token != NULL ? token + 1 : link);
+    enum exits outcome = exchange_write_json(api, "POST", "/v1/verifications", &json, &user);
+    return outcome == EXIT_DONE ? output_field(api->args, api->parser, user, "verified ", "email") : outcome;
 }
 
 static enum exits verify_address(struct api *api) {
     const struct args *args = api->args;
     char uuid[UUID_TEXT_SIZE];
-    if (args->word_count == 3) return confirm_address(api, args->words[2]);
-    enum exits outcome = api_find_uuid(api, args->words[1], uuid);
-    return outcome == EXIT_DONE ? mail_link(api, args->words[1], uuid, "verifications", NULL) : outcome;
+    if (args->word_count == 2) return confirm_address(api, args->words[1]);
+    enum exits outcome = api_find_uuid(api, args->words[0], uuid);
+    return outcome == EXIT_DONE ? mail_link(api, args->words[0], uuid, "verifications", NULL) : outcome;
 }
 
 // --- the command ------------------------------------------------------------------------------------------
 
-static const struct action {
-    const char *word;
-    bool of_node; // It concerns one node's queue, so it must not fail over.
-    enum exits (*run)(struct api *api);
-} actions[] = {
-    {"test", true, send_test},         {"status", true, show_status},
-    {"invite", false, invite_group},   {"invitations", true, list_invitations},
-    {"verify", false, verify_address},
+static enum exits mail_run(struct args *args) {
+    bool is_own = args->user == NULL && args->subcommand->action == verify_address;
+    return exchange_run(args, is_own ? args->words[0] : args->user, CREDENTIALS_REQUIRED,
+                        args->subcommand->action);
+}
+
+static const struct cli_row subcommands[] = {
+    {"test", "ADDRESS", 1, 1, "send a test e-mail", .action = send_test, .one_node = true,
+     .more = "If sending fails, the mail server's error is printed.\n" NEEDS_ADMIN},
+    {"status", "", 0, 0, "show the mail queue and its latest error", .action = show_status, .one_node = true,
+     .more = NEEDS_ADMIN},
+    {"invite", "GROUP", 1, 1, "mail password links to a group's members", .action = invite_group,
+     .options = "--unsent",
+     .more = "Each member who has no password gets a link for choosing one.\n" NEEDS_ADMIN,
+     .manual = "Members who are disabled or have no e-mail address are listed and skipped."},
+    {"invitations", "", 0, 0, "list the waiting and failed invitations", .action = list_invitations,
+     .one_node = true, .more = NEEDS_ADMIN,
+     .manual = "Each line has the login, the state, the address and the error."},
+    {"verify", "LOGIN [LINK]", 1, 2, "verify a user's e-mail address", .action = verify_address,
+     .more =
+         "Without LINK, a link is mailed to the user. Open it, or pass it as LINK with the user's password."},
+    {0},
 };
 
-enum exits mail_run(struct args *args) {
-    const struct action *action = actions;
-    struct api api;
-    enum exits outcome;
-    while (!subcommand_is(args->subcommand, action->word)) action++;
-    args->named_only = action->of_node;
-    if (!api_open(&api, args, &outcome)) return outcome;
-    const char *user = args->user == NULL && action->run == verify_address ? args->words[1] : args->user;
-    outcome = api_identify(&api, user, true) ? action->run(&api) : EXIT_USAGE;
-    api_close(&api);
-    return outcome;
-}
+const struct cli_row mail_command = {
+    .name = "mail",
+    .words = "SUBCOMMAND",
+    .does = "send test e-mails, invitations and verification links",
+    .section = CLI_ADMINISTRATION,
+    .run = mail_run,
+    .subcommands = subcommands,
+    .more = "The server needs the options smtp and mail_from.",
+};

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 int pages_add(const struct pages *pages, const struct value *page, struct buf *out, struct buf *next) {
     struct value_walk walk = value_walk(value_member(page, pages->things));
@@ -70,4 +71,33 @@ enum exits pages_write(const struct pages *pages) {
     } while (outcome == EXIT_DONE && next.len > 0);
     buf_free(&next);
     return outcome;
+}
+
+enum exits pages_visit(struct api *api, const char *path, const char *tail, const char *things,
+                       int (*add)(void *context, struct buf *out, const struct value *thing), void *context) {
+    return pages_write(&(struct pages){.api = api,
+                                       .path = path,
+                                       .tail = str_of(tail),
+                                       .things = things,
+                                       .fd = STDOUT_FILENO,
+                                       .where = "standard output",
+                                       .add = add,
+                                       .context = context});
+}
+
+struct printer {
+    struct api *api;
+    output_describe *describe;
+};
+
+static int add_line(void *context, struct buf *out, const struct value *thing) {
+    const struct printer *printer = context;
+    int status = printer->api->args->json ? value_write(printer->api->parser, thing, out)
+                                          : printer->describe(out, thing);
+    return status || buf_append_text(out, "\n");
+}
+
+enum exits pages_print(struct api *api, const char *path, const char *tail, const char *things,
+                       output_describe *describe) {
+    return pages_visit(api, path, tail, things, add_line, &(struct printer){api, describe});
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/manage/api.h"
+#include "cli/output.h"
 
 #define PAGES_LIMIT "limit=1000" // things on a page
 
@@ -21,6 +22,13 @@ struct pages {
 
 // DONE: all is written. Otherwise it was said why not.
 enum exits pages_write(const struct pages *pages);
+
+// Calls `add` for each entry in the field `things`, and prints what it appends. `tail` may be NULL.
+enum exits pages_visit(struct api *api, const char *path, const char *tail, const char *things,
+                       int (*add)(void *context, struct buf *out, const struct value *thing), void *context);
+// Prints a line for each entry: its description, or with --json the entry itself.
+enum exits pages_print(struct api *api, const char *path, const char *tail, const char *things,
+                       output_describe *describe);
 
 // One page: appends its rows to `out`, and makes `next` what the next one begins with (empty: it is the
 // last). -1: it was said what is wrong.

@@ -2,6 +2,7 @@
 #include "cli/manage/picture.h"
 
 #include "cli/local/place.h"
+#include "cli/manage/exchange.h"
 #include "wire/file_change.h"
 
 #include <stdio.h>
@@ -24,8 +25,7 @@ static enum exits set_picture(struct api *api, const char *route, const char *pa
     ask.body = buf_str(&image);
     ask.type = path[0] != '\0' ? "Content-Type: application/octet-stream" : NULL;
     ask.changes = true;
-    enum exits outcome = api_ask(api, &ask);
-    ask_fini(&ask);
+    enum exits outcome = exchange_send(api, &ask, NULL);
     buf_free(&image);
     return outcome;
 }

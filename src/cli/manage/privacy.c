@@ -1,6 +1,7 @@
 // The report about a private server. See privacy.h.
 #include "cli/manage/privacy.h"
 
+#include "cli/output.h"
 #include "render/plain.h"
 
 #include <inttypes.h>
@@ -36,7 +37,7 @@ static int add_review(struct buf *out, const struct value *report) {
         return -1;
     if (buf_append_text(
             out, count > 0 ? "\nThese accounts keep their access. Disable any that you do not know: herald "
-                             "modify LOGIN --disabled yes"
+                             "user modify LOGIN --disabled yes"
                            : "\nThere are no self-registered accounts."))
         return -1;
     if (value_next(&servers) == NULL) return buf_append_text(out, "\nThere are no federated servers.");
@@ -57,12 +58,8 @@ static int add_report(struct buf *out, const struct value *report) {
            add_review(out, report);
 }
 
-bool privacy_show(struct parser *parser, const struct args *args, const struct value *report) {
-    struct buf text = {0};
-    bool shown =
-        api_print(&text, args->json ? value_write(parser, report, &text) : add_report(&text, report));
-    buf_free(&text);
-    return shown;
+enum exits privacy_show(struct parser *parser, const struct args *args, const struct value *report) {
+    return output_value(args, parser, report, add_report);
 }
 
 void privacy_review(struct api *api) {

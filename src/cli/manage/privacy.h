@@ -5,8 +5,7 @@
 
 #define PRIVACY_SETTING "herald.private"
 
-// Prints the state of the server on standard output, followed by the accounts and servers to review. Returns false
-// after it has printed an error.
-bool privacy_show(struct parser *parser, const struct args *args, const struct value *report);
+// Prints the state of the server on standard output, followed by the accounts and servers to review.
+enum exits privacy_show(struct parser *parser, const struct args *args, const struct value *report);
 // Fetches the report after a write of the setting. If the server is private, prints the accounts and servers to review.
 void privacy_review(struct api *api);

@@ -2,8 +2,10 @@
 #include "cli/manage/setting.h"
 
 #include "base/base64.h"
+#include "cli/help.h"
 #include "cli/local/place.h"
 #include "cli/manage/changes.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/privacy.h"
 #include "cli/manage/retention.h"
@@ -18,10 +20,6 @@
 
 #define SETTINGS   "/v1/settings"
 #define BYTES_TYPE "Content-Type: application/octet-stream"
-
-static enum exits printed(bool shown) {
-    return shown ? EXIT_DONE : EXIT_REFUSED;
-}
 
 bool setting_version(const char *etag, uint64_t *version) {
     size_t len = strlen(etag);
@@ -49,10 +47,10 @@ static int write_object(struct buf *line, const char *key, const struct ask *ask
 static enum exits get(struct api *api) {
     struct ask ask;
     struct buf line = {0};
-    api_fill(api, &ask, "GET", SETTINGS "/", str_of(api->args->words[1]));
+    api_fill(api, &ask, "GET", SETTINGS "/", str_of(api->args->words[0]));
     enum exits outcome = api_ask(api, &ask);
     if (outcome == EXIT_DONE && api->args->json) {
-        outcome = printed(api_print(&line, write_object(&line, api->args->words[1], &ask)));
+        outcome = output_line(&line, write_object(&line, api->args->words[0], &ask));
     } else if (outcome == EXIT_DONE) {
         // As it is, for files; a terminal gets a line.
         bool open =
@@ -62,7 +60,6 @@ static enum exits get(struct api *api) {
             outcome = say_unread() ? EXIT_DONE : EXIT_REFUSED;
         }
     }
-    buf_free(&line);
     ask_fini(&ask);
     return outcome;
 }
@@ -83,17 +80,17 @@ static int read_input(struct buf *value) {
 static enum exits take_value(const struct args *args, struct buf *value) {
     struct err err = {0};
     int status;
-    if ((args->word_count == 3) == (args->file != NULL)) {
+    if ((args->word_count == 2) == (args->file != NULL)) {
         say("give exactly one value; use: herald settings set KEY VALUE, KEY --file FILE, or KEY - for "
             "standard input");
         return EXIT_USAGE;
     }
     if (args->file)
         status = place_read(args->file, SETTING_MOST, 0, value, &err);
-    else if (strcmp(args->words[2], "-") == 0)
+    else if (strcmp(args->words[1], "-") == 0)
         status = read_input(value) ? err_set(&err, ERR_SYSTEM, "cannot read standard input") : 0;
     else
-        status = buf_append_text(value, args->words[2]) ? err_set(&err, ERR_MEMORY, "out of memory") : 0;
+        status = buf_append_text(value, args->words[1]) ? err_set(&err, ERR_MEMORY, "out of memory") : 0;
     if (!status && value->len > SETTING_MOST) status = err_set(&err, ERR_LIMIT, SETTING_TOO_LARGE);
     if (!status && buf_append(value, "", 1)) status = err_set(&err, ERR_MEMORY, "out of memory");
     if (!status) {
@@ -134,14 +131,14 @@ enum exits setting_change(struct api *api, const struct setting_change *change, 
 
 static enum exits change(struct api *api, const char *method, struct str value, struct ask *ask) {
     const struct args *args = api->args;
-    const struct known_setting *known = known_setting_find(str_of(args->words[1]));
+    const struct known_setting *known = known_setting_find(str_of(args->words[0]));
     char spelling[KNOWN_SPELLING_SIZE];
     // The command translates the value too, because a server of an earlier release does not. It leaves an
     // invalid value for the server to refuse.
     bool valid = known && (!value.ptr || known_setting_accept(known, value, spelling, &value));
     bool retains = valid && known->retains;
     const struct setting_change change = {.method = method,
-                                          .key = args->words[1],
+                                          .key = args->words[0],
                                           .value = value,
                                           .expects = args->expects,
                                           .expected = args->expected};
@@ -172,7 +169,7 @@ static bool lacks_second_factor(struct api *api) {
 }
 
 static void warn_of_lost_rights(struct api *api, struct str value) {
-    const struct known_setting *known = known_setting_find(str_of(api->args->words[1]));
+    const struct known_setting *known = known_setting_find(str_of(api->args->words[0]));
     char spelling[KNOWN_SPELLING_SIZE];
     struct str line;
     if (!known || strcmp(known->key, API_FACTOR_SETTING) != 0 || !api->args->user) return;
@@ -195,37 +192,34 @@ static enum exits set(struct api *api) {
                          ? value_write(api->parser, setting, &line)
                          : plain_append_after(&line, "set ", value_member_text(setting, "key")) ||
                                plain_append_after(&line, ", version ", value_member_text(setting, "version"));
-        outcome = printed(api_print(&line, status));
-        warn_of_unknown_key(api->args->words[1]);
+        outcome = output_line(&line, status);
+        warn_of_unknown_key(api->args->words[0]);
         warn_of_lost_rights(api, buf_str(&value));
-        if (strcmp(api->args->words[1], PRIVACY_SETTING) == 0) privacy_review(api);
+        if (strcmp(api->args->words[0], PRIVACY_SETTING) == 0) privacy_review(api);
     }
     buf_free(&value);
-    buf_free(&line);
     ask_fini(&ask);
     return outcome;
 }
 
 static enum exits erase(struct api *api) {
-    struct buf line = {0};
     struct ask ask = {0};
     enum exits outcome = change(api, "DELETE", (struct str){0}, &ask);
-    if (outcome == EXIT_DONE) {
-        int status = api->args->json ? buf_append_text(&line, "{\"deleted\":") ||
-                                           value_write_text(&line, str_of(api->args->words[1])) ||
-                                           buf_append_text(&line, "}")
-                                     : plain_append_after(&line, "deleted ", str_of(api->args->words[1]));
-        outcome = printed(api_print(&line, status));
-    }
-    buf_free(&line);
     ask_fini(&ask);
-    return outcome;
+    return outcome == EXIT_DONE ? output_done(api->args, "deleted", api->args->words[0]) : outcome;
 }
 
 // --- list -----------------------------------------------------------------------------------------------
 
+struct listing {
+    struct api *api;
+    size_t count;
+};
+
 static int add_row(void *context, struct buf *out, const struct value *setting) {
-    struct api *api = context;
+    struct listing *listing = context;
+    struct api *api = listing->api;
+    listing->count++;
     int status = api->args->json
                      ? value_write(api->parser, setting, out)
                      : plain_append_after(out, "", value_member_text(setting, "key")) ||
@@ -236,15 +230,15 @@ static int add_row(void *context, struct buf *out, const struct value *setting) 
 }
 
 static enum exits list(struct api *api) {
-    struct pages pages = {.api = api,
-                          .path = SETTINGS "?" PAGES_LIMIT "&prefix=",
-                          .tail = str_of(api->args->word_count > 1 ? api->args->words[1] : ""),
-                          .things = "settings",
-                          .fd = STDOUT_FILENO,
-                          .where = "standard output",
-                          .add = add_row,
-                          .context = api};
-    return pages_write(&pages);
+    const struct args *args = api->args;
+    struct listing listing = {.api = api};
+    enum exits outcome =
+        pages_visit(api, SETTINGS "?" PAGES_LIMIT "&prefix=", args->word_count > 0 ? args->words[0] : "",
+                    "settings", add_row, &listing);
+    if (outcome == EXIT_DONE && listing.count == 0 && !args->json && isatty(STDERR_FILENO))
+        say("no %ssetting is set; herald help settings lists Herald's own settings and their defaults",
+            args->word_count > 0 ? "such " : "");
+    return outcome;
 }
 
 // --- watch ----------------------------------------------------------------------------------------------
@@ -269,8 +263,7 @@ static bool show_event(struct watch *watch, const struct value *event) {
             : plain_append(&line, value_member_text(event, "at")) ||
                   buf_append_text(&line, str_equal_text(kind, "setting_put") ? " set " : " deleted ") ||
                   plain_append(&line, key);
-    bool shown = api_print(&line, status);
-    buf_free(&line);
+    bool shown = output_line(&line, status) == EXIT_DONE;
     return shown && !say_unread();
 }
 
@@ -320,7 +313,7 @@ static bool watch_once(struct watch *watch, enum exits *outcome) {
 
 static enum exits watch(struct api *api) {
     struct watch watch = {.changes = {.api = api, .heard = hear, .take = take_change},
-                          .prefix = str_of(api->args->word_count > 1 ? api->args->words[1] : "")};
+                          .prefix = str_of(api->args->word_count > 0 ? api->args->words[0] : "")};
     enum exits outcome = EXIT_DONE;
     watch.changes.context = &watch;
     while (!api->interrupted && watch_once(&watch, &outcome)) api_pause(api, &watch.pause_ms, API_PAUSE_MOST);
@@ -329,18 +322,36 @@ static enum exits watch(struct api *api) {
 
 // --- which ----------------------------------------------------------------------------------------------
 
-static const struct {
-    const char *name;
-    enum exits (*run)(struct api *api);
-} actions[] = {{"get", get}, {"set", set}, {"delete", erase}, {"list", list}, {"watch", watch}};
-
-enum exits setting_run(struct args *args) {
-    struct api api;
-    enum exits outcome = EXIT_USAGE;
-    size_t i = 0;
-    while (!subcommand_is(args->subcommand, actions[i].name)) i++;
-    if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, args->user, false) ? actions[i].run(&api) : EXIT_USAGE;
-    api_close(&api);
-    return outcome;
+static enum exits setting_run(struct args *args) {
+    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, args->subcommand->action);
 }
+
+static const struct cli_row subcommands[] = {
+    {"get", "KEY", 1, 1, "print the value of a setting", .action = get,
+     .manual = "The value is printed unchanged."},
+    {"set", "KEY [VALUE]", 1, 2, "create or change a setting", .action = set,
+     .options = "--file --expect --yes",
+     .more = "A value can have up to 64 KiB. Instead of VALUE, use --file FILE, or - for standard "
+             "input.\n" NEEDS_ADMIN},
+    {"delete", "KEY", 1, 1, "delete a setting", .action = erase, .options = "--expect --yes",
+     .more = NEEDS_ADMIN},
+    {"list", "[PREFIX]", 0, 1, "list the keys and their versions", .action = list,
+     .manual = "With PREFIX, only the keys that start with it are listed."},
+    {"watch", "[PREFIX]", 0, 1, "print changes to settings as they happen", .action = watch,
+     .more = "The command reconnects automatically and misses no change. Press Ctrl-C to stop.",
+     .manual = "With PREFIX, only the keys that start with it are watched. The command can reconnect to any "
+               "of the servers."},
+    {0},
+};
+
+const struct cli_row settings_command = {
+    .name = "settings",
+    .words = "SUBCOMMAND",
+    .does = "read, write and watch settings",
+    .section = CLI_ADMINISTRATION,
+    .run = setting_run,
+    .subcommands = subcommands,
+    .appendix = cli_help_settings,
+    .more = "Settings are keys with values of up to 64 KiB, the same on every node.",
+    .manual = "`herald help settings` lists the settings that Herald itself reads.",
+};

@@ -35,7 +35,7 @@ static int become_owner(const char *directory, struct err *err) {
                       (unsigned)file.st_uid, path);
 }
 
-enum exits shrink_run(struct args *args) {
+static enum exits shrink_run(struct args *args) {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     char usual[PLACE_MAX], before[SIZE_TEXT_SIZE], after[SIZE_TEXT_SIZE];
@@ -52,3 +52,16 @@ enum exits shrink_run(struct args *args) {
         size_text(shrunk.after, after));
     return EXIT_DONE;
 }
+
+const struct cli_row shrink_command = {
+    .name = "shrink",
+    .words = "",
+    .does = "free the unused space in a stopped server's database",
+    .section = CLI_ADMINISTRATION,
+    .run = shrink_run,
+    .more = "Run it as the server's user or with sudo. The disk needs free space for a copy of the data that "
+            "remains. If the command is interrupted, the database stays intact.",
+    .manual =
+        "The command prints the database's size before and after. Run by root, the command acts as the "
+        "database's owner. The database keeps its contents, owner and mode, even after an interruption.",
+};

@@ -3,6 +3,7 @@
 #include "cli/local/place.h"
 #include "cli/manage/api.h"
 #include "cli/manage/control.h"
+#include "cli/output.h"
 #include "render/plain.h"
 
 #include <stdlib.h>
@@ -98,22 +99,16 @@ static int describe(struct buf *out, const struct value *status) {
 }
 
 static enum exits print_status(const struct args *args, struct parser *parser, const struct value *status) {
-    struct buf out = {0};
-    bool printed = api_print(&out, args->json ? value_write(parser, status, &out) : describe(&out, status));
-    buf_free(&out);
-    return printed && !has_problem(status) ? EXIT_DONE : EXIT_REFUSED;
+    enum exits outcome = output_value(args, parser, status, describe);
+    return has_problem(status) ? EXIT_REFUSED : outcome;
 }
 
 static enum exits ask_socket(const struct args *args) {
     struct control_response response = {0};
-    struct buf line = {0};
-    enum exits outcome = buf_append_text(&line, "{\"command\":\"status\"") == 0
-                             ? control_request(args, &line, &response)
-                             : EXIT_REFUSED;
+    enum exits outcome = control_command(args, "status", &response);
     if (outcome == EXIT_DONE)
         outcome = print_status(args, response.parser, value_member(response.value, "status"));
     control_response_fini(&response);
-    buf_free(&line);
     return outcome;
 }
 
@@ -123,8 +118,7 @@ static enum exits print_health(const struct api *api, const struct value *health
     int failed = api->args->json ? value_write(api->parser, health, &out)
                                  : buf_append_text(&out, ready ? "server:   ready" : "server:   not ready") ||
                                        add_field(&out, "\nproblems: ", health, field);
-    bool printed = api_print(&out, failed);
-    buf_free(&out);
+    bool printed = output_line(&out, failed) == EXIT_DONE;
     return printed && ready && value_member(health, field) == NULL ? EXIT_DONE : EXIT_REFUSED;
 }
 
@@ -185,7 +179,7 @@ static enum exits ask_route(struct api *api) {
     return outcome;
 }
 
-enum exits status_run(struct args *args) {
+static enum exits status_run(struct args *args) {
     struct api api;
     enum exits outcome;
     if (args->data != NULL && (args->user != NULL || args->servers_given || args->token_file != NULL)) {
@@ -204,3 +198,17 @@ enum exits status_run(struct args *args) {
     api_close(&api);
     return outcome;
 }
+
+const struct cli_row status_command = {
+    .name = "status",
+    .words = "",
+    .does = "show the server's problems and their remedies",
+    .section = CLI_ADMINISTRATION,
+    .run = status_run,
+    .more = "On the server's machine, run it as the server's user or with sudo. Elsewhere, it needs an "
+            "admin's --user or an admin token, or else shows only the public health check. The exit status "
+            "is 1 while there is a problem.",
+    .manual = "The command also shows a summary of the server. --data names its data directory. The scope "
+              "`metrics` is enough for a token. The exit status is 3 if root names no server and finds no "
+              "control socket.",
+};

@@ -141,7 +141,7 @@ static enum exits watch(struct top *top) {
     return outcome;
 }
 
-enum exits top_run(struct args *args) {
+static enum exits top_run(struct args *args) {
     struct top top = {.window = isatty(STDOUT_FILENO)};
     enum exits outcome;
     args->named_only = true;
@@ -150,3 +150,14 @@ enum exits top_run(struct args *args) {
     api_close(&top.api);
     return outcome;
 }
+
+const struct cli_row top_command = {
+    .name = "top",
+    .words = "",
+    .does = "show live server statistics",
+    .section = CLI_ADMINISTRATION,
+    .run = top_run,
+    .more = "Press Ctrl-C to stop. If the output is not a terminal, one sample of one second is printed.",
+    .manual = "The statistics cover messages, deliveries, clients, the slowest client, database changes, "
+              "logins, disk space and cluster nodes.",
+};

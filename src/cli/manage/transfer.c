@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cli/manage/api.h"
 #include "cli/manage/setting.h"
+#include "cli/output.h"
 #include "render/plain.h"
 
 #include <inttypes.h>
@@ -154,20 +155,12 @@ static enum exits transfer_by_rule(struct transfer *transfer) {
 }
 
 enum exits transfer_run(struct api *api) {
-    struct transfer transfer = {.api = api, .name = api->args->words[1]};
-    struct buf line = {0};
+    struct transfer transfer = {.api = api, .name = api->args->words[0]};
     enum exits outcome = await(&transfer, false, AWAY_MS);
     if (outcome == EXIT_DONE) outcome = read_setting(&transfer);
     if (outcome == EXIT_DONE) outcome = transfer_by_rule(&transfer);
-    if (outcome == EXIT_DONE) {
-        int status =
-            api->args->json
-                ? buf_append_text(&line, "{\"coordinator\":") ||
-                      value_write_text(&line, str_of(transfer.name)) || buf_append_text(&line, "}")
-                : plain_append(&line, str_of(transfer.name)) || buf_append_text(&line, " is the coordinator");
-        outcome = api_print(&line, status) ? EXIT_DONE : EXIT_REFUSED;
-    }
-    buf_free(&line);
+    if (outcome == EXIT_DONE)
+        outcome = output_sentence(api->args, "coordinator", "", str_of(transfer.name), " is the coordinator");
     buf_free(&transfer.before);
     return outcome;
 }

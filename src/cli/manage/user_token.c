@@ -1,8 +1,7 @@
 // `herald token`: prints an access token for a user, on the authority of an admin token that may act for them.
-#include "cli/args.h"
+#include "cli/manage/user.h"
 
-#include "cli/manage/api.h"
-#include "render/plain.h"
+#include "cli/manage/exchange.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,23 +10,15 @@
 
 static enum exits request_token(struct api *api, const char *uuid, uint64_t ttl_ms) {
     struct ask ask;
-    struct buf line = {0};
+    const struct value *token;
     char path[128], body[64] = "{}";
     (void)snprintf(path, sizeof path, "/v1/identities/%s/tokens", uuid);
     if (ttl_ms > 0) (void)snprintf(body, sizeof body, "{\"ttl\":%" PRIu64 "}", ttl_ms / 1000);
     api_fill(api, &ask, "POST", path, STR(""));
     ask.body = str_of(body);
-    ask.type = "Content-Type: application/json";
-    enum exits outcome = api_ask(api, &ask);
-    const struct value *token = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (outcome == EXIT_DONE &&
-        (token == NULL ||
-         !api_print(&line, api->args->json ? value_write(api->parser, token, &line)
-                                           : plain_append(&line, value_member_text(token, "access_token")))))
-        outcome = EXIT_REFUSED;
-    buf_wipe(&line);
-    ask_fini(&ask);
-    return outcome;
+    ask.type = JSON_TYPE;
+    enum exits outcome = exchange_send(api, &ask, &token);
+    return outcome == EXIT_DONE ? output_field(api->args, api->parser, token, "", "access_token") : outcome;
 }
 
 enum exits user_token_run(struct args *args) {

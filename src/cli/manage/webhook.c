@@ -1,7 +1,7 @@
 // `herald webhook`: adds, lists, resumes and deletes incoming and outgoing webhooks.
 #include "cli/args.h"
 
-#include "cli/manage/api.h"
+#include "cli/manage/exchange.h"
 #include "cli/manage/server_features.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
@@ -11,107 +11,63 @@
 
 #define WEBHOOKS "/v1/webhooks"
 
-struct webhook_command {
-    struct api api;
-    const char *name;
-    struct ask ask; // the latest request
-    struct buf out; // the body of a request, or a line of output
-};
-
-// --- requests and output -----------------------------------------------------------------------------------
-
-// Ends `json`, which may be NULL, and sends it. Prints nothing unless it returns false.
-static bool send_request(struct webhook_command *command, const char *method, const char *path,
-                         const char *tail, struct json_writer *json) {
-    struct ask *ask = &command->ask;
-    if (json != NULL && json_end(json) != 0) {
-        say("out of memory");
-        return false;
-    }
-    ask_fini(ask);
-    api_fill(&command->api, ask, method, path, str_of(tail));
-    if (json != NULL) {
-        ask->body = buf_str(&command->out);
-        ask->type = "Content-Type: application/json";
-    }
-    ask->changes = strcmp(method, "GET") != 0;
-    (void)api_wait(&command->api, ask);
-    buf_wipe(&command->out);
-    return true;
-}
-
-// Returns the result of the latest request, and prints the cause unless that is EXIT_DONE.
-static enum exits result(struct webhook_command *command, bool sent) {
-    const struct ask *ask = &command->ask;
-    if (!sent) return EXIT_REFUSED;
-    return ask->end == ASK_ANSWERED && ask->status / 100 == 2 ? EXIT_DONE : refusal_say(&command->api, ask);
-}
-
-// Prints command->out as a line. `status` is the result of writing it.
-static enum exits print(struct webhook_command *command, int status) {
-    return api_print(&command->out, status) ? EXIT_DONE : EXIT_REFUSED;
-}
-
-static enum exits print_done(struct webhook_command *command, const char *verb) {
-    if (!command->api.args->json)
-        return print(command, buf_append_text(&command->out, verb) ||
-                                  plain_append_after(&command->out, " ", str_of(command->name)));
-    struct json_writer json = json_begin(&command->out);
-    json_put_text(&json, verb, command->name);
-    return print(command, json_end(&json));
-}
-
 // --- add ---------------------------------------------------------------------------------------------------
 
-static bool send_webhook(struct webhook_command *command) {
-    const struct args *args = command->api.args;
+static int write_webhook(const struct args *args, struct buf *body) {
     const char *to = args_listed(args, CLI_OPTION_webhook_to), *as = args_listed(args, CLI_OPTION_webhook_as);
-    struct json_writer json = json_begin(&command->out);
-    json_put_text(&json, "name", command->name);
+    struct json_writer json = json_begin(body);
+    json_put_text(&json, "name", args->words[0]);
     if (to != NULL)
         json_put_text(&json, "to", to);
     else
         json_put_bool(&json, "accounts", true);
     json_put_text(&json, as != NULL ? "as" : "url",
                   as != NULL ? as : args_listed(args, CLI_OPTION_webhook_url));
-    return send_request(command, "POST", WEBHOOKS, "", &json);
+    return json_end(&json) || buf_append(body, "", 1);
 }
 
 // The server checks the bot last, so a refused webhook leaves no new account behind.
-static bool lacks_bot(struct webhook_command *command) {
-    const struct ask *ask = &command->ask;
+static bool lacks_bot(struct api *api, const struct ask *ask) {
     return ask->end == ASK_ANSWERED && ask->status == 422 &&
-           str_equal_text(value_member_text(api_value(&command->api, ask), "field"), "as");
+           str_equal_text(value_member_text(api_value(api, ask), "field"), "as");
 }
 
-static enum exits create_bot(struct webhook_command *command) {
-    const char *login = args_listed(command->api.args, CLI_OPTION_webhook_as);
-    struct json_writer json = json_begin(&command->out);
+static enum exits create_bot(struct api *api) {
+    const char *login = args_listed(api->args, CLI_OPTION_webhook_as);
+    struct buf body = {0};
+    struct json_writer json = json_begin(&body);
     json_put_text(&json, "login", login);
     json_put_bool(&json, "bot", true);
-    enum exits outcome = result(command, send_request(command, "POST", "/v1/identities", "", &json));
+    enum exits outcome = exchange_write_json(api, "POST", "/v1/identities", &json, NULL);
     if (outcome == EXIT_DONE) say("created the bot %s", login);
     return outcome;
 }
 
-static enum exits add(struct webhook_command *command) {
-    bool sent = send_webhook(command);
-    if (sent && lacks_bot(command)) {
-        enum exits created = create_bot(command);
-        if (created != EXIT_DONE) return created;
-        sent = send_webhook(command);
-    }
-    enum exits outcome = result(command, sent);
+static enum exits create_with_bot(struct api *api, const char *body, const struct value **webhook) {
+    struct ask ask;
+    api_fill(api, &ask, "POST", WEBHOOKS, STR(""));
+    ask.body = str_of(body);
+    ask.type = JSON_TYPE;
+    ask.changes = true;
+    (void)api_wait(api, &ask);
+    if (!lacks_bot(api, &ask)) return exchange_finish(api, &ask, webhook);
+    ask_fini(&ask);
+    enum exits outcome = create_bot(api);
+    return outcome == EXIT_DONE ? exchange_write(api, "POST", WEBHOOKS, "", body, webhook) : outcome;
+}
+
+static enum exits add(struct api *api) {
+    struct buf body = {0};
+    const struct value *webhook = NULL;
+    enum exits outcome =
+        write_webhook(api->args, &body) ? output_out_of_memory() : create_with_bot(api, body.data, &webhook);
+    buf_wipe(&body);
     if (outcome != EXIT_DONE) return outcome;
-    const struct value *webhook = api_value(&command->api, &command->ask);
-    if (webhook == NULL) return EXIT_REFUSED;
-    if (command->api.args->json)
-        return print(command, value_write(command->api.parser, webhook, &command->out));
     bool outgoing = value_member(webhook, "secret") != NULL;
-    say("%s; it is not shown again",
-        outgoing ? "give this signing secret to the receiver" : "anyone with this URL can post to the room");
-    return print(command,
-                 plain_append(&command->out, value_member_text(webhook, outgoing ? "secret" : "url")));
+    if (!api->args->json)
+        say("%s; it is not shown again", outgoing ? "give this signing secret to the receiver"
+                                                  : "anyone with this URL can post to the room");
+    return output_field(api->args, api->parser, webhook, "", outgoing ? "secret" : "url");
 }
 
 // Returns the mistake in the options of `add`, or NULL.
@@ -157,56 +113,63 @@ static int write_row(struct buf *out, const struct value *webhook) {
     return rc | buf_append_text(out, paused ? "  paused" : "");
 }
 
-static enum exits list(struct webhook_command *command) {
-    enum exits outcome = result(command, send_request(command, "GET", WEBHOOKS, "", NULL));
+static enum exits list(struct api *api) {
+    const struct value *response;
+    enum exits outcome = exchange_get(api, WEBHOOKS, "", &response);
     if (outcome != EXIT_DONE) return outcome;
-    const struct value *response = api_value(&command->api, &command->ask);
-    if (response == NULL) return EXIT_REFUSED;
-    struct value_walk walk = value_walk(value_member(response, "webhooks"));
-    for (const struct value *webhook; outcome == EXIT_DONE && (webhook = value_next(&walk)) != NULL;)
-        outcome =
-            print(command, command->api.args->json ? value_write(command->api.parser, webhook, &command->out)
-                                                   : write_row(&command->out, webhook));
-    return outcome;
+    return output_each(api->args, api->parser, value_member(response, "webhooks"), write_row);
 }
 
-static enum exits resume(struct webhook_command *command) {
-    struct json_writer json = json_begin(&command->out);
-    json_put_bool(&json, "paused", false);
-    enum exits outcome = result(command, send_request(command, "PATCH", WEBHOOKS "/", command->name, &json));
-    return outcome == EXIT_DONE ? print_done(command, "resumed") : outcome;
+static enum exits resume(struct api *api) {
+    const char *name = api->args->words[0];
+    enum exits outcome = exchange_write(api, "PATCH", WEBHOOKS "/", name, "{\"paused\":false}", NULL);
+    return outcome == EXIT_DONE ? output_done(api->args, "resumed", name) : outcome;
 }
 
-static enum exits delete_webhook(struct webhook_command *command) {
-    enum exits outcome = result(command, send_request(command, "DELETE", WEBHOOKS "/", command->name, NULL));
-    return outcome == EXIT_DONE ? print_done(command, "deleted") : outcome;
+static enum exits delete_webhook(struct api *api) {
+    const char *name = api->args->words[0];
+    enum exits outcome = exchange_write(api, "DELETE", WEBHOOKS "/", name, NULL, NULL);
+    return outcome == EXIT_DONE ? output_done(api->args, "deleted", name) : outcome;
 }
 
 // --- the command -------------------------------------------------------------------------------------------
 
-static const struct webhook_action {
-    const char *word;
-    enum exits (*run)(struct webhook_command *command);
-} actions[] = {{"add", add}, {"list", list}, {"resume", resume}, {"delete", delete_webhook}};
-
-enum exits webhook_run(struct args *args) {
-    const struct webhook_action *action = actions;
-    while (!subcommand_is(args->subcommand, action->word)) action++;
-    struct webhook_command command = {.name = args->word_count > 1 ? args->words[1] : NULL};
-    const char *mistake = action->run == add ? check_options(args) : NULL;
-    if (command.name != NULL && !app_name_valid(str_of(command.name))) mistake = WEBHOOK_NAME_RULE;
-    if (mistake != NULL) {
-        say("%s", mistake);
-        return EXIT_USAGE;
-    }
-    enum exits outcome;
-    if (!api_open(&command.api, args, &outcome)) return outcome;
-    outcome = api_identify(&command.api, args->user, true)
-                  ? server_features_require(&command.api, "webhooks", "webhooks")
-                  : EXIT_USAGE;
-    if (outcome == EXIT_DONE) outcome = action->run(&command);
-    ask_fini(&command.ask);
-    buf_wipe(&command.out);
-    api_close(&command.api);
-    return outcome;
+static enum exits run_action(struct api *api) {
+    enum exits outcome = server_features_require(api, "webhooks", "webhooks");
+    return outcome == EXIT_DONE ? api->args->subcommand->action(api) : outcome;
 }
+
+static enum exits webhook_run(struct args *args) {
+    const char *mistake = args->subcommand->action == add ? check_options(args) : NULL;
+    if (args->word_count > 0 && !app_name_valid(str_of(args->words[0]))) mistake = WEBHOOK_NAME_RULE;
+    if (mistake == NULL) return exchange_run(args, args->user, CREDENTIALS_REQUIRED, run_action);
+    say("%s", mistake);
+    return EXIT_USAGE;
+}
+
+static const struct cli_row subcommands[] = {
+    {"add", "NAME", 1, 1, "add a webhook, and print its URL or secret once", .action = add,
+     .options = "--to --as --url --accounts",
+     .more = "  herald webhook add alerts --to ops --as monitoring    incoming: prints the URL\n"
+             "  herald webhook add log --to ops --url URL             outgoing: prints the signing secret\n"
+             "  herald webhook add sync --accounts --url URL          outgoing, for account "
+             "events\n\n" NEEDS_ADMIN,
+     .manual = "Other programs post to the secret URL of an incoming webhook."},
+    {"list", "", 0, 0, "list the webhooks and their errors", .action = list, .more = NEEDS_ADMIN,
+     .manual = "Without --json, the list shows only the scheme, host and port of a URL."},
+    {"resume", "NAME", 1, 1, "resume a paused webhook", .action = resume, .more = NEEDS_ADMIN},
+    {"delete", "NAME", 1, 1, "delete a webhook", .action = delete_webhook,
+     .more = "Its bot and the messages that it posted remain.\n" NEEDS_ADMIN},
+    {0},
+};
+
+const struct cli_row webhook_command = {
+    .name = "webhook",
+    .words = "SUBCOMMAND",
+    .does = "manage incoming and outgoing webhooks",
+    .section = CLI_ADMINISTRATION,
+    .run = webhook_run,
+    .subcommands = subcommands,
+    .more = "The command needs an admin token, or an admin's --user and --password.",
+    .manual = "`docs/develop/webhooks.md` describes the messages.",
+};

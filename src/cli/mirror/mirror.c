@@ -380,7 +380,7 @@ static bool may_change(const struct mirror *mirror) {
     return false;
 }
 
-enum exits mirror_run(struct args *args) {
+static enum exits mirror_run(struct args *args) {
     static struct mirror mirror;
     enum exits outcome;
     mirror = (struct mirror){.lock = -1, .timer = -1, .ears = -1};
@@ -405,3 +405,20 @@ enum exits mirror_run(struct args *args) {
     api_close(&mirror.api);
     return outcome;
 }
+
+const struct cli_row mirror_command = {
+    .name = "mirror",
+    .words = "DIR",
+    .least = 1,
+    .most = 1,
+    .does = "keep users and settings synced to a directory",
+    .section = CLI_ADMINISTRATION,
+    .run = mirror_run,
+    .more = "DIR gets accounts.jsonl and accounts.csv, in the format of herald user export, and one file for "
+            "each setting in DIR/settings. Files are replaced atomically after each change. After a restart, "
+            "the mirror resumes from any of the servers. Press Ctrl-C to stop.",
+    .manual = "DIR is created if needed. A setting's file is named after its key: `app/theme` becomes "
+              "`app%2Ftheme`. A replaced file keeps its owner, group and mode. New files have mode 0600. "
+              "Damaged or deleted files are written again. An error at startup ends the command. Later "
+              "errors, such as an unreachable server or a full disk, are reported and retried.",
+};

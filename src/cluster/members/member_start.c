@@ -395,7 +395,7 @@ static int has_accounts(struct member *member, struct err *err) {
     if (rc != 0 || accounts == 0) return rc;
     return err_set(err, ERR_EXISTS,
                    "%s has %" PRIu64 " accounts that do not belong to the cluster: save them with "
-                   "herald export, and join with an empty --data",
+                   "herald user export, and join with an empty --data",
                    member->data, accounts);
 }
 

@@ -168,7 +168,7 @@ static bool read_account(const struct app_reading *reading, const struct value *
     if (found < 0) return app_refuse_storage(reading->refusal, &err);
     if (found == 0)
         return app_refuse_value(reading, value_text(value),
-                                "there is no such user; create it with herald create");
+                                "there is no such user; create it with herald user add");
     if (account.admin)
         return app_refuse_field(reading,
                                 "an application cannot act as an admin; create a separate account for it");

@@ -151,7 +151,7 @@ static void warn_of_addresses(struct json_writer *json, struct store *store, con
     if (count <= 0 || store_count(store, &accounts, NULL) != 0) return;
     warn_of_users(json, unverified, accounts <= ACCOUNTS_EXAMINED,
                   "an unverified e-mail address, which applications do not receive; mark it as verified "
-                  "under Users in the web UI, or with herald modify LOGIN --email-verified yes");
+                  "under Users in the web UI, or with herald user modify LOGIN --email-verified yes");
     warn_of_users(json, count - unverified, accounts <= ACCOUNTS_EXAMINED,
                   "no e-mail address; add one if the application requires it");
 }

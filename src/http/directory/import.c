@@ -296,9 +296,9 @@ static void note_existing(struct call *call, const struct account *account) {
         note(import, "already exists, gets new groups, and keeps its password and its other groups");
     }
     if (account->disabled && !import->record.disabled)
-        note(import, "stays disabled; herald import --enable-listed enables it");
+        note(import, "stays disabled; herald user import --enable-listed enables it");
     if (!account->disabled && import->record.disabled)
-        note(import, "is disabled in the file but stays enabled; herald import --update disables it");
+        note(import, "is disabled in the file but stays enabled; herald user import --update disables it");
 }
 
 // Returns false after it has refused a line that would give access to a self-registered account.
@@ -491,7 +491,7 @@ static bool take_person(struct call *call) {
     }
     if (import->record.setting) {
         refuse(import,
-               STR("this line holds a setting, not a user; use the command herald import for settings"));
+               STR("this line holds a setting, not a user; use the command herald user import for settings"));
         return false;
     }
     if (!call_stores_attributes(call) && list_record_drop_attributes(&import->record)) {

@@ -204,9 +204,10 @@ static bool skip_admin(const struct account *admin, void *context) {
 static void check_recipients(struct store *store, bool can_send) {
     if (can_send && store_has_admin(store, NULL) == 1 &&
         store_verified_admins(store, 1, skip_admin, NULL, NULL) == 0)
-        problem_list_set(LISTED_RECIPIENTS, "no admin has a verified e-mail address",
-                         "give an admin a verified address in the web UI, or run herald modify ADMIN --email "
-                         "ADDRESS --email-verified yes" LISTED_AS_ADMIN);
+        problem_list_set(
+            LISTED_RECIPIENTS, "no admin has a verified e-mail address",
+            "give an admin a verified address in the web UI, or run herald user modify ADMIN --email "
+            "ADDRESS --email-verified yes" LISTED_AS_ADMIN);
     else
         problem_list_clear(LISTED_RECIPIENTS);
 }

@@ -336,7 +336,7 @@ export const open = (root, page) => {
     const focused = Array.from(body.querySelectorAll("select")).findIndex((one) => one === document.activeElement);
     body.inert = true;
     try {
-      if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald import command.");
+      if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald user import command.");
       const seen = await ask({ preview: "true" });
       if (mine !== previews) return;
       if (newFile && seen.columns.some(({ is }) => is === "email_verified")) {

@@ -321,11 +321,11 @@ def test_every_refusal_says_what_to_do_next(run, shared):
     secret = new_secret()
     name, other = created(run, secret), created(run)
     refusals = [
-        (["create", name], "taken", "herald lookup"),
+        (["create", name], "taken", "herald user show"),
         (["create", "no blanks"], "login", "white space"),
         (["create", "anonymous"], "login", "another"),
-        (["lookup", new_name()], "User not found", "herald list"),
-        (["reverse-lookup", "7c9e6679-7425-40de-944b-e07fc1f90ae7"], "User not found", "herald list"),
+        (["lookup", new_name()], "User not found", "herald user list"),
+        (["reverse-lookup", "7c9e6679-7425-40de-944b-e07fc1f90ae7"], "User not found", "herald user list"),
         (["modify", name, "--login", other, "-p", secret], "taken", "choose another"),
         (["modify", name, "--name", "x", "-p", new_secret()], "wrong", "an admin can reset"),
         (["delete", other, "-p", new_secret()], "wrong", "an admin can reset"),

@@ -44,9 +44,32 @@ def site(shared, home):
     return Site(shared, home)
 
 
-def test_the_main_help_has_a_line_for_each_subcommand(home):
+def test_the_main_help_is_short_and_has_one_line_for_each_command(home):
     text = herald_run(home, "--help").stdout
-    for form in ("group mute GROUP LOGIN...", "admin token revoke ID", "app rotate-key", "message purge"):
+    names = re.findall(r"(?m)^  ([a-z-]+) ", text)
+    assert len(text.splitlines()) <= 45 and max(map(len, text.splitlines())) <= 100
+    assert names[0] == "user" and len(names) == len(set(names))
+
+
+def test_the_help_gives_both_meanings_of_the_short_option_s(home):
+    assert "-s, which has two meanings" in herald_run(home, "help", "options").stdout
+    assert "-s is not the server here" in herald_run(home, "help", "post").stdout
+    assert "-s, --server" in herald_run(home, "help", "user", "show").stdout
+
+
+def test_an_empty_list_of_settings_points_a_person_to_the_help(site):
+    prefix = new_name()
+    assert "herald help settings" in site.on_terminal("", "settings", "list", prefix)[1]
+    done = site.run("settings", "list", prefix)
+    assert (done.returncode, done.stdout, done.stderr) == (DONE, "", "")
+    site.run("settings", "set", prefix, "blue")
+    assert "herald help settings" not in site.on_terminal("", "settings", "list", prefix)[1]
+    assert re.search(r"herald\.direct +who .* \(anyone\)\n +anyone, shared or off", site.run("help", "settings").stdout)
+
+
+def test_the_help_of_a_command_has_a_line_for_each_subcommand(home):
+    for form in ("group mute GROUP LOGIN...", "admin token revoke ID", "app rotate-key", "message purge", "user link LOGIN"):
+        text = herald_run(home, "help", form.split()[0]).stdout
         assert re.search(rf"(?m)^  {re.escape(form)}  +[a-z]", text), form
 
 
@@ -64,6 +87,11 @@ def test_the_message_commands_are_listed_under_messaging(home):
 
 @pytest.mark.parametrize("line, error", [
     ("group add", "group add: missing argument; use: herald group add GROUP [LOGIN...]"),
+    ("group remove ops", "group remove: missing argument; use: herald group remove GROUP LOGIN...; "
+                         "to delete a group and its room's messages: herald group delete GROUP"),
+    ("group delete ops ann", "ann: unexpected argument; use: herald group delete GROUP; "
+                             "to remove members from a group: herald group remove GROUP LOGIN..."),
+    ("user delete", "user delete: missing argument; use: herald user delete LOGIN"),
     ("group rename a b c", "c: unexpected argument; use: herald group rename GROUP NAME"),
     ("admin token revoke", "admin token revoke: missing argument; use: herald admin token revoke ID"),
     ("admin token", "admin: missing subcommand; use one of token add, token list, token revoke; see herald admin --help"),

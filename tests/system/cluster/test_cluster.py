@@ -250,7 +250,7 @@ def test_a_folder_with_accounts_does_not_join(start, tmp_path):
     done = run(data=tmp_path / "other", listen="127.0.0.1:0", http="off", join_file=cluster.token,
                cluster="127.0.0.1:1", etcd=cluster.options[0]["etcd"])
     assert done.returncode == 1
-    assert "herald export" in done.stderr
+    assert "herald user export" in done.stderr
 
 
 def test_herald_shows_the_cluster(start, tmp_path):

@@ -42,7 +42,7 @@ def documented():
 def test_the_generated_option_pages_are_up_to_date(tmp_path):
     """Regenerating the pages changes nothing."""
     program = binary().parent / "tests/unit/daemon/manual"
-    names = ["reference/configuration.md", "man/herald.conf.5", "man/heraldd.8"]
+    names = ["reference/configuration.md", "man/herald.conf.5", "man/heraldd.8", "man/herald.1"]
     (tmp_path / "man").mkdir()
     (tmp_path / "reference").mkdir()
     for name in names:

@@ -26,10 +26,7 @@ from herald_harness.server import ROOT
 
 FOLDER = ROOT / "docs" / "man"
 MANUALS = sorted(path.name for path in FOLDER.iterdir())
-ROLL = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "group", "link", "mail", "import", "export", "mirror",
-        "backup", "restore", "shrink", "settings", "admin", "app", "credential", "webhook", "token", "cluster", "status", "top",
-        "rooms", "room", "history", "message", "file"]
-STREAM = ["register", "login", "post", "follow", "chat", "logout"]
+STREAM = ["options", "register", "login", "post", "follow", "chat", "logout"]
 ALL = {("-h", "--help"), ("--version",)}
 
 
@@ -264,87 +261,46 @@ def test_the_examples_of_herald_conf_5_are_good_files(tmp_path):
 
 @pytest.fixture(scope="module")
 def helps(tmp_path_factory):
-    """{command: what its --help says}; "" is herald."""
+    """Returns the help of every command and subcommand, and of the topic "options", by name."""
     home = tmp_path_factory.mktemp("home")
-    return {command: herald_run(home, *([command] if command else []), "--help").stdout for command in ["", *ROLL, *STREAM]}
+    commands = [*re.findall(r"(?m)^  ([a-z-]+) ", herald_run(home, "--help").stdout), "link", "token", "options"]
+    found = {command: herald_run(home, "help", command).stdout for command in commands}
+    names = [name for command in commands for name in re.findall(rf"(?m)^  ({command}(?: [a-z-]+)+)", found[command])]
+    return found | {name: herald_run(home, "help", *name.split()).stdout for name in names}
 
 
 def described():
-    """The commands that herald(1) has an item of, with the actions of settings and admin: {first word: [further words]}."""
-    found = {}
-    for place, lines in parts("herald.1").items():
-        if place.startswith("DESCRIPTION/"):
-            for tag, _ in items(lines, r"[a-z]"):
-                for one in tag.split(", "):
-                    if re.fullmatch(r"[a-z-]+(?: [a-z-]+)*", one) and one.split()[0] in [*ROLL, *STREAM]:
-                        found.setdefault(one.split()[0], []).append(one.split()[1:])
-    return found
+    """Returns the entries of the section COMMANDS, by their usage."""
+    return {tag: body for place, lines in parts("herald.1").items() if place.startswith("COMMANDS/")
+            for tag, body in items(lines, r"[a-z]")}
 
 
-def test_herald_1_has_every_command_and_no_other(helps):
-    commands = [*ROLL, *STREAM]
-    assert list(dict.fromkeys(re.findall(r"(?m)^  ([a-z][a-z-]+) ", helps[""]))) == commands
-    assert list(described()) == commands
-    synopsis = [line.split()[1] for line in parts("herald.1")["SYNOPSIS"]]
-    assert [word for word in synopsis if not word.startswith("[")] == commands
+def test_herald_1_has_every_command_with_its_arguments_and_no_other(helps):
+    usages = [re.search(r"(?m)^use: herald (.*) \[OPTION...\]$", text)[1] for name, text in helps.items() if name != "options"]
+    assert sorted(described()) == sorted(usages)
 
 
-def subcommands(helps, command):
-    """Returns the words of each subcommand in the command's help."""
-    return [name.split() for name in re.findall(rf"(?m)^  {command}((?: [a-z-]+)+)", helps[command])]
-
-
-def test_the_synopsis_of_herald_1_is_complete(helps):
-    """Each word that is typed as it stands."""
-    lines = {line.split()[1]: line for line in parts("herald.1")["SYNOPSIS"]}
-    for command in [*ROLL, *STREAM]:
-        use = re.search(rf"(?m)^use: herald {command}(.*) \[OPTION...\]$", helps[command])[1]
-        use += "".join(f" {word}" for words in subcommands(helps, command) for word in words)
-        missing = set(re.findall(r"(?<![-.\w])[a-z]{2,}", use)) - set(re.findall(r"[a-z]+", lines[command]))
-        assert not missing, (command, missing)
-
-
-@pytest.mark.parametrize("command", ["group", "mail", "settings", "admin", "app", "credential", "webhook", "cluster", "message",
-                                     "file"])
-def test_herald_1_has_every_action_and_no_other(helps, command):
-    assert sorted(described()[command]) == sorted(subcommands(helps, command))
-
-
-def test_herald_1_has_every_form_of_the_course_and_no_other(helps):
-    said = {}
-    for command in ROLL:
-        if form := re.findall(rf"(?m)^     herald (-\S+) .*\[OPTION...\]$", helps[command]):
-            said[command] = tuple(form)
-    written = {}
-    for line in parts("herald.1")["DESCRIPTION/Accounts and administration"]:
-        if match := re.fullmatch(r" +(--[a-z-]+), (-[a-z]) .* ([a-z-]+)", line):
-            written[match[3]] = match.groups()[:2]
+def test_herald_1_has_every_spelling_of_a_command_as_an_option(helps):
+    said = {name: tuple(found) for name, text in helps.items() if (found := re.findall(r"(?m)^     herald (-\S+) ", text))}
+    written = {tag.split()[0]: match.groups() for tag, body in described().items()
+               if (match := re.search(r"written as (--\S+) or (-\w)", body))}
     assert said and written == said
 
 
-GROUPS = {"OPTIONS/Options for accounts and administration": ROLL, "OPTIONS/Options for messaging": ["", *STREAM]}
-
-
-@pytest.mark.parametrize("place, commands", GROUPS.items(), ids=["identities", "stream"])
-def test_herald_1_has_every_option_and_no_other(helps, place, commands):
-    """Of both kinds of commands apart, for some forms mean different things. What --help has in parentheses at the end, a
-    default, is said."""
+@pytest.mark.parametrize("kind", ["API", "stream"])
+def test_herald_1_has_every_option_and_no_other(helps, kind):
+    """The two kinds of commands are compared separately, because some options have two meanings."""
     manual = parts("herald.1")
-    assert {forms(tag)[0] for tag, _ in items(manual["OPTIONS/Options for all commands"], "-")} == ALL
-    written = {forms(tag)[0]: (bool(forms(tag)[1]), body) for tag, body in items(manual[place], "-")}
-    said = {}
-    for command in commands:
-        rows = told_options(helps[command])
-        assert ALL < {one for one, _, _ in rows}, command
-        for one, word, words in rows:
-            if one not in ALL:
-                default = re.search(r" \(([^)]*)\)$", words)
-                said.setdefault(one, (bool(word), set()))[1].update(
-                    re.findall(r"\b\d\w*|\blocalhost", default[1]) if default else ())
-    assert sorted(written) == sorted(said)
-    for one, (word, defaults) in said.items():
-        assert written[one][0] == word, one
-        assert all(default in written[one][1] for default in defaults), (one, defaults)
+    lines = manual["OPTIONS/Options of both kinds of commands"] + manual[f"OPTIONS/Options of the {kind} commands"]
+    written = [(forms(tag), body.lower()) for tag, body in items(lines, "-")]
+    said = set()
+    for name, text in helps.items():
+        if (name in STREAM) == (kind == "stream"):
+            assert ALL < {one for one, _, _ in told_options(text)}, name
+            said.update(told_options(text))
+    assert {tag for tag, _ in written} == {(one, word) for one, word, _ in said}
+    for one, word, words in said:
+        assert any(tag == (one, word) and " ".join(words.lower().split()) in body for tag, body in written), one
 
 
 def test_herald_1_has_every_name_of_a_column_and_no_other(helps):
@@ -356,7 +312,7 @@ def test_herald_1_has_every_name_of_a_column_and_no_other(helps):
 
 
 def test_herald_1_has_every_exit_status(helps):
-    assert_same_statuses("herald.1", helps[""])
+    assert_same_statuses("herald.1", helps["options"])
     source = (ROOT / "src/cli/say.h").read_text()
     assert [int(number) for number in re.findall(r"EXIT_\w+ = (\d+)", source)] == list(statuses_in("herald.1"))
 

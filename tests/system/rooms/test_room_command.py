@@ -40,7 +40,7 @@ def test_users_create_list_join_and_leave_rooms(school):
     assert [room["name"] for room in rooms if room["joined"]] == ["secret"]
 
     run(school, "otto", "room", "create", "lunch", status=REFUSED)
-    assert "herald list users" in run(school, "tina", "room", "add", "lunch", "nobody", status=REFUSED)
+    assert "herald user list" in run(school, "tina", "room", "add", "lunch", "nobody", status=REFUSED)
     assert "token" not in run(school, "carla", "room", "add", "lunch", "otto", status=REFUSED)
     assert "such as lunch" in run(school, "otto", "room", "join", "@", status=USAGE)
     assert "--user LOGIN" in run(school, None, "room", "list", status=USAGE)

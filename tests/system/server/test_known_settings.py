@@ -103,7 +103,7 @@ def test_other_values_are_refused_and_change_nothing(site):
 def test_the_manual_has_the_table_of_the_code(site):
     manual = (ROOT / "docs" / "reference/configuration.md").read_text().replace("`", "")
     documented = re.findall(r"^\| (herald\.\S+) \| (.+?) \| (\S+) \|", manual, re.M)
-    table = re.findall(r'\{"(herald\.[^"]+)",[^"]+"([^"]+)",\s+"([^"]*)"\}', (ROOT / "src/wire/known_settings.c").read_text())
+    table = re.findall(r'\{"(herald\.[^"]+)",[^"]+"([^"]+)",\s+"([^"]*)",', (ROOT / "src/wire/known_settings.c").read_text())
     assert documented == [(key, values, default or "none") for key, values, default in table]
     read = {key for file in (ROOT / "src").rglob("*") if file.suffix in (".c", ".h", ".js") and file.stem != "known_settings"
             for key in re.findall(r'"(herald\.[a-z_.]{2,})"', file.read_text())}

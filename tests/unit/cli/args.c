@@ -110,7 +110,8 @@ static void a_mistake_names_what_was_meant(void **state) {
     assert_wrong("herald folow", "folow: unknown command; did you mean follow?");
     assert_wrong("herald xyzzy", "xyzzy: unknown command; herald --help lists the commands");
     assert_wrong("herald follow --cuont 3", "--cuont: unknown option; did you mean --count?");
-    assert_wrong("herald follow --nonsense", "--nonsense: unknown option; herald --help lists the options");
+    assert_wrong("herald follow --nonsense",
+                 "--nonsense: unknown option; herald help follow lists the options");
     assert_wrong("herald post -5 degrees", "-5: unknown option; put -- before a message that starts with -");
     assert_wrong("herald settings set zero -5",
                  "-5: unknown option; put -- before a value that starts with -");

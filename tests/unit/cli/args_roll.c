@@ -2,7 +2,7 @@
 #include "cli/habits.h"
 #include "parsing.h"
 
-#include "cli/commands.h"
+#include "cli/help.h"
 #include "render/plain.h"
 
 #include <setjmp.h>
@@ -81,7 +81,8 @@ static void short_forms_mean_what_the_command_has_them_mean(void **state) {
 static void a_form_of_another_command_is_no_option(void **state) {
     (void)state;
     assert_wrong("herald post -d text", "-d: unknown option; put -- before a message that starts with -");
-    assert_wrong("herald lookup --create alice", "--create: unknown option; herald --help lists the options");
+    assert_wrong("herald lookup --create alice",
+                 "--create: unknown option; herald help lookup lists the options");
     assert_wrong("herald lookup alice --new-password x",
                  "--new-password: is not an option of lookup; see herald lookup --help");
     assert_wrong("herald lookup alice --raw", "--raw: is not an option of lookup; see herald lookup --help");
@@ -126,6 +127,87 @@ static void a_server_that_may_be_a_password_is_noted(void **state) {
     assert_int_equal(args.unsure, 0);
 }
 
+static void assert_advice_parses(const char *advice) {
+    char copy[512];
+    assert_true(str_copy(str_of(advice), copy, sizeof copy));
+    char *left = copy;
+    for (char *line; left; left = line ? line + 5 : NULL) {
+        line = strstr(left, ", or ");
+        if (line) *line = '\0';
+        if (strncmp(left, "herald ", 7) == 0) parse(left);
+    }
+}
+
+static void a_guessed_subcommand_gets_a_valid_command_as_advice(void **state) {
+    (void)state;
+    static const char *const rows[][3] = {
+#define HABIT_ROW(command, words, line) {#command, words, line},
+        SUBCOMMAND_HABITS(HABIT_ROW)
+#undef HABIT_ROW
+    };
+    char copy[512], typed[80], expected[256];
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_true(str_copy(str_of(rows[i][1]), copy, sizeof copy));
+        (void)snprintf(expected, sizeof expected, "%s: unknown subcommand; try: %s", rows[i][0], rows[i][2]);
+        char *left = copy;
+        for (char *word; (word = strsep(&left, " "));) {
+            (void)snprintf(typed, sizeof typed, "herald %s %s x",
+                           strcmp(rows[i][0], "admin") == 0 ? "admin token" : rows[i][0], word);
+            assert_wrong(typed, expected);
+        }
+        assert_advice_parses(rows[i][2]);
+    }
+}
+
+static void a_verb_has_a_synonym_unless_the_command_has_both(void **state) {
+    (void)state;
+    static const char *const rows[][2] = {{"herald user create x", "add"},
+                                          {"herald user remove x", "delete"},
+                                          {"herald group create x", "add"},
+                                          {"herald group remove x y", "remove"},
+                                          {"herald group delete x", "delete"},
+                                          {"herald room add x y", "add"},
+                                          {"herald room create x", "create"},
+                                          {"herald webhook remove x", "delete"},
+                                          {"herald admin token create x", "token add"},
+                                          {"herald app claim delete x y", "claim remove"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        parse(rows[i][0]);
+        assert_string_equal(args.subcommand->name, rows[i][1]);
+        assert_string_equal(args.words[0], "x");
+    }
+}
+
+static void a_subcommand_of_user_has_its_own_options_in_any_position(void **state) {
+    (void)state;
+    parse("herald --columns login,email user -s h:1 export");
+    assert_int_equal(args.command, CLI_export);
+    parse("herald user --format ldif -- import -x");
+    assert_int_equal(args.command, CLI_import);
+    assert_string_equal(args.words[0], "-x");
+    parse("herald user -u delete modify ann bo");
+    assert_string_equal(args.login, "bo");
+    assert_wrong("herald user delete ann --email a",
+                 "--email: is not an option of user delete; see herald user delete --help");
+    assert_wrong("herald user list --email a",
+                 "--email: is not an option of user list; see herald user list --help");
+}
+
+static void every_row_has_a_function_and_lists_only_existing_options(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < CLI_COMMAND_COUNT; i++) {
+        assert_true(cli_command(i)->run || cli_command(i)->subcommands);
+        for (const struct cli_row *sub = NULL; (sub = subcommand_next(i, sub));) {
+            unsigned listed = 0, owned = 0;
+            assert_true(sub->run || (cli_command(i)->run && (sub->action || sub->request)));
+            for (const char *at = sub->options; at && (at = strstr(at, "--")); at += 2) listed++;
+            for (unsigned option = 0; option < CLI_OPTION_COUNT; option++)
+                owned += subcommand_owns(i, sub, option);
+            assert_int_equal(owned, listed);
+        }
+    }
+}
+
 // Each word has a line, which is right, and is no command itself.
 static void words_of_other_tools_are_answered_with_the_line_to_type(void **state) {
     (void)state;
@@ -145,13 +227,7 @@ static void words_of_other_tools_are_answered_with_the_line_to_type(void **state
             (void)snprintf(expected, sizeof expected, "%s: unknown command; try: %s", word, rows[i][1]);
             assert_string_equal(err.text, expected);
         }
-        assert_true(str_copy(str_of(rows[i][1]), copy, sizeof copy));
-        left = copy;
-        for (char *line; left; left = line ? line + 5 : NULL) {
-            line = strstr(left, ", or ");
-            if (line) *line = '\0';
-            if (strncmp(left, "herald ", 7) == 0) parse(left);
-        }
+        assert_advice_parses(rows[i][1]);
     }
 }
 
@@ -224,8 +300,8 @@ static void every_command_with_a_password_accepts_both_spellings(void **state) {
     char line[120];
     for (unsigned i = 0; i < 2 * CLI_COMMAND_COUNT; i++) {
         enum cli_command command = (enum cli_command)(i / 2);
-        const struct cli_command_row *row = cli_command(command);
-        const struct subcommand *sub = subcommand_next(command, NULL);
+        const struct cli_row *row = cli_command(command);
+        const struct cli_row *sub = subcommand_next(command, NULL);
         const char *option = spellings[i % 2];
         int least = sub ? sub->least : row->least;
         char word[40];
@@ -277,7 +353,7 @@ static void every_command_accepts_each_way_to_name_a_server(void **state) {
                  "http://h:0: invalid port; use a number from 1 to 65535");
 }
 
-static void assert_help_fits(enum cli_command command, const struct subcommand *sub) {
+static void assert_help_fits(enum cli_command command, const struct cli_row *sub) {
     struct buf text = {0};
     char name[SUBCOMMAND_NAME_SIZE], line[120];
     subcommand_full_name(command, sub, name);
@@ -300,7 +376,7 @@ static void every_command_and_subcommand_has_help_within_100_columns(void **stat
     (void)state;
     for (unsigned i = 0; i < CLI_COMMAND_COUNT; i++) {
         assert_help_fits(i, NULL);
-        for (const struct subcommand *sub = NULL; (sub = subcommand_next(i, sub));) assert_help_fits(i, sub);
+        for (const struct cli_row *sub = NULL; (sub = subcommand_next(i, sub));) assert_help_fits(i, sub);
     }
 }
 
@@ -327,6 +403,10 @@ int main(void) {
         cmocka_unit_test(every_command_with_a_password_accepts_both_spellings),
         cmocka_unit_test(short_flags_and_dashes_keep_their_meaning),
         cmocka_unit_test(every_command_accepts_each_way_to_name_a_server),
+        cmocka_unit_test(a_guessed_subcommand_gets_a_valid_command_as_advice),
+        cmocka_unit_test(a_verb_has_a_synonym_unless_the_command_has_both),
+        cmocka_unit_test(a_subcommand_of_user_has_its_own_options_in_any_position),
+        cmocka_unit_test(every_row_has_a_function_and_lists_only_existing_options),
         cmocka_unit_test(every_command_and_subcommand_has_help_within_100_columns),
     };
     return cmocka_run_group_tests(tests, NULL, finish);

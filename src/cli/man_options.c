@@ -1,0 +1,185 @@
+// The details that herald(1) adds to an option's help in options.h. Literal text is in backticks.
+#include "cli/man_page.h"
+
+const char *const man_option_details[CLI_OPTION_COUNT] = {
+    [CLI_OPTION_server] =
+        "The default port is 3780. Several servers must belong to one tree. `herald` connects to the nearest "
+        "server that responds.\n\n"
+        "Given a URL, `herald` asks that server for its stream port and connects to that port on the same "
+        "host. An `https` URL implies --tls, unless the server is on this machine and its stream has no TLS. "
+        "If the server is offline or too old to report the port, `herald` assumes 3780 for a URL with port "
+        "3781 or without a port, and skips other URLs. Use HOST:PORT if the stream is reachable only at "
+        "another host or through a forwarded port.",
+    [CLI_OPTION_url] =
+        "A URL looks like `https://herald.example:3781`. Behind a reverse proxy the URL can have a path, "
+        "such as `https://example.org/herald`. Without a scheme, `herald` uses HTTP for this machine and "
+        "HTTPS for other hosts. A name without a dot or a port could be a misplaced password, so `herald` "
+        "asks for confirmation the first time. Several servers must share one database; see SERVERS.",
+    [CLI_OPTION_numport] =
+        "A URL defaults to the port of its scheme. To limit the output of `history`, use --limit.",
+    [CLI_OPTION_stream_port] = "A URL defaults to the port of its scheme.",
+    [CLI_OPTION_ca] = "Without this option, the system's CAs are trusted, and a server that none of them has "
+                      "signed is trusted by its key on first use.",
+    [CLI_OPTION_fingerprint] = "The fingerprint is saved for later commands.",
+    [CLI_OPTION_discover] = "See SERVERS.",
+    [CLI_OPTION_tls] =
+        "A command that uses the HTTP API then uses HTTPS for every server that is given without a scheme, "
+        "even on this machine. A key is unknown if none of the system's CAs has signed its certificate. On "
+        "the stream, the same applies to the server that a redirect names.",
+    [CLI_OPTION_password] =
+        "This is the password to authenticate with. With `create`, and with `user add` without --user, it is "
+        "the password of the new account. The value can be omitted at the end or before another option, and "
+        "the prompt has no echo. A password on the command line is briefly visible in the process list.",
+    [CLI_OPTION_stream_password] =
+        "This is the user's password. The value can be omitted at the end or before another option. Write a "
+        "password that begins with a dash as --password=PASSWORD.",
+    [CLI_OPTION_password_file] = "The file has one line. A UTF-8 byte order mark and a CRLF line ending are "
+                                 "ignored in every password or token file.",
+    [CLI_OPTION_secret] = "Unlike --password, `herald post -s -` prompts for the password and posts the "
+                          "lines of standard input.",
+    [CLI_OPTION_code] = "The command then signs in, and signs out when it ends. If the password was typed at "
+                        "a prompt, the command asks for a code whenever the account needs one.",
+    [CLI_OPTION_name] = "Without --first-name or --last-name, it removes the stored first and last name.",
+    [CLI_OPTION_first_name] = "Applications receive it, and only an admin can change it.",
+    [CLI_OPTION_last_name] = "Applications receive it, and only an admin can change it.",
+    [CLI_OPTION_email_verified] = "In an import, `yes` marks the addresses as verified unless their line "
+                                  "says otherwise. Applications receive only verified addresses.",
+    [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
+    [CLI_OPTION_avatar] = "It must be a PNG, JPEG, GIF or WebP image.",
+    [CLI_OPTION_new_password] = "The prompt asks twice.",
+    [CLI_OPTION_token_file] = "Without this option, the token comes from `HERALD_TOKEN` or "
+                              "`~/.config/herald/token`. A password takes precedence over a token. `post` "
+                              "and `follow` need an access token, and `post --as` needs an admin token.",
+    [CLI_OPTION_data] =
+        "The default is the same as for heraldd(8). For `restore`, it is the directory to create.",
+    [CLI_OPTION_node_data] = "The default is the same as for heraldd(8).",
+    [CLI_OPTION_yes] = "`group delete` and `message purge` erase a message history, so they ask first if "
+                       "standard input and standard error are terminals. So do `file purge`, and `group "
+                       "options --max-age`, `settings set` and `settings delete` when they lower a retention "
+                       "limit. Any answer but y or yes changes nothing, and the exit status is 1. `cluster "
+                       "recover` proceeds only with this option, because changes may be lost.",
+    [CLI_OPTION_timeout] =
+        "After a lost connection, `post -`, `follow` and `chat` retry indefinitely. With --attach, it is the "
+        "time without progress after which the upload ends, by default 2m.",
+    [CLI_OPTION_patience] =
+        "TIME can have units such as 500ms, 30s or 5m. Without this option, each server is tried once, "
+        "within 15s in total. With it, the servers are retried until the time is up. For `file get`, it is "
+        "the time without progress after which the download ends, by default 2m.",
+    [CLI_OPTION_both_ways] =
+        "This needs an admin token. If the setting has also changed on the server, the local edit is kept in "
+        "a separate file, such as `theme%mine`. Deleting a file does not delete the setting on the server.",
+    [CLI_OPTION_exec] = "The mirror runs it with sh(1), and waits for it to exit. `HERALD_MIRROR` is the "
+                        "directory. `HERALD_CHANGED` lists the changed files, one per line, or is empty if "
+                        "any file may have changed. A failure of the command is reported.",
+    [CLI_OPTION_with_key] = "The server generates a key with `--tls auto`. Its certificate is included too.",
+    [CLI_OPTION_without_files] = "Copy the folder `files` of the server's data directory afterwards.",
+    [CLI_OPTION_forget] = "The progress of imports into these servers is forgotten too.",
+    [CLI_OPTION_with_secrets] =
+        "Users can then log in after the file is imported elsewhere. Anyone with the file can guess "
+        "passwords offline, so keep it private and delete it afterwards.",
+    [CLI_OPTION_with_settings] = "Moderators and room options are included too. When an admin imports the "
+                                 "file, these are created unless they already exist.",
+    [CLI_OPTION_dry_run] =
+        "The command prints the users that would be created or changed and the number that would be skipped.",
+    [CLI_OPTION_update] =
+        "This needs an admin. Passwords do not change, and an empty cell changes nothing. A disabled user is "
+        "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
+        "file lists only for other users. Groups that the file does not mention are not changed.",
+    [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled stay disabled.",
+    [CLI_OPTION_reassign] =
+        "This accepts lines that seem to give an account to another person. Such a line changes the name, "
+        "changes the e-mail address or matches a disabled account, and also adds a group or enables the "
+        "account. The old account is disabled and renamed, and the new owner gets a new account. Without "
+        "this option the line is refused.",
+    [CLI_OPTION_allow_self_registered] = "This accepts lines that give a self-registered account access to "
+                                         "an application, or make it a moderator.",
+    [CLI_OPTION_disable_missing] = "No user is deleted, and admins are not disabled. If any line was "
+                                   "refused, no user is disabled, because that line could be about any user.",
+    [CLI_OPTION_passwords] = "Only accounts that have no password in the imported file get one. The list has "
+                             "the logins, names and passwords, and only its owner can read it. Moodle's "
+                             "placeholder `changeme` counts as no password.",
+    [CLI_OPTION_encoding] = "Any name that iconv(1) supports is accepted.",
+    [CLI_OPTION_columns] =
+        "A field with an empty value (`password=`) is not imported. The field `clear_password` is like "
+        "`password`, and confirms that values that look like digests are clear text.",
+    [CLI_OPTION_redirect] =
+        "The URI must match exactly, and can use https, http on loopback, or the application's own scheme.",
+    [CLI_OPTION_app_group] = "A claim rule is removed when its group is deleted.",
+    [CLI_OPTION_forward] =
+        "The URL has a scheme, a host and perhaps a port, but no path. It must use https, or http on "
+        "loopback. Except on loopback, its host name must differ from Herald's own.",
+    [CLI_OPTION_allow_origin] = "Its pages can also open WebSockets to the site.",
+    [CLI_OPTION_app_url] = "It is an http or https address. The default is the site of --forward.",
+    [CLI_OPTION_app_account] = "The user must not be an admin.",
+    [CLI_OPTION_public_client] = "It must use PKCE.",
+    [CLI_OPTION_directory] = "The application binds with its secret.",
+    [CLI_OPTION_second_factor] = "Until a user has a second factor, anyone who knows or can reset the "
+                                 "password can set one up. It cannot be combined with --directory.",
+    [CLI_OPTION_unset] =
+        "Name the option without its dashes. This also clears a value or a list, as in `--unset scope`.",
+    [CLI_OPTION_short_password] = "The password is accepted in any case, and with or without its hyphens.",
+    [CLI_OPTION_now] = "This ends all tokens.",
+    [CLI_OPTION_app_scope] = "The scope is granted even if the application does not request it.",
+    [CLI_OPTION_scope] = "`backup` downloads backups, which contain all messages and password hashes. "
+                         "`metrics` reads the metrics. `act-as` only acts for the users of --act-for or "
+                         "--act-for-everyone. A token without this option has full rights.",
+    [CLI_OPTION_act_for] =
+        "The token can post as those users, and create access tokens for them. Admins and disabled users are "
+        "always excluded. Add --scope act-as, or the token also has all other rights of an admin token.",
+    [CLI_OPTION_act_for_everyone] = "It is otherwise like --act-for.",
+    [CLI_OPTION_search] = "Case and accents are ignored. Words in double quotes must occur as a phrase. The "
+                          "limit is 256 bytes.",
+    [CLI_OPTION_limit] = "They are the latest messages or, when reading forwards, the first.",
+    [CLI_OPTION_by] = "Name a deleted account by its UUID.",
+    [CLI_OPTION_private_room] = "The room can never become open.",
+    [CLI_OPTION_online] =
+        "They are the members who are connected to their rooms. Only a member can see this.",
+    [CLI_OPTION_max_age] = "`default` follows the setting `herald.history.age`.",
+    [CLI_OPTION_mail] = "The link is then not printed.",
+    [CLI_OPTION_unsent] = "The invitation may have been mailed or printed, or may be waiting.",
+    [CLI_OPTION_raw] = "This applies to standard input. The command reports the number of that line.",
+    [CLI_OPTION_whole] = "The input, up to 4 MiB, becomes the text of one note. With --raw, the input is one "
+                         "JSON object instead.",
+    [CLI_OPTION_ids] = "Each line starts with the message's ID, which is a number in a room and "
+                       "ORIGIN/NUMBER for a public message. With --json, a new message is the `object` of a "
+                       "Create. Its `target` is the path that a later Update or Delete refers to. The fields "
+                       "`id`, `at`, `to` and `with` give the ID, the time and the room, where they apply.",
+    [CLI_OPTION_all_rooms] = "This includes direct conversations. Each room message names its room. With "
+                             "--json, it implies --ids.",
+    [CLI_OPTION_to] = "Posted messages reach only the group's members, and only the room's messages are "
+                      "shown. USER must be a member. GROUP is the group's name, ignoring case; `post` also "
+                      "accepts its UUID. Servers that do not support rooms are skipped. After the first "
+                      "connection, servers with a different database are also skipped. A line that is too "
+                      "long for the server may end the command, and later lines are then not posted.\n\n"
+                      "`follow` and `chat` use the HTTP API to check the user's groups. If the user is not "
+                      "in the group, they report it and wait until the user is added. If the group is "
+                      "renamed, they report it and continue under the new name. If the new name belonged to "
+                      "another of the user's groups, up to a minute of messages may be missed.\n\n"
+                      "The API's address is unknown if the servers come from --discover, or from a --server "
+                      "or `HERALD_SERVERS` without a URL. In that case the commands print a notice. They "
+                      "also name each of the user's other rooms once, when a message arrives there, because "
+                      "that room may be the intended one or the same room under a new name.\n\n"
+                      "`@general` is the room of all users. A user room, such as `@lunch`, is treated like a "
+                      "group. If the option is repeated, the last room is used and a warning is printed.",
+    [CLI_OPTION_key] =
+        "This works for one room message. Repeating the command with the same key and content prints the "
+        "same ID and posts nothing. A key has 1 to 255 printable ASCII characters, without spaces or quotes.",
+    [CLI_OPTION_as] = "This works for one message with --to, through the HTTP API.",
+    [CLI_OPTION_attach] =
+        "It needs --to or --with. PATH must be a regular file, and is uploaded through the HTTP API. The "
+        "text is optional, and must be given as arguments. An argument that names an existing file is "
+        "refused. The room, the sizes and the quota are checked first. The upload resumes at any of the "
+        "servers after an interruption, and shows a progress bar on a terminal. If a file changes meanwhile, "
+        "or after another failure or Ctrl-C, the uploads are deleted. They remain only with exit status 4, "
+        "because the message may have been posted. The option cannot be combined with --key or --as.",
+    [CLI_OPTION_since] =
+        "The server must still retain the messages. TIME is a duration before now, such as 30s, 5m, 2h or "
+        "1d, a date or time in UTC, such as 2026-01-31 or 2026-01-31T08:00, the ID of the room message after "
+        "which to begin, `start` for all stored room messages, or a cursor from --cursor-file or herald(3). "
+        "An ID and `start` need a room.",
+    [CLI_OPTION_cursor_file] =
+        "The position follows the last printed message, and works at any of the servers. The file is written "
+        "every second and at exit, so a command that was killed may repeat the last second of messages. If "
+        "the file does not exist yet, --since applies.",
+    [CLI_OPTION_help] = "`herald help group mute` is the same as `herald group mute --help`.",
+};

@@ -1,0 +1,147 @@
+// The rows of `herald user` and its short forms. CLI_COMMANDS names the subcommands that also work without "user".
+#include "cli/manage/user.h"
+
+static void append_columns(struct buf *out) {
+    buf_append_text(
+        out, "\nColumns and JSON fields are recognized by these names, ignoring case and whitespace:\n");
+    columns_help(out);
+}
+
+static const struct cli_row subcommands[] = {
+    {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
+     .options = "--email --email-verified --first-name --last-name --new-password --new-password-file",
+     .more = "Use an admin token or an admin's --user. A server with open registration needs neither.\n"
+             "--new-password sets the new user's password. Without --user, --password does the same. With "
+             "--user, --password is the admin's password.\n"
+             "If the new user gets no password, the command shows how to create a link for choosing one.\n\n"
+             "  herald user add bob Bob Stone --email bob@example.org --user admin\n"
+             "  herald user add bob Bob Stone --new-password",
+     .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
+               "delete an account that has no password. The command fails if the login is taken, whereas "
+               "`user import` skips existing users."},
+    {"list", "[WORD...]", 0, -1, "list users, oldest first", .run = account_list,
+     .more = "Each line has the UUID, the time of creation, the login and the full name. Each WORD filters "
+             "by the start of the login or of a word in the full name, ignoring case and accents."},
+    {"show", "LOGIN | UUID", 1, 1, "show a user", .run = account_lookup,
+     .manual = "An argument in the form of a UUID is never taken for a login."},
+    {"modify", "LOGIN [NEW LOGIN]", 1, 2, "change a user's login, name, password, e-mail, avatar or status",
+     .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
+     .more = "NEW LOGIN is short for --login. The command needs the user's password (it prompts if none is "
+             "given), an admin token, or an admin's --user and --password. A new login, a new password or "
+             "--disabled yes logs the user out everywhere. Only admins can change the first and last name.",
+     .manual =
+         "Changing the login or the password, or disabling the account, closes the user's stream "
+         "connections. An admin's account can be changed by an admin user, but not with an admin token."},
+    {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
+     .long_form = "--delete", .short_form = "-d",
+     .more = "The command needs the user's password (it prompts if none is given), an admin token, or an "
+             "admin's --user and --password."},
+    {"link", "LOGIN", 1, 1, "create a link to set or reset a user's password", .run = account_link,
+     .more = "The link works once and expires in 7 days. The command needs an admin token, or an admin's "
+             "--user and --password. An admin token cannot create a link for an admin. --mail sends the link "
+             "to the user.",
+     .manual = "The link starts with the server's `address` option, or else with the address that the "
+               "request was sent to."},
+    {"token", "LOGIN", 1, 1, "create an access token for a user", .run = user_token_run,
+     .more = "The token is limited to messaging, and cannot send or read direct messages. The command needs "
+             "an admin token created with --act-for.",
+     .manual = "An admin token with --act-for-everyone also works."},
+    {"import", "FILE | -", 1, 1, "create users from a file", .section = CLI_SHORT_FORMS, .run = import_run,
+     .appendix = append_columns,
+     .more =
+         "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF, htpasswd or "
+         "Authelia's YAML. Existing users with the same login and name are skipped. To resume an interrupted "
+         "import, run the same command again. A large import needs an admin token (herald help admin), or an "
+         "admin's --user and --password.\n\n"
+         "  herald user import people.csv --dry-run                    preview the changes\n"
+         "  herald user import people.csv --passwords logins.csv       create accounts and a password list\n"
+         "  herald user import next.csv --update --disable-missing     add, update and disable users",
+     .manual = "See IMPORT FILES. Requests are sent concurrently, and a progress bar appears on a terminal. "
+               "If the login already exists, the record is skipped when the name matches and refused when it "
+               "differs. Refused lines are reported, and the other lines are still imported.\n\n"
+               "The server verifies the password once per `verified_ttl`, not for each record. The "
+               "`registers_per_minute` rate limit does not apply to admins.\n\n"
+               "Ctrl-C stops sending and waits for pending requests. A second Ctrl-C exits at once.\n\n"
+               "To start again from the first line instead of resuming, add --forget. Requests that fail "
+               "temporarily or get no response are retried until there has been no progress for --timeout. "
+               "The import waits for a rate limit however long that takes. A retry never creates a user "
+               "twice. Users who were deleted or renamed since an earlier import are created again."},
+    {"export", "[FILE.csv | FILE.jsonl]", 0, 1, "write all users to a file", .section = CLI_SHORT_FORMS,
+     .run = export_run,
+     .more =
+         "Without a file, JSON Lines goes to standard output. Importing the file on another server with an "
+         "admin token recreates the same users. Password hashes are included only with --with-secrets.",
+     .manual =
+         "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
+         "email_verified, disabled, groups, first_name` and `last_name` if an account has a value for them. "
+         "The command reports what the file leaves out. The file appears only when it is complete."},
+    {0},
+};
+
+const struct cli_row user_command = {
+    .name = "user",
+    .words = "SUBCOMMAND",
+    .does = "add, list, change, delete, import and export users",
+    .section = CLI_ADMINISTRATION,
+    .subcommands = subcommands,
+    .more = "To rename or disable a user, or to change a password, use herald user modify.",
+    .manual =
+        "A user, which the API calls an identity, has a login that is unique ignoring case, a full name, a "
+        "UUID that never changes, and an optional password. The same account is used for messaging.",
+};
+
+const struct cli_row create_command = {
+    .name = "create",
+    .words = "LOGIN [FULL NAME]",
+    .least = 1,
+    .most = -1,
+    .does = "like user add, but the full name defaults to your own",
+    .section = CLI_SHORT_FORMS,
+    .run = account_create,
+    .long_form = "--create",
+    .short_form = "-c",
+    .more = "The full name defaults to the first and last name, or to that of the Unix user who runs the "
+            "command.\n"
+            "Without --password or --password-file, the account has no password, and only an admin can "
+            "change or delete it. The command fails if the login is taken. In a script that may run again, "
+            "use herald user import, which skips existing users.",
+    .manual = "The command prints the name that it took from the Unix user.",
+};
+
+const struct cli_row lookup_command = {
+    .name = "lookup",
+    .words = "LOGIN",
+    .least = 1,
+    .most = 1,
+    .does = "like user show, for a login",
+    .section = CLI_SHORT_FORMS,
+    .run = account_lookup,
+    .long_form = "--lookup",
+    .short_form = "-l",
+};
+
+const struct cli_row reverse_lookup_command = {
+    .name = "reverse-lookup",
+    .words = "UUID",
+    .least = 1,
+    .most = 1,
+    .does = "like user show, for a UUID",
+    .section = CLI_SHORT_FORMS,
+    .run = account_reverse_lookup,
+    .long_form = "--reverse-lookup",
+    .short_form = "-r",
+};
+
+const struct cli_row list_command = {
+    .name = "list",
+    .words = "users | uuids | all [WORD...]",
+    .least = 1,
+    .most = -1,
+    .does = "like user list, and can print only the logins or the UUIDs",
+    .section = CLI_SHORT_FORMS,
+    .run = account_list,
+    .long_form = "--get",
+    .short_form = "-g",
+    .more =
+        "Each WORD filters by the start of the login or of a word in the full name: herald list users car",
+};

@@ -1,0 +1,102 @@
+"""`herald user`: adding a user with each kind of credentials, and the subcommands that also have a short form."""
+
+import json
+import shlex
+
+import pytest
+from herald_harness import admin, new_name, new_secret
+from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
+
+
+class Site:
+    def __init__(self, server, home):
+        self.server, self.home, self.token = server, home, admin(server)
+
+    def run(self, *words, status=DONE, token=True, **more):
+        done = herald_run(self.home, *words, HERALD_SERVERS=url(self.server), HERALD_TOKEN=self.token if token else None, **more)
+        assert done.returncode == status, done.stderr
+        return done
+
+    def show(self, login):
+        return json.loads(self.run("user", "show", login, "--json").stdout)
+
+
+@pytest.fixture
+def site(shared, home):
+    return Site(shared, home)
+
+
+def link_command(done):
+    return shlex.split(done.stderr.partition("run: herald ")[2])
+
+
+def test_a_new_user_gets_an_address_no_unix_name_and_a_working_link_command(site):
+    login = new_name()
+    done = site.run("user", "add", login, "--email", f"{login}@example.org", "--server", url(site.server))
+    user = site.show(login)
+    assert done.stdout == f"created {login}: {user['uuid']}\n" and "not verified" in done.stderr
+    assert (user["name"], user["email"]) == ("", f"{login}@example.org")
+    assert link_command(done) == ["user", "link", login, "--server", url(site.server)]
+    assert site.run(*link_command(done)).stdout.startswith("http")
+
+
+def test_create_takes_an_address_and_keeps_its_default_name(site):
+    login = new_name()
+    site.run("create", login, "--email", f"{login}@example.org", "--email-verified", "yes")
+    user = site.show(login)
+    assert user["name"] and (user["email"], user["email_verified"]) == (f"{login}@example.org", True)
+
+
+@pytest.mark.parametrize("option", ["--password", "--new-password"])
+def test_without_an_admin_either_option_sets_the_new_password(site, option):
+    login, password = new_name(), new_secret()
+    assert site.run("user", "add", login, option, password, token=False).stderr == ""
+    site.run("user", "delete", login, "--password", password, token=False)
+
+
+def test_an_admin_adds_users_to_a_private_server(start, home):
+    site, admins, bobs = Site(start(private="yes"), home), new_secret(), new_secret()
+    site.run("user", "add", "root", "--password", admins)
+    site.run("admin", "add", "root", "--data", site.server.directory)
+    assert "--user ADMIN" in site.run("user", "add", "bob", token=False, status=REFUSED).stderr
+    assert "--new-password" in site.run("user", "add", "bob", "-u", "root", "-p", bobs, token=False, status=REFUSED).stderr
+
+    site.run("user", "add", "bob", "-u", "root", "-p", "-", "--new-password", "-", input=f"{admins}\n{bobs}\n", token=False)
+    site.run("user", "show", "bob", "-u", "bob", "-p", bobs)
+    site.run("user", "add", "eve", "-u", "bob", "-p", bobs, status=REFUSED)
+
+    done = site.run("user", "add", "cy", "-u", "root", "-p", admins, token=False)
+    assert link_command(done) == ["user", "link", "cy", "--user", "root"]
+    site.run("user", "show", "cy", "-u", "cy", "-p", admins, status=REFUSED)
+
+
+@pytest.mark.parametrize("options, status, error", [
+    ("--email nowhere", REFUSED, "email"),
+    ("--password one --new-password two", USAGE, "add --user ADMIN"),
+    ("--code 123456", USAGE, "add --user ADMIN"),
+    ("--last-name von Berg", USAGE, "quote a name"),
+])
+def test_wrong_options_create_no_user(site, options, status, error):
+    login = new_name()
+    assert error in site.run("user", "add", login, *options.split(), status=status).stderr
+    site.run("user", "show", login, status=REFUSED)
+
+
+def test_a_taken_login_is_refused(site):
+    login = new_name()
+    site.run("user", "add", login, "Ida", "Berg", "--last-name", "Berg")
+    error = site.run("user", "add", login.upper(), status=REFUSED).stderr
+    assert "herald user show" in error and "user link" not in error and site.show(login)["name"] == "Ida Berg"
+
+
+def test_the_subcommands_print_the_same_as_their_short_forms(start, home):
+    site = Site(start(), home)
+    site.run("user", "import", "-", "--format", "csv", input="login,name\nann,Ann Lee\nbob,Bob\n")
+    uuid = site.show("ann")["uuid"]
+    for new, short in [("show ann", "lookup ann"), (f"show {uuid}", f"reverse-lookup {uuid}"), ("list", "list all"),
+                       ("list lee", "list all lee"), ("export", "export"), ("modify bob --name B", "modify bob --name B")]:
+        assert site.run("user", *new.split()).stdout == site.run(*short.split()).stdout != ""
+    assert "bob" not in site.run("user", "list", "lee").stdout
+    site.token = site.run("admin", "token", "create", "bot", "--act-for-everyone", "--data", site.server.directory).stdout.strip()
+    assert json.loads(site.run("user", "token", "ann", "--ttl", "5m", "--json").stdout)["expires_in"] == 300
+    assert site.run("user", "remove", "bob").stdout == "deleted bob\n"
