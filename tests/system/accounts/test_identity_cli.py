@@ -428,7 +428,7 @@ def test_where_only_administrators_create_a_token_is_needed(start, home):
 def test_an_admin_token_is_made_used_and_revoked(run, shared):
     data = ["--data", shared.directory]
     done = run("admin", "token", "add", "the backup", *data)
-    assert done.returncode == DONE and "shown only once" in done.stderr
+    assert done.returncode == DONE and "shown only once" in done.stderr and "herald admin token revoke" in done.stderr
     token = done.stdout.strip()
     name = created(run)
     assert run("modify", name, "--name", "x", HERALD_TOKEN=token).returncode == DONE

@@ -300,6 +300,7 @@ def test_the_server_is_killed_and_started_again_and_both_go_on(start, chat):
     server = start.restart(server, listen=server.address)
     for window in (one, two):
         window.wait(CONNECTED + "1 reconnect$")
+        window.wait(f"^-- {server.address}: closed the connection$")
         window.wait("^-- reconnected to ")
     one.line(" line")
     two.wait(": half a line$")

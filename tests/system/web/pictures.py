@@ -9,6 +9,7 @@ from herald_harness.cluster import Cluster
 from herald_harness.files import Files
 from herald_harness.rooms import Person, Pupil
 from herald_harness.server import ROOT
+from herald_harness.tutorial_reader import follow_tutorial
 
 PEOPLE = {"ada": "Ada Anchor", "bo": "Bo Buoy", "carl": "Carl Capstan", "dora": "Dora Deck", "emil": "Emil Ebb",
           "fay": "Fay Ferry", "gil": "Gil Gull", "harbour": "Harbour Office"}
@@ -42,6 +43,13 @@ def draw(window, width, height, shapes):
         const pen = canvas.getContext('2d');
         for (const [colour, path] of shapes) pen.fillStyle = colour, pen.fill(new Path2D(path));
         return canvas.toDataURL().split(',')[1]""", width, height, shapes))
+
+
+def save(window, name):
+    window.run("document.documentElement.style.overflow = 'hidden'")  # This hides the scroll bar.
+    # A message under the pointer would show its quick reactions, which need an emoji font.
+    window.tell("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
+    window.picture(ROOT / "docs" / "pictures" / f"{name}.webp")
 
 
 def test_the_pictures_of_the_page(start, tmp_path):
@@ -97,26 +105,30 @@ def test_the_pictures_of_the_page(start, tmp_path):
             window.press("Sign in")
             window.find(".composer textarea")
             return window
-
-        def take(window, name):
-            window.run("document.documentElement.style.overflow = 'hidden'")  # no bar to scroll by
-            # A message under the pointer would show its quick reactions, which need an emoji font.
-            window.tell("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
-            window.picture(ROOT / "docs" / "pictures" / f"{name}.webp")
         window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=820)
         window.reads("I take the oars.")
         window.reads("Online · 4")
         window.wait("[...document.images].some((one) => one.naturalWidth === a[0])", ROUTE[0])
         window.type(".composer textarea", "Yes, I will")
-        take(window, "stream")
+        save(window, "stream")
         window = sign_in("harbour", width=1280, height=870)
         window.press("Users")
         window.click("tbody tr:nth-child(3) a")
         window.find("aside .form")
-        take(window, "people")
+        save(window, "people")
         cluster.kill(2)
         window.press("Servers")
         window.find(".tree a.away")
         window.click(".tree a.away")
         window.look(1280, 620)
-        take(window, "servers")
+        save(window, "servers")
+
+
+def test_the_pictures_of_the_tutorial(tmp_path):
+    sizes = {"setup": (800, 600), "chat": (800, 520), "application": (560, 440)}
+
+    def take(window, name):
+        window.look(*sizes[name])
+        save(window, f"tutorial-{name}")
+        window.look(1440)
+    follow_tutorial(tmp_path, take)

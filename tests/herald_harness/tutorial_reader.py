@@ -1,0 +1,140 @@
+"""Follows docs/tutorial.md in terminals and Chromium, on the default ports of a private network namespace.
+
+The page puts each label of the web UI in italics. The reader finds controls only by those labels, and must use all of them in
+the page's order."""
+
+import re
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+
+from .apart import apart
+from .browser import ELEMENT, Driver, Window
+from .clock import eventually
+from .pages import ROOT, blocks_of, seen
+from .run_script import Checkout, press_ctrl_c, read_until
+
+PAGE = (ROOT / "docs" / "tutorial.md").read_text()
+
+# Finds the visible control with the label a[0]. An open dialog covers the rest of the page.
+CONTROL = """[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('a, button, input, label, summary')].find(
+    (one) => one.checkVisibility() && (one.placeholder ?? one.innerText).split('\\n').some((line) => line.trim() === a[0]))"""
+
+Camera = Callable[[Window, str], None]
+
+
+def from_page(text: str) -> str:
+    assert f"`{text}`" in PAGE or f"open {text} " in PAGE, f"the tutorial does not mention {text}"
+    return text
+
+
+def scroll_to(window: Window, label: str) -> str:
+    """Returns the control's element ID. The control is centred, because a long form's buttons cover its lower edge."""
+    control = window.wait(CONTROL, label)
+    window.run("arguments[0].scrollIntoView({block: 'center'})", control)
+    return str(control[ELEMENT])
+
+
+class Reader:
+    def __init__(self, checkout: Checkout, driver: Driver, camera: Camera) -> None:
+        self.checkout, self.driver, self.camera = checkout, driver, camera
+        self.labels = re.findall(r"\*([^*]+)\*", " ".join(PAGE.split()))
+        self.blocks = [block.text for block in blocks_of(PAGE)]
+
+    def choose(self, window: Window, *labels: str) -> None:
+        for label in labels:
+            assert self.labels.pop(0) == label, f"the tutorial's next label is not {label}"
+            window._click(lambda: scroll_to(window, label))
+
+    def enter(self, window: Window, label: str, text: str) -> None:
+        self.choose(window, label)
+        window.paste(text)
+
+    def create_admin(self, command: str) -> Window:
+        admin: Window = self.driver.open(read_until(self.checkout.terminal(command), "#link=")[-1])
+        self.enter(admin, "Password", "harbour lights")
+        self.choose(admin, "Sign in")
+        self.enter(admin, "Site name", from_page("Harbour School"))
+        self.choose(admin, "Save name")
+        admin.reads("1 of 5 steps")
+        self.camera(admin, "setup")
+        self.choose(admin, "Private", "Save choice")
+        admin.reads("This server is private.")
+        self.choose(admin, "Finish setup")
+        admin.find(".chat")
+        return admin
+
+    def add_user(self, admin: Window) -> str:
+        """Returns the generated password."""
+        self.choose(admin, "Users", "Add user")
+        self.enter(admin, "Username", from_page("bob"))
+        self.choose(admin, "Create user")
+        password: str = admin.wait("document.querySelector('dialog code').textContent")
+        self.choose(admin, "Done")
+        return password
+
+    def create_room(self, admin: Window) -> None:
+        self.choose(admin, "Groups", "New group")
+        self.enter(admin, "Name", from_page("7b"))
+        self.choose(admin, "Create group")
+        self.enter(admin, "Add member…", "bob")
+        self.choose(admin, "Add")
+        admin.reads("2 users")
+
+    def send(self, window: Window, text: str) -> None:
+        self.choose(window, "7b")
+        window.wait("document.querySelector('.chat-title').innerText.includes('7b')")
+        window.type(".composer textarea", from_page(text))
+        window.keys("Enter")
+
+    def chat(self, admin: Window, password: str) -> Window:
+        self.choose(admin, "Chat")
+        self.send(admin, "Welcome, Bob!")
+        bob: Window = self.driver.open(from_page("http://127.0.0.1:3781"))
+        self.enter(bob, "Username", "bob")
+        self.enter(bob, "Password", password)
+        self.choose(bob, "Sign in")
+        self.send(bob, "Thank you!")
+        bob.reads("Welcome, Bob!")
+        admin.reads("Thank you!")
+        self.camera(bob, "chat")
+        return bob
+
+    def use_application(self, admin: Window, bob: Window) -> None:
+        address = from_page("http://localhost:8000/private-room/")
+        self.choose(admin, "Applications", "Add application")
+        self.enter(admin, "Name", from_page("private-room"))
+        self.choose(admin, "Browser or mobile app")
+        self.enter(admin, "Redirect URIs", address)
+        self.choose(admin, "7b", "Advanced", "Allow messaging", "Add application")
+        admin.reads("Discovery URL")
+
+        read_until(self.checkout.terminal(self.blocks.pop(0)), "Serving HTTP")
+        bob.go(address)
+        self.choose(bob, "Sign in with Herald")
+        eventually(lambda: "/signin" in bob.ask("GET", "/url"), "the browser is at Herald")
+        bob.wait(CONTROL, "Continue")
+        self.camera(bob, "application")
+        self.choose(bob, "Continue")
+        eventually(lambda: bob.ask("GET", "/url").startswith(address), "the browser is back at the application")
+        for line in self.blocks.pop(0).splitlines():
+            bob.reads(line)
+
+    def follow(self) -> None:
+        server = self.checkout.terminal(self.blocks.pop(0))
+        output = read_until(server, "admin link")
+        assert len(output) < 15 and seen(f"…\n{self.blocks.pop(0)}", output), output
+        admin = self.create_admin(output[-1])
+        password = self.add_user(admin)
+        self.create_room(admin)
+        self.use_application(admin, self.chat(admin, password))
+        assert not self.labels and not self.blocks, "the tutorial has further steps"
+        press_ctrl_c(server)
+
+
+def follow_tutorial(folder: Path, camera: Camera = lambda window, name: None) -> None:
+    """Calls `camera` at each step of which the page has a picture."""
+    def follow() -> None:
+        with closing(Checkout(folder / "herald")) as checkout, Driver() as driver:
+            Reader(checkout, driver, camera).follow()
+    apart(folder, follow)
