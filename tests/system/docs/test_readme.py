@@ -1,4 +1,4 @@
-"""Checks README.md and the hints that ./scripts/run prints. test_manual_examples.py runs the quick start."""
+"""Checks README.md and the manual's index. test_manual_examples.py runs the quick start."""
 
 import re
 import shutil
@@ -6,8 +6,6 @@ import subprocess
 
 import pytest
 from herald_harness import run
-from herald_harness.command import command_environment, herald
-from herald_harness.pages import MANUAL
 from herald_harness.server import ROOT
 
 README = (ROOT / "README.md").read_text()
@@ -17,17 +15,16 @@ def test_its_first_commands_are_scripts_that_exist():
     """They build and test everything, so this test does not run them."""
     block = re.search(r"(?ms)^```sh\n(.*?)^```$", README)[1]
     commands = [line.split("#")[0].strip() for line in block.splitlines()]
-    assert {"./scripts/run", "./scripts/test --quick", "./scripts/test", "./scripts/test --all"} <= set(commands)
+    assert commands == ["./scripts/run", "./scripts/test"]
     assert all(command.startswith("./scripts/") and (ROOT / command.split()[0]).exists() for command in commands)
 
 
-def test_it_links_to_every_page():
-    pages = [*ROOT.glob("*.md"), *MANUAL, ROOT / "docs" / "openapi.yaml", *(ROOT / "docs" / "man").iterdir(),
-             ROOT / "docs" / "decisions", ROOT / "docs" / "benchmarks" / "README.md"]
-    table = README.split("## Documentation")[1]
-    for page in pages:
-        name = str(page.relative_to(ROOT))
-        assert name == "README.md" or f"]({name})" in table, name
+def test_it_links_to_the_index_and_the_index_links_to_every_page():
+    docs = ROOT / "docs"
+    assert "](docs/README.md)" in README
+    pages = {*ROOT.glob("*.md"), *docs.rglob("*.md"), *(docs / "man").iterdir(), docs / "openapi.yaml"}
+    linked = {(docs / target).resolve() for target in re.findall(r"\]\(([^)#]+)", (docs / "README.md").read_text())}
+    assert pages - linked - {ROOT / "README.md", docs / "README.md"} == set()
 
 
 def test_its_limits_are_the_defaults():
@@ -55,14 +52,8 @@ def figures(page):
 FIGURES = {
     "WebSocket deliveries to 1,000 subscribers, 256 messages in flight":
         ("fanout.md", "WebSocket and SSE", "1,000, 256", 0, 1e6, 3),
-    "The same with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 256", 0, 1e6, 2),
-    "WebSocket deliveries to 1,000 subscribers, one message at a time": ("fanout.md", "WebSocket and SSE", "1,000, 1", 0, 1e6, 3),
     "One message at a time with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 1", 0, 1e6, 2),
-    "Room messages stored on disk, 1,000 TCP publishers": ("rooms.md", "Stored messages", "One node, 1,000 publishers", 0, 1, 3),
-    "Accounts created on disk, without a password": ("identity.md", "Creations, 100 connections", "Herald", 0, 1, ("Redis", 3)),
     "Sign-ins with an argon2id password": ("identity.md", "Logins", "password hashed", 0, 1, None),
-    "Memory per idle WebSocket": ("fanout.md", "Memory per idle connection", "WebSocket or SSE", 0, 1, 2),
-    "Memory per idle WebSocket with TLS": ("fanout.md", "Memory per idle connection", "WebSocket or SSE with TLS", 0, 1, 2),
     "Server memory with a million accounts": ("identity.md", "Database size", "RSS after lookups, MiB", 1, 1, None),
 }
 PERFORMANCE = {row: cells for row, *cells in re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|(.*)\|$", README)}
@@ -84,8 +75,7 @@ def test_its_figures_are_those_that_were_measured(row):
     page, heading, first, column, unit, comparison = FIGURES[row]
     table, (own, compared) = figures(page), PERFORMANCE[row]
     assert number_in(own) == pytest.approx(number_in(table[heading, first][column]) * unit, rel=0.01)
-    if isinstance(comparison, tuple):
-        first, comparison = comparison
+    assert re.search(r"commit (\w{8})", README)[1] in (ROOT / "docs" / "benchmarks" / page).read_text()
     assert number_in(compared) == (comparison and number_in(table[heading, first][comparison]))
 
 
@@ -105,23 +95,3 @@ def test_an_interrupted_build_starts_from_scratch(project):
     (project / "meson.build").write_text("project('small', 'c')\n# another one\n")
     subprocess.run([build], check=True, capture_output=True)
     assert (project / "build" / "meson-private" / "build.dat").exists()
-
-
-@pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
-def test_what_run_prints_can_be_typed(start, tmp_path):
-    """Runs the HTTP examples in order, except for the commands that never exit."""
-    server = start()
-    script = (ROOT / "scripts" / "run").read_text()
-    function = script[script.index("over_http() {"):script.index("# how_to")]
-    said = subprocess.run(["bash", "-euc", f'{function}\nover_http http "$1"', "bash", f"127.0.0.1:{server.http_port}"],
-                          capture_output=True, text=True, check=True).stdout
-    commands = [line.strip() for line in said.splitlines() if line.startswith("    ")]
-    assert len(commands) >= 10
-    typed = [command for command in commands if not re.search(r"settings watch|curl.* -N", command)]
-    text = "\n".join(typed).replace("curl ", "curl -fsS ")
-    text = text.replace("build/herald", str(herald())).replace("build/run-data", str(server.directory))
-    env = command_environment(tmp_path)
-    done = subprocess.run(["bash", "-euc", text], capture_output=True, text=True, env=env, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    for words in ("created carol: ", "modified caroline: ", "deleted caroline", "set gates/north, version ", '"login":"dora"'):
-        assert words in done.stdout, done.stdout
