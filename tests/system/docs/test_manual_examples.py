@@ -32,7 +32,6 @@ PAGES = [
     "admin/users.md",
     "admin/backup.md",
     "admin/monitoring.md",
-    "faq.md",
 ]
 
 FAILED = "-- failed: "
