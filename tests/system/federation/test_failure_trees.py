@@ -180,7 +180,7 @@ def test_every_claim_about_failures_names_a_test_that_exists():
 
 @pytest.mark.parametrize("known", [False, True], ids=["allowed", "denied by one"])
 def test_a_registration_costs_a_request_and_an_answer_for_each_link(start, dial, known):
-    """docs/admin/scaling.md: every server is asked, and its answer goes to who asks; a denial goes to all. Counted
+    """docs/cluster/scaling.md: every server is asked, and its answer goes to who asks; a denial goes to all. Counted
     on all links of a star of five servers, of which four are ours."""
     server = start(lock_allowed_server="no")
     peers = [dial(server, announce=0) for _ in range(4)]
