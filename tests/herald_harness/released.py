@@ -28,14 +28,15 @@ GAINED["8e699fd5"] = frozenset(["given_name", "family_name"])  # The scope `prof
 
 def unpack(kept, place):
     """Copies the files that a session left, and returns the time at which that session ended."""
+    others = set(place.glob("*"))  # A compiled program must stay executable.
     shutil.copytree(kept, place, dirs_exist_ok=True)
     for packed in place.rglob("*.xz"):
         packed.with_suffix("").write_bytes(lzma.decompress(packed.read_bytes()))
         packed.unlink()
     for folder, _, files in os.walk(place):
         os.chmod(folder, 0o700)
-        for file in files:
-            os.chmod(os.path.join(folder, file), 0o600)
+        for file in {place / folder / name for name in files} - others:
+            file.chmod(0o600)
     return float((place / "clock").read_text())
 
 

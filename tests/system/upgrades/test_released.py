@@ -14,13 +14,14 @@ from herald_harness.session import Step, differences
 
 SESSIONS = sorted(RELEASED.glob("*/*.session"))
 APIS = sorted(RELEASED.glob("*/openapi.yaml"))
+LONG = {"567429ba made", "567429ba push"}  # The release's other sessions use the same features in less time.
 
 
 def name(path):
     return f"{path.parent.name} {path.stem}"
 
 
-@pytest.mark.parametrize("path", SESSIONS, ids=name)
+@pytest.mark.parametrize("path", [pytest.param(one, marks=[pytest.mark.long] * (name(one) in LONG)) for one in SESSIONS], ids=name)
 def test_what_a_release_answered_is_answered_still(path, plain, tmp_path, monkeypatch):
     monkeypatch.setenv("HERALDD", str(plain / "heraldd"))
     changed = replay(path, plain, tmp_path)
@@ -93,8 +94,8 @@ def promised(api):
 
 @pytest.mark.parametrize("path", APIS, ids=lambda path: path.parent.name)
 def test_all_that_the_api_of_a_release_had_is_there(path):
-    was = promised(yaml.safe_load(path.read_text()))
-    now = promised(yaml.safe_load((ROOT / "docs" / "openapi.yaml").read_text()))
+    was = promised(yaml.load(path.read_text(), yaml.CSafeLoader))
+    now = promised(yaml.load((ROOT / "docs" / "openapi.yaml").read_text(), yaml.CSafeLoader))
     assert len(was) > 100 and any(re.search(r" 200 application/json .*\.login$", one) for one in was)
     lost = [one for one, types in was.items() if one not in now or not now[one] <= (types or now[one])]
     assert not lost, "\n".join(lost)
