@@ -5,8 +5,8 @@
     sites.visitor(user).open(sites.tv + "/page")
 
 Herald is behind the same proxy, as docs/admin/proxies.md sets it up. A printed configuration is changed only in its marked lines, and
-so that it listens on loopback. The manual's exception for /api/ is added to the first site. Debian has no Traefik, so the
-environment variable TRAEFIK names that program."""
+so that it listens on loopback. The first site gets the manual's exception for /api/, and the blocks of MORE_PATHS. Debian has no
+Traefik, so the environment variable TRAEFIK names that program."""
 
 import hashlib
 import json
@@ -36,6 +36,25 @@ PAGE = "admin/forward-auth.md"
 TRAEFIK = os.environ.get("TRAEFIK", "")
 HOSTS = {"tv": "tv.example.net", "My.Files-2_b": "files.example.org"}  # by application; browser.py maps them to loopback
 NAVIGATION = {"Sec-Fetch-Mode": "navigate", "Accept": "text/html"}
+# An admin adds these blocks for further backends. Only Traefik's router `music` takes the sign-in into account.
+MORE_PATHS = {
+    "nginx": """
+        location /films/ { proxy_pass http://127.0.0.1:8080; }
+        location ^~ /music/ { proxy_pass http://127.0.0.1:8080/; }
+        location ~ ^/books/ { proxy_pass http://127.0.0.1:8080; }
+    """,
+    "caddy": "".join(f"{block} {{\nreverse_proxy 127.0.0.1:8080\n}}\n"
+                     for block in ("handle /films/*", "handle_path /music/*", "route /books/*")),
+    "traefik": """
+        http:
+          routers:
+            films: {rule: "Host(`tv.example.net`) && PathPrefix(`/films/`)", tls: {}, service: herald-site-tv}
+            books: {rule: "PathPrefix(`/books/`) || PathPrefix(`/comics/`)", tls: {}, service: herald-site-tv}
+            music: {rule: "Host(`tv.example.net`) && PathPrefix(`/music/`)", tls: {}, service: herald-site-tv,
+                    priority: 10001, middlewares: [herald-check-tv, herald-clean-tv, strip]}
+          middlewares:
+            strip: {stripPrefix: {prefixes: [/music]}}
+    """}
 
 
 class Echo(BaseHTTPRequestHandler):
@@ -174,7 +193,7 @@ class ProtectedSites:
             text = self.provider.control("app_proxy", name=app, body={"proxy": self.proxy})["configuration"]
             texts.append(self._with_nodes(text, nodes) if nodes else text)
         backend = f"127.0.0.1:{backend_port or self.backend.server_port}"
-        texts = [self._with_marked_values(text).replace("127.0.0.1:8080", backend) for text in self._with_exception(texts)]
+        texts = [self._with_marked_values(text).replace("127.0.0.1:8080", backend) for text in self._with_paths(texts)]
         for name, port in {self.front: self.front_port, self.proxy: self.port}.items():
             folder = self.folder / name
             folder.mkdir()
@@ -207,11 +226,13 @@ class ProtectedSites:
             return all(self.visitor().request("GET", f"{origin}/").status in expected for origin in self.origins)
         return False
 
-    def _with_exception(self, texts: list[str]) -> list[str]:
+    def _with_paths(self, texts: list[str]) -> list[str]:
         if self.proxy == "traefik":
-            return [*texts, code_block(PAGE, "yaml")]
-        language, place = {"nginx": ("nginx", "    location / {\n"), "caddy": ("caddyfile", "\thandle {\n")}[self.proxy]
-        return [replaced(texts[0], {place: code_block(PAGE, language) + place}), *texts[1:]]
+            return [*texts, code_block(PAGE, "yaml"), MORE_PATHS["traefik"]]
+        site = texts[0].removesuffix("}\n") + MORE_PATHS[self.proxy]
+        if self.proxy == "caddy":
+            site = replaced(site, {"\tforward_auth ": "\tforward_auth @protected "})
+        return [site + code_block(PAGE, "caddyfile" if self.proxy == "caddy" else "nginx") + "}\n", *texts[1:]]
 
     def _with_marked_values(self, text: str) -> str:
         for pattern, path in (r"/etc/\S+/fullchain\.pem", self.tls[0]), (r"/etc/\S+/privkey\.pem", self.tls[1]), \
@@ -228,5 +249,5 @@ class ProtectedSites:
             text = re.sub(r"(?m)^    server .*\n", lines, text)
             return re.sub(r"(?m)^( +proxy_pass) https://herald_.*", rf"\1 {quoted['proxy_pass']}", text)
         addresses = " ".join(f"127.0.0.1:{port}" for port in nodes)
-        text = re.sub(r"(?m)^(\t+forward_auth) .*", rf"\1 {addresses} {{", text)
+        text = re.sub(r"(?m)^(\t+forward_auth(?: @\w+)?) .*", rf"\1 {addresses} {{", text)
         return re.sub(r"(?m)^(\t+uri) .*", rf"\1 {quoted['uri']}", text)

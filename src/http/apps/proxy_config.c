@@ -25,7 +25,7 @@
 #define EACH_SEPARATOR(LINE)                                                                                 \
     LINE("_"), LINE("."), LINE("!"), LINE("#"), LINE("$"), LINE("%"), LINE("&"), LINE("'"), LINE("*"),       \
         LINE("+"), LINE("^"), LINE("`"), LINE("|"), LINE("~")
-#define CADDY_REMOVES(separator) "\t\trequest_header -Remote" separator "*"
+#define CADDY_REMOVES(separator) "\trequest_header -Remote" separator "*"
 #define TRAEFIK_REMOVES(separator)                                                                           \
     "          Remote" separator "User: \"\", Remote" separator "Name: \"\", Remote" separator               \
     "Email: \"\", Remote" separator "Groups: \"\","
@@ -149,34 +149,34 @@ static const char *const nginx[] = {
     NULL,
 };
 
+// Caddy sorts a site's directives. It runs forward_auth and request_header before every handle and route block that
+// the admin adds, but respond after them, so respond cannot guard the site.
 static const char *const caddy[] = {
     INTRODUCTION,
     "# Add this to /etc/caddy/Caddyfile, and reload Caddy.",
     "",
     "@site.origin@ {",
-    "\thandle {",
-    "\t\t# To use a local port or the nodes of a cluster instead, list them, and write `uri "
-    "/forward/@app@?`:",
-    "\t\t# `forward_auth 127.0.0.1:3781 {` or `forward_auth https://node1:3781 https://node2:3781 {`",
-    "\t\tforward_auth @herald.origin@ {",
+    "\t# These lines protect every path of the site. Do not move them into a handle or route block.",
+    "\t# To use a local port or the nodes of a cluster instead, list them, and write `uri /forward/@app@?`:",
+    "\t# `forward_auth 127.0.0.1:3781 {` or `forward_auth https://node1:3781 https://node2:3781 {`",
+    "\tforward_auth @herald.origin@ {",
     // The question mark keeps Caddy from appending the visitor's query string.
-    "\t\t\turi @herald.path@/forward/@app@?",
-    "\t\t\theader_up Host @herald.authority@",
-    "\t\t\tcopy_headers Remote-User Remote-Name Remote-Email Remote-Groups",
-    "\t\t\tlb_policy round_robin",
-    "\t\t\tlb_try_duration 5s",
-    "\t\t\ttransport http {",
-    "\t\t\t\tkeepalive 30s",
-    "\t\t\t\tresponse_header_timeout 15s",
-    "\t\t\t}",
+    "\t\turi @herald.path@/forward/@app@?",
+    "\t\theader_up Host @herald.authority@",
+    "\t\tcopy_headers Remote-User Remote-Name Remote-Email Remote-Groups",
+    "\t\tlb_policy round_robin",
+    "\t\tlb_try_duration 5s",
+    "\t\ttransport http {",
+    "\t\t\tkeepalive 30s",
+    "\t\t\tresponse_header_timeout 15s",
     "\t\t}",
-    "\t\t# A client must not tell Caddy to drop Remote-User or the other headers.",
-    "\t\t@drops_identity header_regexp Connection (?i)remote",
-    "\t\trespond @drops_identity 403",
-    "\t\t# Some backends cannot tell these headers from Remote-User and the others.",
-    EACH_SEPARATOR(CADDY_REMOVES),
-    "\t\treverse_proxy 127.0.0.1:8080 # CHANGE: the backend",
     "\t}",
+    "\t# A client must not tell Caddy to drop Remote-User or the other headers.",
+    "\t@drops_identity header_regexp Connection (?i)remote",
+    "\trequest_header @drops_identity -Connection",
+    "\t# Some backends cannot tell these headers from Remote-User and the others.",
+    EACH_SEPARATOR(CADDY_REMOVES),
+    "\treverse_proxy 127.0.0.1:8080 # CHANGE: the backend",
     "}",
     NULL,
 };
@@ -189,6 +189,9 @@ static const char *const traefik[] = {
     "  routers:",
     "    herald-site-@app@:",
     "      rule: Host(`@site.name@`)",
+    "      # The priority keeps other routers for this host from taking requests without a sign-in.",
+    "      # To add a router for a path, give it the middlewares below and a higher priority.",
+    "      priority: 10000",
     "      entryPoints: [@site.entry_point@] # CHANGE: your entry point for port @site.port@",
     IF_SITE_TLS "      tls: {} # CHANGE: add your certResolver, unless the entry point has one",
     "      middlewares: [herald-check-@app@, herald-clean-@app@]",

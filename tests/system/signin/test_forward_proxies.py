@@ -80,6 +80,19 @@ def test_a_member_opens_both_sites_until_the_account_is_disabled(sites):
     assert [visitor.request("GET", f"{origin}/").status for origin in sites.origins] == [401, 401]
 
 
+@every_proxy
+def test_further_path_blocks_of_a_site_are_protected_too(sites):
+    urls = [f"{sites.tv}/{folder}/1" for folder in ("films", "music", "books")]
+    assert [sites.visitor().request("GET", url).status for url in urls] == [401] * 3
+    visitor = sites.visitor(sites.add_member("bob"))
+    assert [visitor.open(url).echo["path"] for url in urls] == ["/films/1", "/1", "/books/1"]
+    for url in urls:
+        assert visitor.request("GET", url).identity == identity("bob")
+        for headers in {"Remote_User": "admin"}, {"Connection": "keep-alive, Remote-User"}:
+            reply = visitor.request("GET", url, headers)
+            assert reply.status == 403 or reply.identity == identity("bob"), (url, headers)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("proxy, front, prefix", [
     ("nginx", "", ""), ("nginx", "", SUB_PATH), ("nginx", "caddy", ""), ("caddy", "", ""), ("caddy", "", SUB_PATH),
