@@ -2,7 +2,21 @@
 // current view, such as #people?begins=car.
 import { account } from "./account/account.js";
 import { forgetLink, pendingLink } from "./account/detours.js";
-import { box, byId, closer, explainImport, fill, form, icon, loadFailure, logoOf, make, pause, siteName, toast } from "./dom.js";
+import {
+  box,
+  byId,
+  explainImport,
+  fill,
+  focusedCloser,
+  form,
+  icon,
+  loadFailure,
+  logoOf,
+  make,
+  pause,
+  siteName,
+  toast,
+} from "./dom.js";
 import { admitsGuests, gate, signInAgain } from "./account/signin.js";
 import { keptStorage, SessionClient } from "./session.js";
 import { ownStamp, reloadOnce, serverStamp } from "./version.js";
@@ -63,7 +77,7 @@ async function signOut() {
   box(
     "Sign out?",
     make("p", {}, "Some of your messages have not been sent. Signing out discards them."),
-    form([], "Discard and sign out", () => herald.signOut(), closer("Cancel")),
+    form([], "Discard and sign out", () => herald.signOut(), focusedCloser("Cancel")),
   );
 }
 

@@ -290,9 +290,20 @@ export const closer = (text) =>
     text,
   );
 
+// Creates a closer that has the focus when its dialog opens, so that a stray Space or Enter cannot press a destructive button.
+/** @param {string} text */
+export const focusedCloser = (text) => Object.assign(closer(text), { autofocus: true });
+
 // Returns whether a key belongs to an input method. Safari ends the composition before it reports the confirming Enter.
 /** @param {KeyboardEvent} event */
 export const isComposing = (event) => event.isComposing || event.keyCode === 229;
+
+// Returns whether a key types text although no field has the focus. Space does not count, because it scrolls or presses a button.
+/** @param {KeyboardEvent} event */
+export const isStrayTyping = (event) =>
+  /^(\S|Dead)$/u.test(event.key) &&
+  (!(event.ctrlKey || event.metaKey) || event.getModifierState("AltGraph")) &&
+  !document.activeElement?.matches("input, textarea, select");
 
 // Returns the letter that is pressed with Ctrl or ⌘ alone, or an empty string. In a non-Latin layout, the key's position counts.
 /** @param {KeyboardEvent} event */

@@ -1,6 +1,19 @@
 // The detail panel beside a list, and the editing of a record that other admins may change concurrently.
 import "./admin_styles.js";
-import { box, closer, fill, form, inRow, isComposing, loadFailure, make, preventEscape, reopen, when } from "./dom.js";
+import {
+  box,
+  closer,
+  fill,
+  focusedCloser,
+  form,
+  inRow,
+  isComposing,
+  loadFailure,
+  make,
+  preventEscape,
+  reopen,
+  when,
+} from "./dom.js";
 import { Refused } from "./herald.js";
 
 /** @param {() => void} close @param {Content} title */
@@ -32,11 +45,10 @@ export function checkbox(label, hint, props = {}) {
  */
 export const confirmAction = (title, consequence, action, destructive = true) =>
   new Promise((done) => {
-    const [confirm, cancel] = [closer(action), closer("Cancel")];
+    const [confirm, cancel] = [closer(action), focusedCloser("Cancel")];
     confirm.className = destructive ? "main alarm" : "main";
     confirm.addEventListener("click", () => done(true));
     box(title, make("p", {}, ...consequence), inRow(confirm, cancel)).onclose = () => done(false);
-    cancel.focus();
   });
 
 // Protects a dialog whose content cannot be shown again: Escape does not close it, and leaving the page asks first.

@@ -222,6 +222,10 @@ class Window:
             return self.ask("POST", "/element", {"using": "xpath", "value": path})[ELEMENT]
         self._click(find)
 
+    def dialog_focuses(self, text):
+        """Waits until a dialog's button with this text has the focus."""
+        self.wait("document.querySelector('dialog button:focus')?.textContent === a[0]", text)
+
     def type(self, selector, text):
         self.ask("POST", f"/element/{self.find(selector)}/value", {"text": text})
 

@@ -1,6 +1,6 @@
 // The sections of the account page for the authenticator app, passkeys and app passwords.
 import { section } from "./account_section.js";
-import { box, button, closer, draw, form, inRow, make, name, siteName, toast } from "../dom.js";
+import { box, button, closer, draw, focusedCloser, form, inRow, make, name, siteName, toast } from "../dom.js";
 import { date } from "../list.js";
 import { lockDialog } from "../panel.js";
 import { createPasskey } from "./passkey.js";
@@ -31,7 +31,7 @@ function confirmRemoval({ page, refresh }, credential, title, consequence) {
         dialog.close();
         await refresh();
       },
-      closer("Cancel"),
+      focusedCloser("Cancel"),
     ),
   );
 }
@@ -181,7 +181,7 @@ function renewRecoveryCodes({ page, refresh }) {
         dialog.close();
         showRecoveryCodes(page, codes).addEventListener("close", refresh);
       },
-      closer("Cancel"),
+      focusedCloser("Cancel"),
     ),
   );
 }

@@ -1,5 +1,5 @@
 // The list of a user's sessions, for the account menu and for the admin's page of that user.
-import { box, button, closer, day, form, hour, inRow, make } from "../dom.js";
+import { box, button, day, focusedCloser, form, hour, inRow, make } from "../dom.js";
 
 // Returns the list of a user's sessions and sign-ins to applications, and a button that revokes all of them except
 // the current session.
@@ -41,7 +41,6 @@ export async function signedIn(herald, uuid) {
   };
   const own = uuid === herald.me?.uuid;
   const revokeAll = () => {
-    const cancel = closer("Cancel");
     const dialog = box(
       own ? "Revoke all other sessions?" : "Revoke all sessions?",
       make(
@@ -59,10 +58,9 @@ export async function signedIn(herald, uuid) {
           await draw();
           dialog.close();
         },
-        cancel,
+        focusedCloser("Cancel"),
       ),
     );
-    cancel.focus();
   };
   const others = make("button", { onclick: revokeAll }, own ? "Revoke all others…" : "Revoke all…");
   await draw();
@@ -72,5 +70,5 @@ export async function signedIn(herald, uuid) {
 /** @param {Page} page */
 export async function whereSignedIn({ herald }) {
   const [list, others] = await signedIn(herald, herald.me?.uuid || "");
-  box("Sessions", list, inRow(others, closer("Close")));
+  box("Sessions", list, inRow(others, focusedCloser("Close")));
 }

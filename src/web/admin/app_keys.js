@@ -1,5 +1,5 @@
 // The dialog that lists and rotates the keys that sign ID tokens.
-import { box, closer, fill, form, inRow, make } from "../dom.js";
+import { box, closer, fill, focusedCloser, form, inRow, make } from "../dom.js";
 import { date } from "../list.js";
 import { checkbox } from "../panel.js";
 
@@ -51,7 +51,7 @@ export async function signingKeys(herald) {
             fill(shown, keyList((await herald.request("POST", "/v1/keys", { now: now.input.checked })).keys));
             now.input.checked = false;
           },
-          closer("Close"),
+          focusedCloser("Close"),
         )
       : inRow(closer("Close")),
   );

@@ -2,7 +2,7 @@
 import { appForm, FIELD_NAMES, hasSecret, typeOf, TYPES } from "./app_form.js";
 import { signingKeys } from "./app_keys.js";
 import { appValues, showSecret } from "./app_values.js";
-import { box, button, closer, form, make, name, toast } from "../dom.js";
+import { box, button, closer, focusedCloser, form, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { address, byName, list, search } from "../list.js";
 import { columns, Edits, Entry, panel } from "../panel.js";
@@ -39,7 +39,7 @@ async function application({ herald, about }, id, on) {
           dialog.close();
           showSecret(changed);
         },
-        closer("Cancel"),
+        focusedCloser("Cancel"),
       ),
     );
   };

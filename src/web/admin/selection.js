@@ -1,6 +1,6 @@
 // Selects users in the list of the Users page, and applies an action to all of them.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
-import { box, button, closer, fill, form, inRow, make, toast, when } from "../dom.js";
+import { box, button, closer, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
 import { handOut } from "./handout.js";
 import { byLogin, people } from "../list.js";
 import { removalWarning } from "./room_options.js";
@@ -208,7 +208,7 @@ export class Selection {
       nameList(users),
       note,
       make("p", "soft", disabled ? DISABLE_WARNING : "They can sign in again."),
-      inRow(confirm, closer("Cancel")),
+      inRow(confirm, focusedCloser("Cancel")),
     );
   }
 

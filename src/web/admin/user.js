@@ -1,6 +1,6 @@
 // The detail panel of a user: profile, permissions, groups and sessions.
 import { signedIn } from "../account/session_list.js";
-import { box, button, closer, form, inRow, make, name, toast, when } from "../dom.js";
+import { box, button, closer, focusedCloser, form, inRow, make, name, toast, when } from "../dom.js";
 import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
@@ -106,7 +106,7 @@ async function secondFactors(herald, entry, path) {
               await draw();
               toast("Second factors reset.");
             },
-            closer("Cancel"),
+            focusedCloser("Cancel"),
           ),
         );
       },

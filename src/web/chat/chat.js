@@ -17,7 +17,20 @@ import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
-import { box, closer, explainImport, fill, form, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
+import {
+  box,
+  explainImport,
+  fill,
+  focusedCloser,
+  form,
+  icon,
+  isComposing,
+  isStrayTyping,
+  make,
+  name,
+  shortcutLetter,
+  toast,
+} from "../dom.js";
 import { tabStorage } from "../session.js";
 
 // Rendering takes at most about this share of the time, so that a flood of messages cannot freeze the page.
@@ -428,6 +441,8 @@ class ChatView {
       document.querySelector("dialog[open], #me :focus, .menu:popover-open")
     )
       return;
+    // The browser inserts the character into the field that has the focus after this event.
+    if (isStrayTyping(event)) return open.composer?.focus();
     if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
     else if (step && altKey) {
       const rooms = this.#sidebar.order.filter((room) => !shiftKey || room.unread > 0 || room === open.room);
@@ -497,7 +512,7 @@ class ChatView {
           await herald.ask("DELETE", `/v1/activities/${encodeURIComponent(origin)}/${number}`);
           dialog.close();
         },
-        closer("Cancel"),
+        focusedCloser("Cancel"),
       ),
     );
   }

@@ -2,7 +2,7 @@
 import { avatarOf, called } from "../avatar.js";
 import { displayName, isMember } from "./chat_people.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
-import { box, button, closer, inRow, make, name, toast } from "../dom.js";
+import { box, button, closer, focusedCloser, inRow, make, name, toast } from "../dom.js";
 
 /** @typedef {{state: ChatState, room: Room, members: import("./chat_members.js").MemberList, user: ChatUser, close: () => void}} Profile */
 
@@ -94,6 +94,7 @@ export function showProfile(state, room, members, user) {
       className: presence === "Online" ? "status online" : "status",
     });
   };
+  const send = isOther && state.direct !== "off" && !member?.disabled && sendButton(profile);
   const dialog = box(
     displayName(user),
     avatarOf(user),
@@ -106,10 +107,10 @@ export function showProfile(state, room, members, user) {
       member?.muted && make("span", "role", "Muted"),
     ),
     inRow(
-      isOther && state.direct !== "off" && !member?.disabled && sendButton(profile),
+      send,
       ...(isOther ? moderation(profile, member) : []),
       isOther && state.features.has("rooms") && blockButton(profile),
-      closer("Close"),
+      (send ? closer : focusedCloser)("Close"),
     ),
   );
   dialog.classList.add("profile");

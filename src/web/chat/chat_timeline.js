@@ -602,8 +602,8 @@ export class Timeline {
   #moveFocus(event) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     if (event.key === "End") this.jumpToLatest();
-    // The key for deleting on a Mac reports Backspace.
-    if (["Delete", "Backspace"].includes(event.key))
+    // Backspace is no shortcut, because users press it while they believe that they are typing.
+    if (event.key === "Delete")
       /** @type {HTMLElement | null} */ (this.#list.querySelector(".message:focus [aria-keyshortcuts=Delete]"))?.click();
     if (!step || event.altKey) return;
     const rows = /** @type {HTMLElement[]} */ ([...this.#list.querySelectorAll("[data-key]")]),

@@ -81,6 +81,9 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     window.look(390)
     window.press("Done")
     window.reads("10 recovery codes left")
+    window.press("New recovery codes…")
+    window.dialog_focuses("Cancel")
+    window.keys("Enter")
     window.run("""delete AuthenticatorAttestationResponse.prototype.getAuthenticatorData;
                   AuthenticatorAttestationResponse.prototype.getPublicKey = () => null""")  # Some password managers do this.
     window.press("Add passkey")
@@ -95,6 +98,7 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     assert site.basic(user, password).status == 200
     check_screen(window, "account")
     window.click("[aria-label='Remove: Phone']")
+    window.dialog_focuses("Cancel")
     window.press("Remove")
     eventually(lambda: site.basic(user, password).status == 401, "the app password is revoked")
     window.wait("!document.querySelector('dialog')")
@@ -197,6 +201,7 @@ def test_an_admin_requires_a_second_factor_sets_one_up_and_resets_those_of_a_use
     window.go(f"{site.issuer}/#people?open={user.uuid}")
     window.press("Reset second factors")
     check_screen(window, "reset")
+    window.dialog_focuses("Cancel")
     window.press("Reset")
     window.reads("Second factors reset.")
     assert site.manage("GET", credentials_of(user))["credentials"] == []

@@ -92,6 +92,7 @@ def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, s
         window.wait("document.querySelectorAll('.admin ul.keys a').length === a[0]", links)
 
     window.press("New secret…")
+    window.dialog_focuses("Cancel")
     window.press("Replace secret")
     second = take_secret(window)
     assert secret_works(server, name, second) and not secret_works(server, name, first)
@@ -106,6 +107,7 @@ def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, s
     before = len(ask(server, "GET", "/v1/keys")["keys"])
     window.run("scrollTo(0, 0)")  # The bar may cover the button.
     window.press("Signing keys…")
+    window.dialog_focuses("Close")
     window.press("Rotate keys")
     window.reads("Signs from")
     look(window, "app-keys")

@@ -132,6 +132,32 @@ def test_unread_counts_agree_on_two_devices_and_admin_pages_read_nothing(team, b
     phone.counts()
 
 
+def test_typing_after_a_click_on_a_message_goes_to_the_field_and_deletes_nothing(team, browse):
+    team.post("ann", "7b", "The contract")
+    ann = browse(team).visit("ann", "7b")
+    ann.click(".message-text")
+    ann.keys("thanka", "Backspace", "s Bob")
+    assert ann.draft() == "thanks Bob"
+
+    ann.click(".message-text")
+    ann.keys("Backspace", "Control+c", "Space")
+    assert ann.run("return document.activeElement.matches('.message') && !document.querySelector('dialog')")
+    ann.keys("Delete")
+    ann.dialog_focuses("Cancel")
+    ann.keys("Space")
+    ann.wait("!document.querySelector('dialog')")
+    ann.keys("Tab", ", see you", "Enter")  # Tab reaches a button of the message, which a space would press.
+    ann.shows("The contract", "thanks Bob, see you")
+
+
+def test_a_profile_without_a_send_button_does_not_focus_mute(team, browse):
+    team.set("herald.direct", "off")
+    mara = browse(team).visit("mara", "7b")
+    mara.click("[data-control='user bob']")
+    mara.reads("Mute")
+    mara.dialog_focuses("Close")
+
+
 def test_users_mention_reply_edit_delete_and_write_to_each_other(team, browse):
     ann, bob = browse(team).visit("ann", "7b"), browse(team).visit("bob", "7b")
     ann.reads("Bob Stone")

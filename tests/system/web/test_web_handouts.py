@@ -144,6 +144,8 @@ def test_selected_users_change_together(window, server):
         window.press(action)
         if "group" in action:
             window.run("document.querySelector('dialog select').value = arguments[0]", uuid)
+        else:
+            window.dialog_focuses("Cancel")
         window.press(confirm)
         window.reads(result)
         return [user(server, login) for login in logins]

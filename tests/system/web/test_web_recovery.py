@@ -506,6 +506,7 @@ def test_closing_asks_while_messages_wait_and_a_kept_session_keeps_them(team, ch
     assert chat.run(ASKS_BEFORE_CLOSING)
     sign_out(chat)
     chat.reads("Signing out discards them.")
+    chat.dialog_focuses("Cancel")
     chat.ask("DELETE", "/window")
     chat.switch(first)
     fail(team, "pass")

@@ -148,6 +148,7 @@ def test_people_look_after_their_own_account(browse, shared):
     with Http(shared) as http:  # another device
         assert http.request("POST", "/v1/sessions", {"login": window.login, "password": "a secret"}).status == 201
     open_menu("Sessions…")
+    window.dialog_focuses("Close")
     window.press("Revoke")
     window.wait("!Array.from(document.querySelectorAll('dialog li button')).length")
     window.press("Close")
