@@ -87,8 +87,11 @@ def main(words: list[str]) -> int:
                     cost, seconds = run(pathlib.Path(name), programs, arguments.subscriptions)
                 say(f"run {number}: {arguments.subscriptions:,} pushes in {seconds:.2f} s, {cost:.2f} ms of heraldd's CPU each")
                 costs.append(cost)
+        median = statistics.median(costs)
+        say(f"median: {median:.2f} ms of CPU for each subscription (target: at most {TARGET_MS:g} ms)")
+        if median > TARGET_MS:
+            raise Failed(f"the median misses the target of {TARGET_MS:g} ms")
     except Failed as failure:
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1
-    say(f"median: {statistics.median(costs):.2f} ms of CPU for each subscription (target: at most {TARGET_MS:g} ms)")
     return 0

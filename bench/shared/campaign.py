@@ -18,6 +18,7 @@ import typing
 
 from shared import peers
 from shared.common import ARGON2ID, BUILD, HERALD, QUIET, ROOT, Failed, build, facts, say, stoppable, urgency
+from shared.figures import NOT_MET
 
 DOCS = ROOT / "docs" / "benchmarks"
 LONGEST = 180.0        # seconds that the load program may take
@@ -144,6 +145,12 @@ def report(campaign, results, folder, whole):
     say(f"written   {folder / campaign.name}.md")
 
 
+def check_targets(campaign, results):
+    """Raises Failed if the results miss a target. A target that was not measured does not count."""
+    if missed := campaign.targets(results).count(NOT_MET):
+        raise Failed(f"the results miss {missed} of the targets; see the rows marked {NOT_MET} above")
+
+
 # --- words --------------------------------------------------------------------------------------------------
 
 def choose(campaign, arguments):
@@ -202,7 +209,9 @@ def go(campaign, words):
                 kept = pathlib.Path(arguments.folder / "results.json")
                 if not kept.exists():
                     raise Failed(f"no saved results in {kept}; run the benchmark without --report first")
-                report(campaign, json.loads(kept.read_text()), page, True)
+                results = json.loads(kept.read_text())
+                report(campaign, results, page, True)
+                check_targets(campaign, results)
                 return 0
             chosen = choose(campaign, arguments)
             if len(os.sched_getaffinity(0)) < 2:
@@ -221,6 +230,7 @@ def go(campaign, words):
                     page = DOCS
             report(campaign, results, page, page == DOCS)
             (arguments.folder / "targets.md").write_text(campaign.targets(results))
+            check_targets(campaign, results)
             return 1 if wrong else 0
     except (Failed, peers.Unavailable) as failure:
         sys.stdout.flush()

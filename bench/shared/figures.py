@@ -8,6 +8,7 @@ from shared.common import PLAIN
 BUSY = 0.95  # of a processor, taken by the load program: what it did in a second is then its limit, too
 ENOUGH = 3   # undisturbed runs, to leave the disturbed ones out
 OWN = ("own_cpu_share",)
+NOT_MET = "**not met**"
 NONE = "–"
 
 
@@ -116,7 +117,7 @@ def judged(title, value, most=None, least=None):
     if value is None:
         return [title, NONE, bound, "not measured"]
     met = value <= most if most is not None else value >= least
-    return [title, number(value), bound, "met" if met else "**not met**"]
+    return [title, number(value), bound, "met" if met else NOT_MET]
 
 
 def verdicts(rows):

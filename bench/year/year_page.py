@@ -7,7 +7,7 @@ from typing import Any
 from identity.identity_page import MIB, disk
 from shared.common import HERALD, PLAIN, QUIET
 from shared.earlier import EARLIER
-from shared.figures import NONE, Figures, cell, judged, number, section, setting, table, verdicts
+from shared.figures import NONE, NOT_MET, Figures, cell, judged, number, section, setting, table, verdicts
 from year.history import AUTHORS, RARE_WORDS, READERS
 from year.year_cases import ACCOUNTS, CASES, ERASE, EXPIRY, FULL, IDLE, SEARCH, STORE, Case
 
@@ -160,7 +160,7 @@ def target_rows(figures: Figures) -> Iterator[Any]:
         yield judged("Expired messages are hidden at once (1 means yes)", int(is_hidden(figures, PLAIN)), least=1)
     seconds = figures.median(ERASE.name, HERALD, ("seconds",))
     if text_remains(figures):
-        yield ["Deleted text is gone, s", f"more than {size(figures, ERASE)}", "≤ 120", "**not met**"]
+        yield ["Deleted text is gone, s", f"more than {size(figures, ERASE)}", "≤ 120", NOT_MET]
     else:
         yield judged("Deleted text is gone, s", seconds, 120)
 

@@ -1,0 +1,38 @@
+"""scripts/bench exits with status 1 after a missed target. Invented results replace the measurements."""
+
+import contextlib
+import dataclasses
+import json
+
+import pytest
+from rooms import push_fanout
+from shared import campaign
+from shared.figures import judged, verdicts
+from signin import sign_in
+
+
+@pytest.mark.parametrize("words", [[], ["--quick"], ["--report"]], ids=str)
+@pytest.mark.parametrize("ratio, status", [(1.0, 0), (None, 0), (1.1, 1)])
+def test_a_comparison_writes_its_page_and_fails_if_it_misses_a_target(words, ratio, status, tmp_path, monkeypatch, capsys):
+    results = {"runs": [], "ratio": ratio}
+    mode = dataclasses.replace(
+        sign_in.CAMPAIGN, page=lambda _: "the page", during=lambda _: contextlib.nullcontext({}),
+        targets=lambda results: "\n".join(verdicts([judged("CPU", results["ratio"], most=1), judged("Rate", 2, least=1)])))
+    for name, value in {"ROOT": tmp_path, "DOCS": tmp_path, "build": lambda *_: None, "measure": lambda *_: results}.items():
+        monkeypatch.setattr(campaign, name, value)
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: {0, 1})
+    folder = campaign.parse(mode, words).folder
+    folder.mkdir(parents=True)
+    (folder / "results.json").write_text(json.dumps(results))
+
+    assert campaign.go(mode, words) == status
+    assert ("miss 1 of the targets" in capsys.readouterr().err) == bool(status)
+    assert [page.read_text() for page in tmp_path.rglob("signin.md")] == ["the page"]
+
+
+@pytest.mark.parametrize("factor, status", [(1.0, 0), (1.1, 1)])
+def test_the_push_benchmark_fails_if_it_misses_its_target(factor, status, tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(push_fanout, "describe", lambda: None)
+    monkeypatch.setattr(push_fanout, "run", lambda *_: (push_fanout.TARGET_MS * factor, 1.0))
+    assert push_fanout.main(["--programs", str(tmp_path)]) == status
+    assert ("misses the target" in capsys.readouterr().err) == bool(status)
