@@ -1,4 +1,4 @@
-"""A rolling upgrade from release 0.1.0c, during which old and new nodes write every family of change.
+"""Rolling upgrades from the releases 0.1.0c and 0.2.0, during which old and new nodes write every family of change.
 
 To cover a new feature, write a function that takes a Site. Add it to FAMILIES if 0.1.0c has the feature, and otherwise call it
 after the upgrade. The test fails if a table stays empty, so it names a new table that nothing here writes."""
@@ -14,7 +14,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness.earlier import LEVEL_6, LEVEL_12, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.files import CHUNK, Files, bytes_on_disk, contents
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
@@ -439,6 +439,33 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     empty = {table for table, columns in tables_of(cluster.members[0]).items() if not any(columns.values())}
     assert empty <= EMPTY_TABLES, "add a function that writes these tables"
     # A diverged node would have repaired itself from a snapshot, which hides the difference.
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start, tmp_path, monkeypatch):
+    current, new, service = binary(), version(), start.keep(PushService())
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, push_origins=service.origin, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    restart(cluster, 0)
+    assert [cluster.told(number)["version"] for number in range(3)] == [new, "0.2.0", "0.2.0"]
+
+    write_at(cluster, 0, 1)
+    for node in cluster.members[:2]:
+        write_avatars(Site(node, ADDRESS))
+        login, group, data = new_name(), new_name("group"), contents(CHUNK + 1)
+        uploader = Files(node, School(node, {group: [login]})[login])
+        file = uploader.upload(data)
+        uploader.attach(f"to={group}", file)
+        eventually(lambda: all(bytes_on_disk(one, file) == data for one in cluster.members), "every node has the file")
+    site = Workspace(cluster.members[0], service, start.keep(Receiver()))
+    site.await_delivered("first")
+    expected = site.describe()
+    for number in 1, 2:
+        restart(cluster, number)
+        site.server = site.phone.server = cluster.members[number]
+        assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 

@@ -24,6 +24,21 @@ def test_each_release_begins_with_at_most_ten_lines_of_highlights_and_then_its_r
         assert not any(section.startswith("Required actions") for section in sections[1:]), name
 
 
+def test_each_release_has_at_most_1200_words():
+    words = {release.split()[0]: len(release.split()) for release in CHANGELOG.split("\n## ")[1:]}
+    assert max(words.values()) <= 1200, f"{words}: list a correction singly only if a program or an admin must react"
+
+
+def test_security_actions_come_before_the_other_required_actions():
+    sections = re.findall(r"(?ms)^### Required actions(.*?)^#", CHANGELOG)
+    marks = [[action.startswith("**Security") for action in section.split("\n- ")[1:]] for section in sections]
+    assert any(map(any, marks)) and all(one == sorted(one, reverse=True) for one in marks)
+
+
+def test_only_the_newest_version_can_be_unreleased():
+    assert not [heading for heading in re.findall(r"(?m)^## (.*)", CHANGELOG)[1:] if "unreleased" in heading]
+
+
 def test_the_upgrade_page_lists_every_release():
     listed = re.findall(r"(?m)^\| (\d+\.\d+\.\w+) \|", (ROOT / "docs" / "admin/upgrading.md").read_text())
     assert listed == re.findall(r"(?m)^## (\S+)", CHANGELOG)
