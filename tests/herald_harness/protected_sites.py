@@ -4,9 +4,9 @@
     sites.open(start(**sites.server_options))
     sites.visitor(user).open(sites.tv + "/page")
 
-Herald is behind the same proxy, as docs/admin/proxies.md sets it up. A printed configuration is changed only in its marked lines, and
-so that it listens on loopback. The first site gets the manual's exception for /api/, and the blocks of MORE_PATHS. Debian has no
-Traefik, so the environment variable TRAEFIK names that program."""
+Herald is behind the same proxy, as docs/admin/proxies.md sets it up. A printed configuration is changed only in its marked
+lines, and so that it listens on loopback. The first site gets the manual's exception for /api/, and the blocks of MORE_PATHS.
+Debian has no Traefik, so the environment variable TRAEFIK names that program."""
 
 import hashlib
 import json

@@ -21,7 +21,8 @@ def name(path):
     return f"{path.parent.name} {path.stem}"
 
 
-@pytest.mark.parametrize("path", [pytest.param(one, marks=[pytest.mark.long] * (name(one) in LONG)) for one in SESSIONS], ids=name)
+@pytest.mark.parametrize("path",
+                         [pytest.param(one, marks=[pytest.mark.long] * (name(one) in LONG)) for one in SESSIONS], ids=name)
 def test_what_a_release_answered_is_answered_still(path, plain, tmp_path, monkeypatch):
     monkeypatch.setenv("HERALDD", str(plain / "heraldd"))
     changed = replay(path, plain, tmp_path)
