@@ -247,7 +247,6 @@ static int add_server(struct walk *walk, struct str server) {
 }
 
 static int add_servers(struct walk *walk, const char *value) {
-    assert(value); // the option table says that this option has a value
     for (const char *from = value;; from++) {
         size_t len = strcspn(from, ", ");
         if (len > 0 && add_server(walk, (struct str){from, len})) return -1;
@@ -283,7 +282,7 @@ const char *args_listed(const struct args *args, enum cli_option option) {
     return NULL;
 }
 
-static int apply_import_export(struct walk *walk, enum cli_option option, char *value) {
+static int apply_import_export(struct walk *walk, enum cli_option option, const char *value) {
     struct args *args = walk->args;
     switch (option) {
     case CLI_OPTION_email_verified:
@@ -308,7 +307,24 @@ static int apply_import_export(struct walk *walk, enum cli_option option, char *
     return -1;
 }
 
-static int apply(struct walk *walk, enum cli_option option, const char *name, char *value) {
+// Only a password or a code has an optional value, so only this function gets NULL.
+static int apply_optional(struct walk *walk, enum cli_option option, const char *name, char *value) {
+    struct args *args = walk->args;
+    switch (option) {
+    case CLI_OPTION_stream_password:
+    case CLI_OPTION_secret: return take_secret(walk, name, value);
+    case CLI_OPTION_http_secret:
+    case CLI_OPTION_password: return take_password(walk, name, value, &args->password);
+    case CLI_OPTION_code: return take_password(walk, name, value, &args->code);
+    case CLI_OPTION_new_password: return take_password(walk, name, value, &args->new_password);
+    default: break;
+    }
+    assert(false);
+    return -1;
+}
+
+// The value of a flag is "".
+static int apply(struct walk *walk, enum cli_option option, const char *name, const char *value) {
     struct args *args = walk->args;
     switch (option) {
     case CLI_OPTION_server:
@@ -324,14 +340,8 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_authority: args->ca = value; return 0;
     case CLI_OPTION_user:
     case CLI_OPTION_asker: args->user = value; return 0;
-    case CLI_OPTION_stream_password:
-    case CLI_OPTION_secret: return take_secret(walk, name, value);
-    case CLI_OPTION_http_secret:
-    case CLI_OPTION_password: return take_password(walk, name, value, &args->password);
     case CLI_OPTION_secret_file:
     case CLI_OPTION_password_file: return take_own_password_file(walk, name, value);
-    case CLI_OPTION_code: return take_password(walk, name, value, &args->code);
-    case CLI_OPTION_new_password: return take_password(walk, name, value, &args->new_password);
     case CLI_OPTION_new_password_file: return take_password_file(walk, name, value, &args->new_password);
     case CLI_OPTION_login: args->login = value; return 0;
     case CLI_OPTION_name: args->name = value; return 0;
@@ -388,6 +398,7 @@ static int take_option(struct walk *walk, char *argument, const char **given) {
     if (!spelling_find_option(typed, walk->args->command, &option)) return unknown_option(walk, typed);
     const struct cli_option_row *row = cli_option(option);
     const char *name = row->long_form ? row->long_form : row->short_form;
+    assert(name);
     char *value = equals ? equals + 1 : NULL;
     given[option] = row->short_form && str_equal_text(typed, row->short_form) ? row->short_form : name;
     if (row->value == CLI_VALUE_NONE && value) return wrong(walk, name, "takes no value");
@@ -400,7 +411,8 @@ static int take_option(struct walk *walk, char *argument, const char **given) {
     if ((option >= CLI_OPTION_redirect && option <= CLI_OPTION_ttl) || option == CLI_OPTION_first_name ||
         option == CLI_OPTION_last_name)
         return take_listed(walk, option, name, value);
-    return apply(walk, option, name, value);
+    if (row->value == CLI_VALUE_MAYBE) return apply_optional(walk, option, name, value);
+    return apply(walk, option, name, value ? value : "");
 }
 
 // --- positional arguments ---------------------------------------------------------------------------------

@@ -41,12 +41,9 @@ bool cli_in_session(enum cli_command command) {
 }
 
 bool cli_accepts(enum cli_command command, enum cli_option option) {
-    switch (option) {
-#define OPTION_CASE(name, long_form, short_form, word, value, set, help)                                     \
-    case CLI_OPTION_##name: return (set) & 1u;
-        CLI_OPTIONS(OPTION_CASE)
-#undef OPTION_CASE
-    case CLI_OPTION_COUNT: break;
-    }
+#define OPTION_TEST(name, long_form, short_form, word, value, set, help)                                     \
+    if (option == CLI_OPTION_##name) return (set) & 1u;
+    CLI_OPTIONS(OPTION_TEST)
+#undef OPTION_TEST
     return false;
 }

@@ -18,8 +18,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_numport] =
         "A URL defaults to the port of its scheme. To limit the output of `history`, use --limit.",
     [CLI_OPTION_stream_port] = "A URL defaults to the port of its scheme.",
-    [CLI_OPTION_ca] = "Without this option, the system's CAs are trusted, and a server that none of them has "
-                      "signed is trusted by its key on first use.",
+    [CLI_OPTION_ca] = "A key is unknown if none of the system's CAs has signed its certificate.",
     [CLI_OPTION_fingerprint] = "The fingerprint is saved for later commands.",
     [CLI_OPTION_discover] = "See SERVERS.",
     [CLI_OPTION_tls] =
@@ -144,8 +143,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                        "ORIGIN/NUMBER for a public message. With --json, a new message is the `object` of a "
                        "Create. Its `target` is the path that a later Update or Delete refers to. The fields "
                        "`id`, `at`, `to` and `with` give the ID, the time and the room, where they apply.",
-    [CLI_OPTION_all_rooms] = "This includes direct conversations. Each room message names its room. With "
-                             "--json, it implies --ids.",
+    [CLI_OPTION_all_rooms] =
+        "This includes direct conversations, besides public messages. Each room message names its room. With "
+        "--json, it implies --ids.",
     [CLI_OPTION_to] = "Posted messages reach only the group's members, and only the room's messages are "
                       "shown. USER must be a member. GROUP is the group's name, ignoring case; `post` also "
                       "accepts its UUID. Servers that do not support rooms are skipped. After the first "

@@ -122,8 +122,7 @@ static enum exits identify(struct api *api) {
     enum exits outcome = api_find_admin(api, user);
     if (outcome != EXIT_DONE || api->is_admin || !user) return outcome;
     say("%s is not an admin, so nothing was imported; an admin can grant the role: herald user modify %s "
-        "--admin "
-        "yes",
+        "--admin yes",
         user, user);
     return EXIT_REFUSED;
 }

@@ -140,8 +140,7 @@ static void say_default_name(const struct value *identity) {
     struct str name = value_member_text(identity, "name");
     if (name.len == 0 || say_unread()) return;
     say("the full name is \"%.*s\", taken from your Unix account; change it with: herald user modify LOGIN "
-        "--name "
-        "NAME",
+        "--name NAME",
         (int)name.len, name.ptr);
 }
 
