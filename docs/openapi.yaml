@@ -6342,7 +6342,7 @@ components:
       type: string
       description: >-
         A password hash from another product, sent instead of `password`. Requires an admin token.
-        docs/develop/accounts.md lists the supported formats.
+        docs/reference/import-formats.md lists the supported formats.
     IdentityPatch:
       type: object
       additionalProperties: false

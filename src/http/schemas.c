@@ -160,7 +160,7 @@ const char *const core_schemas[] = {
     "      type: string",
     "      description: >-",
     "        A password hash from another product, sent instead of `password`. Requires an admin token.",
-    "        docs/develop/accounts.md lists the supported formats.",
+    "        docs/reference/import-formats.md lists the supported formats.",
     "    IdentityPatch:",
     "      type: object",
     "      additionalProperties: false",
