@@ -36,7 +36,7 @@ endif
 threads = dependency('threads')
 
 # Code with AddressSanitizer compiles five times as fast without optimization. The layers that spend their run time in
-# libraries and system calls use these arguments. Parsers and the paths of messages stay optimized.
+# libraries and system calls use these arguments. The protocol parsers and the paths of messages stay optimized.
 quick_compile = get_option('b_sanitize').contains('address') ? ['-O0'] : []
 
 # A layer may use itself and the layers below it; scripts/lint checks the includes. Each folder lists its files.

@@ -19,6 +19,7 @@ client_lib = static_library('herald-client',
     'where.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   gnu_symbol_visibility: 'hidden',
   dependencies: [wire, net_tls, cares])
 # The internal library for the CLI, tests and fuzzers.

@@ -25,5 +25,6 @@ lists_lib = static_library('herald-lists',
     'yaml_tree.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [wire, dependency('expat'), dependency('minizip'), dependency('yaml-0.1')])
 lists = declare_dependency(link_with: lists_lib, include_directories: src, dependencies: [wire])

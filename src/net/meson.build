@@ -15,6 +15,7 @@ net_lib = static_library('herald-net',
     'tls_tunnel.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [base, libuv, threads])
 
 # TLS is a separate library, because libherald uses it without an event loop.
@@ -32,6 +33,7 @@ net_tls_lib = static_library('herald-net-tls',
     'web_push.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [base, openssl, threads])
 net_tls = declare_dependency(link_with: net_tls_lib, include_directories: src, dependencies: [base, openssl, threads])
 
@@ -41,6 +43,7 @@ libidn2 = dependency('libidn2')
 net_http_lib = static_library('herald-net-http',
   files('http2.c', 'http_client.c', 'smtp.c'),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [base, net_tls, libcurl, libidn2])
 net_http = declare_dependency(link_with: net_http_lib, include_directories: src, dependencies: [base, net_tls])
 

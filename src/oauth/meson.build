@@ -13,5 +13,6 @@ oauth_lib = static_library('herald-oauth',
     'sealed.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [wire])
 oauth = declare_dependency(link_with: oauth_lib, include_directories: src, dependencies: [wire])

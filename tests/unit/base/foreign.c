@@ -275,7 +275,7 @@ static void what_is_taken_can_be_verified(void **state) {
 }
 
 // The address sanitizer gives what was freed again at once: or it would need memory itself when there is none.
-const char *__asan_default_options(void); // NOLINT(bugprone-reserved-identifier): its own name for it
+const char *__asan_default_options(void); // NOLINT(*-reserved-identifier): its own name for it
 const char *__asan_default_options(void) {
     return "quarantine_size_mb=0:thread_local_quarantine_size_kb=0";
 }

@@ -9,12 +9,12 @@ static struct replica replica;
 static uint64_t now_ms;
 static uint64_t version_at_write; // the access version when readers could first see the latest write
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+// NOLINTBEGIN(*-reserved-identifier): the linker's names
 int __real_store_commit(struct store *store, struct err *err);
 int __wrap_store_commit(struct store *store, struct err *err);
 int __real_store_image_take(struct store *store, const char *path, struct err *err);
 int __wrap_store_image_take(struct store *store, const char *path, struct err *err);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 int __wrap_store_commit(struct store *store, struct err *err) {
     version_at_write = replica.access_version;

@@ -39,7 +39,7 @@ static struct world {
 
 // --- what stands in for the rest of the server ----------------------------------------------------------------
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+// NOLINTBEGIN(*-reserved-identifier): the linker's names
 uint64_t __real_clock_monotonic_ms(void);
 uint64_t __wrap_clock_monotonic_ms(void);
 uint64_t __wrap_proposer_revision(struct proposer *proposer, uint64_t *bytes);
@@ -52,7 +52,7 @@ int __wrap_member_client_ask(struct member_client *ask, const char *method, cons
                              struct err *err);
 int __wrap_proposer_take_image(struct proposer *proposer, const char *path, struct err *err);
 void __wrap_member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 static atomic_uint reports;
 static atomic_bool reported_while_installing;

@@ -21,12 +21,12 @@ static struct roster_member report; // the node's current state
 static uint64_t now_ms;
 static bool etcd_fails, lease_is_lost;
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+// NOLINTBEGIN(*-reserved-identifier): the linker's names
 int __wrap_etcd_lease(struct etcd *etcd, int64_t seconds, int64_t *lease, struct err *err);
 int __wrap_etcd_lease_keep(struct etcd *etcd, int64_t lease, bool *lost, struct err *err);
 uint64_t __wrap_clock_monotonic_ms(void);
 int __wrap_kill(pid_t pid, int signal);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 int __wrap_etcd_lease(struct etcd *etcd, int64_t seconds, int64_t *lease, struct err *err) {
     (void)etcd, (void)seconds, (void)err;

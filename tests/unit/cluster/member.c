@@ -17,11 +17,11 @@
 
 static unsigned stopped;
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+// NOLINTBEGIN(*-reserved-identifier): the linker's names
 int __wrap_kill(pid_t pid, int signal);
 int __wrap_etcd_commit(struct etcd *etcd, const struct etcd_guard *guards, size_t guard_count,
                        const struct etcd_write *writes, size_t write_count, bool *done, struct err *err);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 int __wrap_kill(pid_t pid, int signal) {
     assert_true(pid > 0 && signal == SIGTERM);

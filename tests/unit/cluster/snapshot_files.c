@@ -21,7 +21,7 @@ static struct world {
     size_t skipped;
 } world;
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+// NOLINTBEGIN(*-reserved-identifier): the linker's names
 uint64_t __wrap_clock_monotonic_ms(void);
 struct member_client *__wrap_member_client_open(const char *address, const struct member_papers *papers,
                                                 struct err *err);
@@ -30,7 +30,7 @@ void __wrap_member_client_patience(struct member_client *client, uint32_t ms);
 int __wrap_member_client_ask(struct member_client *client, const char *method, const char *path,
                              struct str body, size_t most, struct buf *answer, unsigned *status,
                              struct member_whole *whole, struct err *err);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 uint64_t __wrap_clock_monotonic_ms(void) {
     return world.now_ms;

@@ -49,10 +49,10 @@ static int tear_down(void **state) {
 
 // --- writes that are cut off --------------------------------------------------------------------------------
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+// NOLINTBEGIN(*-reserved-identifier): the linker's names
 int __real_atomic_file_write(const char *path, unsigned mode, struct str bytes, struct err *err);
 int __wrap_atomic_file_write(const char *path, unsigned mode, struct str bytes, struct err *err);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 static int writes_left = -1; // after them the machine has stopped; -1: it does not
 

@@ -29,13 +29,13 @@ static bool disk_fails(void) {
     return disk_error != 0;
 }
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names.
+// NOLINTBEGIN(*-reserved-identifier): the linker defines these names.
 ssize_t __real_pread64(int fd, void *bytes, size_t len, off_t offset);
 ssize_t __wrap_pread64(int fd, void *bytes, size_t len, off_t offset);
 ssize_t __wrap___pread64_chk(int fd, void *bytes, size_t len, off_t offset, size_t capacity);
 ssize_t __real_sendfile64(int socket, int fd, off_t *offset, size_t len);
 ssize_t __wrap_sendfile64(int socket, int fd, off_t *offset, size_t len);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 ssize_t __wrap_pread64(int fd, void *bytes, size_t len, off_t offset) {
     return disk_fails() ? -1 : __real_pread64(fd, bytes, len, offset);

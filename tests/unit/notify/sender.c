@@ -20,7 +20,7 @@ static struct world {
 
 // --- the cluster ---------------------------------------------------------------------------------------------
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names.
+// NOLINTBEGIN(*-reserved-identifier): the linker defines these names.
 uint64_t __wrap_member_coordinator_term(struct member *member, bool *confirmed);
 void __wrap_propose(struct proposer *proposer, struct proposal *proposal);
 uint64_t __wrap_proposer_epoch(struct proposer *proposer);
@@ -63,7 +63,7 @@ struct watch *__wrap_proposer_watch(struct proposer *proposer, struct mailbox *m
 void __wrap_proposer_unwatch(struct proposer *proposer, struct watch *watch) {
     (void)proposer, (void)watch;
 }
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(*-reserved-identifier)
 
 static void deliver_answer(struct mail *mail, void *context) {
     struct proposal *proposal = (struct proposal *)mail;
