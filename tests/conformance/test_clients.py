@@ -20,6 +20,7 @@ def test_anonymous_logs_in_whatever_its_secret(client, members):
     client.proves_to_stay()
 
 
+@pytest.mark.quick
 def test_an_account_logs_in_with_its_secret(shared):
     """seed 004, LOGIN_SUCCESS."""
     name, secret = shared.register()

@@ -276,6 +276,7 @@ def answer_for_subtree(link, other):
         pass
 
 
+@pytest.mark.long
 def test_one_answer_for_a_subtree_completes_the_first_registration(start, dial, parent):
     """Registration locks: in the chain Herald, third-party server, Herald, both ends register at the first attempt."""
     up = parent()

@@ -220,11 +220,15 @@ def validate(name, value):
     _validator(name).validate(value)
 
 
+@functools.cache
+def _route_regex(pattern):
+    return re.compile(re.sub(r"\\\{\w+\\\}", "[^/]+", re.sub(r"\\\{key\\\}", ".+", re.escape(pattern))))
+
+
 def _operation(method, path):
     path = path.split("?")[0]
     for pattern, operations in openapi()["paths"].items():
-        regex = re.sub(r"\\\{\w+\\\}", "[^/]+", re.sub(r"\\\{key\\\}", ".+", re.escape(pattern)))
-        if re.fullmatch(regex, path):
+        if _route_regex(pattern).fullmatch(path):
             return operations.get({"HEAD": "GET"}.get(method, method).lower())
     return None
 

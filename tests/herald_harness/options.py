@@ -1,5 +1,6 @@
 """The options of heraldd, by its own words: what the documents and the manuals are held against."""
 
+import functools
 import re
 
 from .server import ROOT, run
@@ -7,6 +8,7 @@ from .server import ROOT, run
 COMPUTED = {"data", "name"}  # defaults that differ from machine to machine: told in words
 
 
+@functools.cache
 def options_in_force():
     """{key: (section, default, help)} of a server that is told nothing, in the order of --print-config."""
     options, section, said = {}, None, ""
@@ -20,6 +22,7 @@ def options_in_force():
     return options
 
 
+@functools.cache
 def ranges():
     """{key: what --help permits}: "100ms to 1h", "auto|yes|no", or "" where the kind of value says it all."""
     text = re.sub(r"\n {20,}", "  ", run("--help").stdout)  # a flag too long for its column
@@ -39,6 +42,7 @@ def permits(span, words):
     return re.fullmatch(rf"{re.escape(span)}(, or .*)?", words) is not None if span else words != ""
 
 
+@functools.cache
 def reloads():
     """{key: whether SIGHUP takes it over}, from the table that the server is built from."""
     table = (ROOT / "src/daemon/options.h").read_text().split("#define OPTIONS(X)")[1].split("// Flags")[0]

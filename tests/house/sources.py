@@ -3,12 +3,13 @@
 import functools
 import pathlib
 import re
+import subprocess
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 Fault = tuple[pathlib.Path | str, int, str]  # A file, a line, and the problem with its remedy.
 CODE = ("src", "include", "tests", "fuzz", "bench")
-NAMED: list[pathlib.Path] = []  # the files and folders that lint was given
+NAMED: list[pathlib.Path] = [ROOT]  # The external checkers examine only these files and folders.
 
 
 def files(folders: tuple[str, ...] | list[str], *suffixes: str) -> Iterator[pathlib.Path]:
@@ -53,4 +54,14 @@ def is_new(path: pathlib.Path) -> bool:
 
 def is_named(path: pathlib.Path) -> bool:
     """Whether lint was given it, or a folder that it is in, or nothing."""
-    return not NAMED or any(path.is_relative_to(one) for one in NAMED)
+    return any(path.is_relative_to(one) for one in NAMED)
+
+
+def uncommitted() -> list[pathlib.Path]:
+    """Returns the changed and the untracked files. In a copy without git's history, that is the whole project."""
+    if not (ROOT / ".git").exists():
+        return [ROOT]
+    # The tests may run as another user than the owner of the clone.
+    status = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "--no-optional-locks", "status", "--porcelain", "-z",
+                             "--no-renames", "--untracked-files=all"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
+    return [ROOT / entry[len("XY "):] for entry in status.stdout.split("\0") if entry]

@@ -1,9 +1,10 @@
 """Runs Herald's tests in stages (scripts/test).
 
-    stages.py [--quick | --all] [STAGE...]
+    stages.py [--quick | --all] [STAGE | PATH]...
 
 Without arguments it lints and tests every feature once. --all adds the stages that repeat tests with other builds, transports
-and sanitizers, the long scenarios, and packaging.
+and sanitizers, the long scenarios, and packaging. --quick uses a build without sanitizers, and tests each main feature once.
+A PATH runs the tests of one folder or file (selection.py).
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
@@ -19,6 +20,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import dataclasses
+import itertools
 import json
 import os
 import pathlib
@@ -32,6 +34,7 @@ import xml.etree.ElementTree as ElementTree
 import closed_pipe
 import etcd
 import progress
+import selection
 import supervise
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -40,6 +43,8 @@ PROGRESS = progress.Progress(sys.stdout)
 WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of their time
 NICE = 19  # the niceness of pytest and its servers
 FUZZ_SECONDS = 4
+PYTEST_FOUND_NOTHING = 5  # an exit status
+NO_TESTS = "No test was selected. Check the name, or add --all if the tests are marked as long.\n"
 SERVER = ["heraldd", "tests/cheap_hash.so"]  # The build targets for tests that need only a server.
 SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
@@ -67,10 +72,15 @@ SANITIZERS = {
     "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
 }
 
+# Compilers and checkers are thousands of short processes. Huge pages for malloc spare them most of their page faults.
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
+BRIEF = {"HERALD_BRIEF": "1"}  # See tests/unit/repetitions.h.
+
 # These builds compile fastest with -O1 and line tables (-g1), which is all that a sanitizer's report needs.
 SANITIZED = ["-Dtests=true", "-Db_lundef=false", "-Doptimization=1", "-Ddebug=false"]
 # folder: compiler, meson options. Warnings are errors in each.
 BUILDS = {
+    "build-quick": ("clang", ["-Dtests=true", "-Doptimization=0", "-Ddebug=false"]),
     "build-gcc": ("gcc", ["-Doptimization=1", "-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
     "build-asan": ("clang", [*SANITIZED, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
@@ -148,16 +158,21 @@ def build(folder, targets=()):
         if status != 0:
             return Outcome(failed=1, output=output)
         stamp.write_text(key)
-    status, output = run(["ninja", "-C", folder, "-k", "0", *targets], log, PATIENCE, NINJA_STATUS="[%f/%t] ")
+    status, output = run(["ninja", "-C", folder, "-k", "0", *targets], log, PATIENCE, NINJA_STATUS="[%f/%t] ", **HUGE_PAGES)
     return None if status == 0 else Outcome(failed=1, output=output)
 
 
-def meson_tests(folder, names=()):
+def configure(folder):
+    """Brings Meson's lists of targets and tests up to date. Returns an Outcome only if that failed."""
+    return build(folder, ["build.ninja"])
+
+
+def meson_tests(folder, names=(), **environment):
     """meson test, every cmocka case counted by itself; a program of no cases counts as one."""
     results = ROOT / folder / "meson-logs" / "testlog.json"
     results.unlink(missing_ok=True)
     status, output = run(["meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs", *names],
-                         f"{folder}-test", PATIENCE, **SANITIZERS)
+                         f"{folder}-test", PATIENCE, **SANITIZERS, **environment)
     outcome = Outcome(output=output)
     tests = [json.loads(line) for line in results.read_text(encoding="utf-8").splitlines()] if results.exists() else []
     for test in tests:
@@ -182,11 +197,11 @@ def meson_tests(folder, names=()):
 
 # --- stages -------------------------------------------------------------------------------------------------
 
-def lint():
+def lint(*options):
     report = LOGS / "lint.xml"
     report.unlink(missing_ok=True)
-    status, output = run([sys.executable, "-B", "tests/house/lint.py", "--junit", str(report)], "lint", PATIENCE,
-                         LINT_PROGRESS="1")
+    status, output = run([sys.executable, "-B", "tests/house/lint.py", "--junit", str(report), *options], "lint", PATIENCE,
+                         LINT_PROGRESS="1", **HUGE_PAGES)
     return junit(report, status, output)
 
 
@@ -200,7 +215,7 @@ def clang():
 
 def unit():
     etcd.provide()
-    return build("build-asan") or meson_tests("build-asan", ["--no-suite", "long"])
+    return build("build-asan") or meson_tests("build-asan", ["--no-suite", "long"], **BRIEF)
 
 
 def threaded():
@@ -262,6 +277,8 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", **environment)
                "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
     status, output = run(command, name, PATIENCE, HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)
+    if status == PYTEST_FOUND_NOTHING:
+        output += NO_TESTS
     return junit(report, status, output)
 
 
@@ -281,9 +298,9 @@ def system():
 
 
 def long():
-    """The tests that `unit`, `conformance` and `system` leave out."""
+    """The tests and repetitions that `unit`, `conformance` and `system` leave out."""
     etcd.provide()
-    return build("build-gcc") or build("build-asan") or meson_tests("build-asan", ["--suite", "long"]).add(
+    return build("build-gcc") or build("build-asan") or meson_tests("build-asan").add(
         pytest(["tests/system", "tests/conformance"], "build-asan", "long", marks="long"))
 
 
@@ -311,9 +328,65 @@ def packages():
     return build("build-release") or pytest("tests/packaging", "build-release", spread="loadfile", HERALD_DEADLINE="60")
 
 
+def quick_build():
+    def targets():
+        tests = selection.unit_tests(ROOT / "build-quick", selection.TESTS / "unit", with_long=False)
+        return [*SERVER, "herald", *itertools.chain(*tests.values())]
+    return configure("build-quick") or build("build-quick", targets()) or Outcome(passed=1)
+
+
+def quick_unit():
+    return unit_path(selection.TESTS / "unit", "build-quick", with_long=False)
+
+
+def quick_system():
+    etcd.provide()
+    return build("build-quick", [*SERVER, "herald"]) or pytest(
+        selection.quick_files(), "build-quick", "system", marks="quick", **unhurried())
+
+
+def quick_lint():
+    return lint("--uncommitted")
+
+
+def unhurried():
+    """An unoptimized server needs the same deadlines as a sanitized one."""
+    return {"HERALD_DEADLINE": os.environ.get("HERALD_DEADLINE", "30")}
+
+
+def unit_path(path, folder, with_long):
+    etcd.provide()
+    if failed := configure(folder):
+        return failed
+    tests = selection.unit_tests(ROOT / folder, path, with_long)
+    if not tests:
+        return Outcome(failed=1, output=NO_TESTS)
+    return build(folder, itertools.chain(*tests.values())) or meson_tests(folder, tests, **({} if with_long else BRIEF))
+
+
+def pytest_path(path, test, folder, with_long):
+    etcd.provide()
+    needs_gcc = folder == "build-asan" and path.is_relative_to(selection.TESTS / "system")  # See `system`.
+    failed = configure(folder) or build(folder, selection.black_box_targets(ROOT / folder)) or needs_gcc and build("build-gcc")
+    return failed or pytest(f"{path}::{test}" if test else str(path), folder, path.stem,
+                            marks="" if with_long or test else "not long", **unhurried())
+
+
+def path_stage(word, folder, with_long):
+    """Returns a stage that runs the tests of PATH or FILE::TEST with the build in that folder."""
+    path, test = selection.parse(word)
+
+    def stage():
+        if selection.is_inside(path, selection.MESON_FOLDERS):
+            return unit_path(path, folder, with_long)
+        return pytest_path(path, test, folder, with_long)
+    stage.__name__ = word
+    return stage
+
+
 STAGES = [gcc, clang, unit, harness, conformance, system, long, repeats, packages, lint, threads, fuzz]
 DEFAULT = [gcc, clang, unit, harness, conformance, system, lint]
-QUICK = [lint, clang, unit, harness, conformance]
+QUICK = [quick_build, quick_unit, quick_system, quick_lint]
 
 
 def begin_beside(chosen):
@@ -322,7 +395,8 @@ def begin_beside(chosen):
         with contextlib.suppress(OSError):
             os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     pool = concurrent.futures.ThreadPoolExecutor(1, initializer=step_back)
-    work = {lint: lint, repeats: lambda: build("build-release"), threads: build_threads, fuzz: lambda: build("build-fuzz")}
+    work = {lint: lint, quick_lint: quick_lint, repeats: lambda: build("build-release"), threads: build_threads,
+            fuzz: lambda: build("build-fuzz")}
     return {stage: pool.submit(compute) for stage, compute in work.items() if stage in chosen[1:]}
 
 
@@ -335,19 +409,30 @@ def show(stage, outcome, seconds):
     print(f"{stage.__name__:<12} {counts:<32} {seconds:6.1f} s", flush=True)
 
 
-def main():
-    names = {stage.__name__: stage for stage in STAGES}
+def choose_stages(words):
+    """Parses the command line."""
+    names = {stage.__name__: stage for stage in STAGES + QUICK}
     parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests")
     scope = parser.add_mutually_exclusive_group()
-    scope.add_argument("--quick", action="store_true", help="only " + ", ".join(stage.__name__ for stage in QUICK))
+    scope.add_argument("--quick", action="store_true",
+                       help="build without sanitizers, run the unit tests and one test of each main feature, and lint "
+                            "uncommitted files; with a PATH, run its tests without sanitizers")
     scope.add_argument("--all", action="store_true",
-                       help="also " + ", ".join(stage.__name__ for stage in STAGES if stage not in DEFAULT))
-    parser.add_argument("stages", nargs="*", metavar="STAGE", help="of: " + ", ".join(names))
-    arguments = parser.parse_args()
-    for name in arguments.stages:
-        if name not in names:
-            parser.error(f"no such stage: {name}; there are {', '.join(names)}")
-    chosen = [names[name] for name in arguments.stages] or (QUICK if arguments.quick else STAGES if arguments.all else DEFAULT)
+                       help=f"also run the stages {', '.join(stage.__name__ for stage in STAGES if stage not in DEFAULT)}; "
+                            "with a PATH, include its long tests")
+    parser.add_argument("words", nargs="*", metavar="STAGE|PATH",
+                        help="a folder or file of tests, FILE.py::TEST, or one of these stages: " + ", ".join(names))
+    arguments = parser.parse_intermixed_args(words)
+    folder = "build-quick" if arguments.quick else "build-asan"
+    try:
+        chosen = [names.get(word) or path_stage(word, folder, arguments.all) for word in arguments.words]
+    except ValueError as error:
+        parser.error(str(error))
+    return chosen or (QUICK if arguments.quick else STAGES if arguments.all else DEFAULT)
+
+
+def main():
+    chosen = choose_stages(sys.argv[1:])
     print(f"stages: {', '.join(stage.__name__ for stage in chosen)} (logs in {LOGS.relative_to(ROOT)})", flush=True)
     total, beside = Outcome(), begin_beside(chosen)
     for stage in chosen:

@@ -7,6 +7,7 @@
 //   - when all is well again, the one that the rule names has it, and keeps it.
 //
 // HERALD_SEED=n plays one seed, with HERALD_LOG=1 its story; HERALD_SEEDS=n so many (1000).
+#include "../unit/repetitions.h"
 #include "base/dice.h"
 #include "cluster/members/member_coordinator.h"
 
@@ -247,7 +248,7 @@ static void play(uint64_t seed, unsigned *taken, unsigned *refused, unsigned *fa
 int main(void) {
     const char *one = getenv("HERALD_SEED"), *many = getenv("HERALD_SEEDS");
     uint64_t first = one ? strtoull(one, NULL, 10) : 1;
-    uint64_t count = one ? 1 : many ? strtoull(many, NULL, 10) : 1000;
+    uint64_t count = one ? 1 : many ? strtoull(many, NULL, 10) : repetitions(1000);
     unsigned taken = 0, refused = 0, faults = 0;
     for (uint64_t seed = first; seed < first + count; seed++) play(seed, &taken, &refused, &faults);
     printf("%" PRIu64 " runs: %u faults, %u times somebody took the role, %u writes came too late\n", count,

@@ -1,6 +1,7 @@
 // The story of a run. See story.h.
 #include "story.h"
 
+#include "../../unit/repetitions.h"
 #include "base/buf.h"
 
 #include <inttypes.h>
@@ -61,7 +62,7 @@ struct seeds story_seeds(uint64_t many) {
     const char *last = some ? strchr(some, '-') : NULL;
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     if (one) return (struct seeds){strtoull(one, NULL, 10), 1};
-    if (!last) return (struct seeds){1, some ? strtoull(some, NULL, 10) : many};
+    if (!last) return (struct seeds){1, some ? strtoull(some, NULL, 10) : repetitions((unsigned)many)};
     uint64_t first = strtoull(some, NULL, 10);
     return (struct seeds){first, strtoull(last + 1, NULL, 10) - first + 1};
 }

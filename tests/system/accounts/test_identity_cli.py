@@ -50,6 +50,7 @@ def found(run, login):
 # --- create, lookup ---------------------------------------------------------------------------------------------
 
 
+@pytest.mark.quick
 def test_an_identity_is_created_and_found(run):
     name = new_name()
     done = run("create", name, "Alice", "Liddell")

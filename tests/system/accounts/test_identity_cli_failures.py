@@ -86,6 +86,7 @@ def test_the_next_server_is_asked_after_a_failure(at, start):
     assert users(at, server) == [name]
 
 
+@pytest.mark.long
 def test_a_server_that_hangs_is_left_for_the_next(at, start, home):
     """It has connected and does not answer: 6 s, and then it is asked last."""
     stuck, server = start(), start()
@@ -204,6 +205,7 @@ def test_with_patience_too_it_is_told_of_a_clock_that_does_not_come(at, start, t
     assert done.returncode == REFUSED and "has not reached" in done.stderr and "--forget" in done.stderr, done.stderr
 
 
+@pytest.mark.long
 def test_who_has_no_time_to_wait_for_the_clock_is_told_of_it(at, start, tmp_path):
     """Servers say after 5 s that they do not have it."""
     server, copy = empty(start, tmp_path)

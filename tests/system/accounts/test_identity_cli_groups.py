@@ -22,6 +22,7 @@ def person(run, *more):
     return name, password
 
 
+@pytest.mark.quick
 def test_a_group_is_made_filled_renamed_and_deleted(run):
     group, (carla, password), (carl, _) = new_name("class"), person(run), person(run)
     made = run("group", "add", group, carla, carl)

@@ -43,6 +43,7 @@ def logs_in(run, login, password):
     return run("modify", login, "--name", "x", "-p", password, HERALD_TOKEN=None).returncode == DONE
 
 
+@pytest.mark.quick
 def test_a_spreadsheet_from_windows_is_read(run, bring):
     login, secret = new_name(), new_secret()
     text = f"Schülerliste 7b;;;\r\n;;;\r\nUser name;First name;Last name;Password\r\n{login};Josē;Núñez;{secret}\r\n;;;\r\n"

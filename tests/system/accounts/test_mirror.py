@@ -296,6 +296,7 @@ def test_a_list_that_is_somebody_else_s_is_read_once_until_it_changes(roll, star
     assert "alice" in read(tmp_path / "away")
 
 
+@pytest.mark.long
 def test_after_a_restore_a_version_is_not_taken_for_the_same(roll, tmp_path):
     """The roll goes on from before what the mirror has: its next change has a number that the mirror knows."""
     directory, saved, data = tmp_path / "mirror", tmp_path / "saved", tmp_path / "restored"

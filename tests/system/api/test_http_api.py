@@ -877,6 +877,7 @@ def test_accounts_are_found_in_memory(start):
         eventually(lambda: cached(http)["cached_accounts"] == 20, "they are in memory after a start")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("size", ["0", "64KiB"])
 def test_a_roll_that_has_no_room_in_memory_is_the_same(start, size):
     server = start(account_cache=size)

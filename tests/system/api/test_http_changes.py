@@ -27,6 +27,7 @@ def create(http, password=None):
 
 
 # --- activities -------------------------------------------------------------------------------------------------
+@pytest.mark.quick
 def test_an_activity_over_http_is_heard_and_stamped_like_any_other(start):
     server = start()
     listener = server.anonymous()
@@ -409,6 +410,7 @@ def test_a_follower_that_closes_its_side_is_let_go(start):
         follower.ends()
 
 
+@pytest.mark.long
 def test_a_follower_hears_from_time_to_time_that_the_server_is_there(start):
     server = start(http_idle_timeout="1s")
     with Http(server) as follower:

@@ -145,6 +145,7 @@ export const signIn = () => herald.POST("/v1/sessions", { body: { login: "ida", 
 """
 
 
+@pytest.mark.long
 def test_a_generated_typescript_client_compiles_and_publishes_a_message(start, tmp_path):
     fetched = subprocess.run([ROOT / "tests/house/client-generator/fetch"], capture_output=True, text=True, check=False)
     if fetched.returncode == 1:

@@ -220,7 +220,7 @@ def submit_password(window, password):
 
 
 @pytest.mark.parametrize("site", indirect=True, scope="module", argvalues=[
-    pytest.param(param, id=name, marks=[pytest.mark.long] if param[0] in ("apache", "haproxy") else [])
+    pytest.param(param, id=name, marks=[] if name == "nginx-subpath" else [pytest.mark.long])
     for name, param in SITES.items()])
 def test_the_web_ui_works_in_a_browser(site, window):
     window.go(f"{site.url}#stream?room={site.school.groups['orders']}")

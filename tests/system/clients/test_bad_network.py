@@ -8,6 +8,7 @@ from herald_harness.network_story import PATIENCE, NetworkStory
 EVENTS = ["kill", "stall", "cut", "end_session"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("rounds", [1, pytest.param(4, marks=pytest.mark.long)])
 def test_every_acknowledged_message_is_delivered_once_in_order_and_from_its_author(start, rounds):
     with NetworkStory(start, new_dice()) as story:

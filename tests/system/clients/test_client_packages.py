@@ -14,7 +14,7 @@ from herald_harness.client_libraries import Setup
 from herald_harness.server import ROOT
 
 MANUAL = (ROOT / "docs" / "develop/clients.md").read_text()
-SOURCES = pytest.mark.parametrize("source", ["archive", "git"])
+SOURCES = pytest.mark.parametrize("source", ["archive", pytest.param("git", marks=pytest.mark.long)])
 
 
 def run(*command, cwd):

@@ -91,6 +91,7 @@ def test_js_publishes_a_message_whose_id_was_used_before(school):
     """) == [[*history, "on", "dim", "zero", "none"], "group_absent"]
 
 
+@pytest.mark.long
 def test_js_resubscribes_from_its_cursor_after_each_sign_in(school):
     assert run_node(school, """
         subscribe();
@@ -110,6 +111,7 @@ def test_js_resubscribes_from_its_cursor_after_each_sign_in(school):
     """) == ["7b before", "7b between", "7b after"]
 
 
+@pytest.mark.long
 def test_rooms_of_the_web_ui_and_of_another_origin_in_one_browser(school, site, start):
     window = start.keep(Driver()).open(f"{school.address}/#stream?room={school.uuids['7b']}")
     sign_in(window, "carol")

@@ -32,6 +32,7 @@ def contents(messages):
     return [message["activity"]["object"]["content"] for message in messages]
 
 
+@pytest.mark.quick
 def test_the_python_client_uses_stored_rooms_and_renews_its_token(school):
     ann, bob = python_client(school, "ann"), python_client(school, "bob")
     admin, backend = (PYTHON["Herald"](school.address, token=token) for token in (school.token, school.backend))

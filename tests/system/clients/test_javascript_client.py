@@ -53,6 +53,7 @@ def test_a_message_that_can_never_be_sent_is_rejected_and_the_queue_continues(se
     assert setup.stored() == [f"ann: {number}" for number in range(11)]
 
 
+@pytest.mark.long
 @TRANSPORTS
 def test_a_refused_subscription_is_reported_and_holds_up_no_message(setup, websocket):
     setup.node("""
@@ -64,6 +65,7 @@ def test_a_refused_subscription_is_reported_and_holds_up_no_message(setup, webso
     assert setup.stored() == ["ann: one", "ann: two"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("fault", ["503", "stall"])
 def test_a_delayed_room_holds_up_no_other_room_and_a_signal_ends_the_wait(setup, fault):
     setup.proxy.rule = lambda request: fault if request == "POST /v1/activities?to=7b" else "pass"
@@ -95,6 +97,7 @@ def test_the_exception_of_a_callback_is_reported_and_the_subscription_continues(
     assert setup.proxy.count("GET /v1/activities") == 1
 
 
+@pytest.mark.long
 def test_the_console_shows_why_the_client_keeps_retrying(start):
     setup = Setup(start)
     untrusted = start(tls="auto")
@@ -130,6 +133,7 @@ def test_a_page_of_a_proxy_is_not_taken_for_success(setup):
     assert setup.stored() == ["ann: after the portal"]
 
 
+@pytest.mark.long
 def test_failures_that_repeat_are_reported_and_slow_the_client_down(setup):
     setup.node("""
         const ann = await signedIn("ann"), real = fetch;

@@ -150,6 +150,7 @@ def test_reply_answers_where_the_message_was_sent(setup, connect):
             ann.reply(part, "secret")
 
 
+@pytest.mark.long
 def test_subscriptions_are_independent_and_resume_after_faults(setup, connect):
     ann, newest = connect("ann"), setup.post("bob", "in the history")["id"]
     setup.post("bob", "between")

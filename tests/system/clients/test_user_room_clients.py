@@ -94,6 +94,7 @@ def test_javascript_reads_the_history_of_a_room_that_a_string_names(setup):
         }""")
 
 
+@pytest.mark.quick
 def test_javascript_manages_user_rooms(setup):
     setup.node("""
         const ann = await signedIn("ann"), bob = client({ token: await act("access_token", "bob") }), admin = client({ token });

@@ -29,6 +29,7 @@ def client_example(school, language, folder):
     return program(school, *RUN[language], text, cwd=folder)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("language", RUN)
 def test_the_client_examples_publish_and_subscribe_in_a_room_across_a_kill(school, language, tmp_path):
     lines = client_example(school, language, tmp_path).stdout

@@ -30,6 +30,7 @@ def clock_of(server):
     return f"{status['epoch']}.{status['clock']}"
 
 
+@pytest.mark.quick
 def test_three_empty_machines_are_one_roll(cluster):
     made = [create(server, f"user{number}") for number, server in enumerate(cluster.members)]
     clock = clock_of(cluster.members[2])
@@ -175,6 +176,7 @@ def test_who_wants_a_change_on_more_disks_is_told_of_how_many_it_is(cluster):
     assert make_on(cluster.members[0], "dora", "3")[0] == "3"  # once more, under its key: it waits again
 
 
+@pytest.mark.long
 def test_a_member_is_removed_and_another_machine_comes(cluster):
     token = {"Authorization": "Bearer " + admin(cluster.members[0])}
     gone = cluster.number_of("s3")

@@ -48,6 +48,7 @@ def test_a_new_leader_does_not_transfer_the_leadership_to_a_coordinator_that_has
     assert [server.count_log(f"{TRANSFER} {dead}", after=mark) for server, mark in survivors.items()] == [0, 0]
 
 
+@pytest.mark.long
 def test_the_leadership_follows_the_coordinator_only_after_a_stopped_voter_is_known_to_be_offline(cluster):
     mark = cluster.members[1].log_length()
     cluster.kill(2)

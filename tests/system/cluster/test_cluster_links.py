@@ -1,5 +1,6 @@
 """The links between the nodes of a cluster: with the option `connect`, and when they are missing."""
 
+import pytest
 from herald_harness import control, Http, admin, eventually, frozen
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run
@@ -37,6 +38,7 @@ def test_only_the_coordinator_dials_out_and_rooms_reach_every_node(start, tmp_pa
     assert nodes[1].count_log(f"peer={outside.address}") == 0 or nodes[1].count_log(msg="this node is now the coordinator")
 
 
+@pytest.mark.long
 def test_a_missing_link_appears_in_status_and_health(start, tmp_path, home):
     cluster = Cluster(start, tmp_path)
     first = cluster.found()

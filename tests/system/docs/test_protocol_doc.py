@@ -336,7 +336,7 @@ def test_the_documented_limits_match_the_source():
 def sources():
     for folder in ("src", "tests", "fuzz", "bench", "include"):
         for path in sorted((ROOT / folder).rglob("*")):
-            if path.suffix in (".c", ".h", ".py") and path != Path(__file__).resolve():
+            if path.suffix in (".c", ".h", ".py") and path != Path(__file__).resolve() and "protocol" in path.read_text():
                 yield path, " ".join(line.strip().lstrip("/#").strip() for line in path.read_text().splitlines())
 
 

@@ -39,6 +39,7 @@ def drain(*clients):
 # --- links ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.quick
 def test_a_child_may_be_started_before_its_parent(start):
     """Servers join any time. The child serves its clients meanwhile."""
     port = reserve_port()

@@ -38,6 +38,7 @@ def note(*names):
     return {"type": "Create", "object": {"type": "Note", "content": ""} | ({"attachment": attachments} if names else {})}
 
 
+@pytest.mark.quick
 def test_a_message_has_its_files_wherever_it_appears(start, school, x):
     receiver = start.keep(Receiver())
     school.ask("POST", "/v1/webhooks", {"name": "out", "url": receiver.url("/out"), "to": "7b"})

@@ -34,6 +34,7 @@ def features(server):
         return http.get("/v1/features").json["features"]
 
 
+@pytest.mark.quick
 def test_a_test_notification_is_encrypted_and_signed(school, service):
     assert "push" in features(school.server)
     phone = service.device().sign_in(school.server, school["ann"].user)

@@ -113,6 +113,7 @@ def test_searches_beyond_the_queue_get_503_and_the_others_are_answered(start):
     assert b"too many history requests" in responses[-1]
 
 
+@pytest.mark.long
 @needs_etcd
 def test_a_cluster_ticks_after_a_message_adopts_a_new_rate_and_restarts_without_quorum(cluster):
     first = cluster.members[0]

@@ -149,6 +149,7 @@ def test_a_word_comes_behind_what_was_public_before_it(school):
     assert all(heard.index(n - 1) < heard.index(n) for n in range(1, 400, 2))
 
 
+@pytest.mark.long
 def test_who_reads_slowly_hears_it_all_and_holds_up_nobody(school):
     x, y = come(school, "x", "y")
     for number in range(300):

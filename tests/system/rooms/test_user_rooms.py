@@ -37,6 +37,7 @@ def entry(school, login, room):
     return ask_as(school, login, "GET", f"/v1/read?{room.to}").json["rooms"][0]
 
 
+@pytest.mark.quick
 def test_a_user_creates_a_room_and_another_joins_reads_its_past_and_leaves(school):
     created = create(school, "ann", "Lunch", topic="Where?")
     lunch = UserRoom(school, "Lunch", created.json["uuid"])

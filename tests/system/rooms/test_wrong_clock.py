@@ -41,6 +41,7 @@ def roll_back(start, server, copy):
     return start.restart(server)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("years", [1, 200])
 def test_a_rollback_repeats_no_id_and_a_subscriber_receives_every_new_message(start, tmp_path, clock, years):
     server = start(env=clock.env)

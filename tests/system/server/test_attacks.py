@@ -126,6 +126,7 @@ def test_a_storm_of_logins(start, crowd):
     goes_on(crowd, by)
 
 
+@pytest.mark.long
 def test_a_storm_of_redirects_ends(start, crowd, dial):
     """balance.h, rules 2 and 5: a server says that it has no clients, at an address where nobody is, and keeps saying
     so. Whom we send there comes back; all are let in after one detour each, on average. Who comes later, when nobody
@@ -151,6 +152,7 @@ def test_a_storm_of_redirects_ends(start, crowd, dial):
     assert crowd.redirects == before
 
 
+@pytest.mark.long
 def test_a_flood_from_one_client_drowns_nobody(start, crowd):
     """--publish-limit: one client says as much as it can, without end, beside 40 quiet ones: it is read only as fast
     as its share allows. Everyone hears everything, nobody falls behind, and the quiet ones are heard at once."""

@@ -149,6 +149,7 @@ def test_nobody_waits_for_who_fetches_a_backup_and_few_may(server):
     assert not left(server)
 
 
+@pytest.mark.long
 def test_a_server_that_stops_does_not_wait_for_who_does_not_read(server):
     fill(server, 12)
     with Http(server) as http:

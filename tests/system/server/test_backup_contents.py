@@ -66,6 +66,7 @@ def check_continued(site, before):
     site.await_delivered("first", "second")
 
 
+@pytest.mark.quick
 def test_a_restore_keeps_everything_and_pauses_the_outgoing_webhooks(serve, service, receiver, home, tmp_path):
     site = Workspace(serve(), service, receiver)
     before = site.describe()

@@ -125,6 +125,7 @@ def test_a_long_stream_arrives_whole(secured):
     speaker.close()
 
 
+@pytest.mark.long
 def test_many_readers_hear_everything_in_order(start):
     """A hundred over TLS hear byte for byte what one without hears; one of them reads only when all is said."""
     server = start(tls="auto")
@@ -569,6 +570,7 @@ def test_a_session_says_all_to_who_reads_slowly(secured, session):
         one.tell("close")
 
 
+@pytest.mark.long
 def test_a_session_says_its_last_words_when_the_socket_takes_them(secured, session):
     """So many that the socket takes all but the last that was sealed: which of these it is, is the kernel's to say."""
     listener = secured.anonymous()

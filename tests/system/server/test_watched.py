@@ -84,6 +84,7 @@ def test_a_server_is_told_of_in_a_few_lines(start, home):
     assert herald_run(home, "top", "--server", url(server)).returncode == 3
 
 
+@pytest.mark.long
 def test_a_window_shows_what_happens_also_after_a_new_start(start, home):
     server = start()
     window = start.keep(Window(home, f"{herald()} top --server {url(server)}; echo status $?; sleep 60"))
@@ -167,7 +168,7 @@ class Prometheus:
         return self.ask("query", query=expression)["result"]
 
 
-@pytest.fixture(params=["http", "https"])
+@pytest.fixture(params=["http", pytest.param("https", marks=pytest.mark.long)])
 def prometheus(request, start, tmp_path):
     tls = {"tls": "auto"} if request.param == "https" else {}
     server = start(private="yes", **tls)

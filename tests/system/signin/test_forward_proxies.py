@@ -65,6 +65,7 @@ def check_forged_headers(sites, visitor, true_identity, names):
         assert client.request("GET", f"{sites.tv}/api/items", dict.fromkeys(names, "admin")).identity == []
 
 
+@pytest.mark.quick
 @every_proxy
 def test_a_member_opens_both_sites_until_the_account_is_disabled(sites):
     ann = sites.add_member("Ann", name="Änn Lee", email="ann@example.org", email_verified=True)

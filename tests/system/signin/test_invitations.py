@@ -47,6 +47,7 @@ def settled(site):
     return unsent(site)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("event", ["kill", pytest.param("stop", marks=pytest.mark.long),
                                    pytest.param("none", marks=pytest.mark.long)])
 def test_waiting_invitations_follow_the_account_and_survive_a_restart(start, smtp, tmp_path, event):

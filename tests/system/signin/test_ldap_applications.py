@@ -117,6 +117,7 @@ def server_options(folder):
     return {**OPTIONS, "tls": "file", "tls_certificate": folder / "server.crt", "tls_key": folder / "server.key"}
 
 
+@pytest.mark.quick
 def test_applications_sign_in_check_groups_and_refuse_a_disabled_user(folder, start):
     directory = Directory(start(**server_options(folder)))
     applications = Applications(start, folder, directory, ldap_port(directory.server))

@@ -254,6 +254,7 @@ def test_the_proxy_protocol_names_the_client_and_sighup_renews_the_certificate(s
         Ldap(server, tls=old)
 
 
+@pytest.mark.long
 def test_large_results_are_sent_in_steps_and_can_be_abandoned_or_revoked(start):
     server = start(**OPTIONS, shards=1)
     directory = Directory(server)
@@ -285,6 +286,7 @@ def test_large_results_are_sent_in_steps_and_can_be_abandoned_or_revoked(start):
     assert codes == sorted(codes) and codes.count(50) >= 90
 
 
+@pytest.mark.long
 @needs_etcd
 def test_binds_and_paging_across_nodes_and_without_quorum(start, tmp_path):
     cluster = Cluster(start, tmp_path)

@@ -307,6 +307,7 @@ def test_the_command_invites_users_and_groups_and_verifies_addresses(site, smtp,
     assert run("mail", "test").returncode == 2
 
 
+@pytest.mark.long
 @needs_etcd
 def test_on_three_nodes_one_reset_is_mailed_and_no_link_works_twice(start, smtp, tmp_path):
     cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **smtp.options(), **options), tmp_path)

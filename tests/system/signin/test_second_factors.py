@@ -69,6 +69,7 @@ def run(site, home, *words, **more):
 
 # --- TOTP ---------------------------------------------------------------------------------------------------
 
+@pytest.mark.quick
 def test_no_way_to_authenticate_admits_a_totp_user_by_password_alone(site, home):
     user, wiki = site.add_user(), site.add_app()
     other_session = site.sign_in(user)

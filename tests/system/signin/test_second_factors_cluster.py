@@ -70,6 +70,7 @@ def post_after_totp(three, user, cookie, path, make_body):
     return response.json
 
 
+@pytest.mark.long
 def test_a_node_that_has_not_replicated_the_new_totp_issues_a_valid_passkey_challenge(three):
     _, (current, _, _) = three
     user = current.add_user()
@@ -79,6 +80,7 @@ def test_a_node_that_has_not_replicated_the_new_totp_issues_a_valid_passkey_chal
     assert {"totp", "passkey"} <= set(current.kinds(user))
 
 
+@pytest.mark.long
 def test_a_node_that_has_not_replicated_the_new_totp_accepts_a_passkey(three):
     _, (current, lagging, _) = three
     user = current.add_user()

@@ -57,6 +57,7 @@ def subscribe_with_sse(start, server, version, tls):
     return (json.loads(line[6:])["activity"] for line in response if line.startswith(b"data: "))
 
 
+@pytest.mark.long
 @both_transports
 def test_slow_sse_subscribers_of_both_http_versions_receive_every_message(start, tls):
     server = start(tls="auto", shards=1)

@@ -105,6 +105,7 @@ def test_a_server_that_has_not_heard_of_the_latest_run_says_no_old_one_again(sta
         listener.hears(number)
 
 
+@pytest.mark.long
 def test_a_server_says_no_old_run_of_its_own_again_that_others_no_longer_name(start):
     """It remembers four beside its present one; to others that is one of the four."""
     north = start()

@@ -159,6 +159,7 @@ def test_ids_do_not_repeat_after_the_files_were_rolled_back(start):
 # --- many restarts ---------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_every_cursor_resumes_after_many_restarts(start):
     server = start(**SMALL)
     early = Listener(server).cursor
@@ -173,6 +174,7 @@ def test_every_cursor_resumes_after_many_restarts(start):
             assert numbers(replay(server, "since=" + cursor)) == list(range(number + 1, 14))
 
 
+@pytest.mark.long
 def test_overwritten_messages_of_an_untracked_run_are_reported(start):
     server = start(**SMALL)
     publish(server, [0])
@@ -191,6 +193,7 @@ def test_overwritten_messages_of_an_untracked_run_are_reported(start):
 # --- deletions that a server has missed ------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("cause", ["overwriting", pytest.param("restarts", marks=pytest.mark.long)])
 def test_a_server_does_not_replay_messages_from_before_a_gap(start, cause):
     north = start(**SMALL)

@@ -25,6 +25,7 @@ def create(http):
 
 
 # --- what is said and heard -------------------------------------------------------------------------------------
+@pytest.mark.quick
 def test_what_is_said_is_heard_here_and_on_the_stream_and_it_goes_on(start, connect):
     server = start()
     with Http(server) as http:

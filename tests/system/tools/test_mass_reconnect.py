@@ -11,6 +11,7 @@ def outage(tmp_path_factory):
     return reconnect.prepare(tmp_path_factory.mktemp("reconnect") / "prepared", binary(), 200)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("tls", [False, True])
 def test_each_browser_receives_what_it_missed_once_and_in_order(outage, tls):
     assert reconnect.run(outage, tls, idle=False)["retries"] == 0

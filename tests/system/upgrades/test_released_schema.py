@@ -15,6 +15,7 @@ def schema_after_start(start, data):
         return dict(database.execute("SELECT name, sql FROM sqlite_schema"))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("release", RELEASES, ids=lambda folder: folder.name)
 def test_the_database_of_a_release_gets_the_schema_of_a_new_one(release, start, tmp_path):
     unpack(release / "stopped", tmp_path / "recorded")

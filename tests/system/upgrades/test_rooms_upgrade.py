@@ -97,6 +97,7 @@ def test_frames_of_an_earlier_generation_are_skipped(start, tmp_path):
     assert contents(start(data=data)) == RECORDED[1:]
 
 
+@pytest.mark.long
 def test_an_import_waits_for_disk_space(start, tmp_path):
     volume = start.keep(Volume(tmp_path / "data", "64m"))
     data = volume.inside()

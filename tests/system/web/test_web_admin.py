@@ -29,6 +29,7 @@ def window(driver, roll):
     return signed_in(driver, roll)
 
 
+@pytest.mark.long
 def test_the_import_asks_about_digests_and_offers_to_keep_the_entry_uuid(window, roll, tmp_path):
     login, old = new_name(), "0f0f1f0e-0000-4000-8000-000000000077"
     file = tmp_path / "old.ldif"
@@ -223,6 +224,7 @@ def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, sta
 
 
 # --- health -------------------------------------------------------------------------------------------------------
+@pytest.mark.long
 def test_the_last_hour_is_told_in_steps(driver, start):
     """As numbers, and as charts with a sentence each."""
     roll = with_admin(start())

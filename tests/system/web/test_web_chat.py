@@ -76,6 +76,7 @@ def browse(browsers):
         assert not [line for line in window.log() if "Uncaught" in line or "Content Security Policy" in line]
 
 
+@pytest.mark.long
 def test_a_quiet_room_keeps_its_history_and_its_unread_count_beside_a_busy_room(team, browse):
     team.post("bob", "10a", "quiet one", "quiet two, @ann")
     read = team.post("bob", "7b", *(f"old {n}" for n in range(130)))["id"]
@@ -272,6 +273,7 @@ def test_a_moderator_deletes_and_mutes_and_refused_text_is_kept(team, browse):
         ann.reads("This conversation is not available")
 
 
+@pytest.mark.long
 def test_a_retried_message_appears_once_and_unsent_messages_survive_a_kill_and_a_reload(team, browse):
     ann = browse(team).visit("ann", "7b")
     team.post("bob", "7b", "connected")
@@ -305,6 +307,7 @@ def test_a_retried_message_appears_once_and_unsent_messages_survive_a_kill_and_a
     assert team.history("ann", "10a") == [("ann", "while away")]
 
 
+@pytest.mark.long
 def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, browse):
     # Connecting starts a search for mentions, which the page would repeat after the restart if it were unfinished. The
     # subscription is held back until the page has loaded, so that this is the only search.
@@ -400,6 +403,7 @@ def test_the_server_refuses_the_cookie_of_another_account_than_the_expected_one(
     assert statuses == [200, 401, 401]
 
 
+@pytest.mark.long
 def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     team.post("bob", "10a", "@ann, this is old")
     ann = browse(team)

@@ -76,6 +76,7 @@ def leave(team, chat):
     team.proxy.cut_streams()
 
 
+@pytest.mark.long
 def test_the_chat_needs_four_round_trips_at_first_and_three_at_a_repeat_visit(team, chat):
     chat.visit("ann", "General")
     leave(team, chat)

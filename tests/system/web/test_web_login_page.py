@@ -87,6 +87,7 @@ def test_the_page_works_with_a_node_that_does_not_know_the_destination(start):
         assert "You will return" not in window.text()
 
 
+@pytest.mark.quick
 def test_a_user_signs_in_confirms_is_refused_and_signs_out_without_the_web_ui(start, site):
     provider = Provider(start(web="no"))
     user = provider.add_user("<i>carol</i>")

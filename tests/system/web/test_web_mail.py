@@ -114,6 +114,7 @@ def test_an_admin_invites_imported_users_and_sees_the_state_of_the_mail_server(d
         smtp.start()
 
 
+@pytest.mark.long
 def test_an_admin_sees_failed_invitations_and_invites_only_those_users_again(driver, server, smtp):
     window, stem = signed_in(driver, server), new_name("s")
     group = ask(server, "POST", "/v1/groups", {"name": new_name("7b")})

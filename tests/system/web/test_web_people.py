@@ -90,6 +90,7 @@ def write(window, selector, new):
 # --- people -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_people_are_found_by_their_first_letters_and_by_their_group(window):
     window.show("people")
     window.keys("car")  # the search has the focus
@@ -329,6 +330,7 @@ def test_a_group_is_made_filled_and_deleted(window, roll):
     window.wait("!document.querySelector('.keys').innerText.includes('Choir')")
 
 
+@pytest.mark.long
 def test_a_whole_class_gets_new_passwords(window, roll):
     uuid = roll.ask("POST", "/v1/groups", {"name": "Class"})["uuid"]
     for login in ("carol", "bea", ADMIN[0]):

@@ -118,6 +118,7 @@ def is_stored(chat, text):
 # --- read markers ---
 
 
+@pytest.mark.long
 def test_after_an_outage_the_room_stops_at_the_first_unread_message(team, chat):
     connected(team, chat, greeter="ann")  # The list would also stop at another user's message from the last second.
     disconnect(team, chat)

@@ -13,6 +13,7 @@ ROWS = "Array.from(document.querySelectorAll('.choices a'), (one) => one.textCon
 MANAGING = {"Edit topic…", "Rename…", "Make private…", "Archive…"}
 
 
+@pytest.mark.quick
 def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
     chat.visit("ann", "7b").choose("Create a room", ADD_MENU)
     chat.type("dialog [name=name]", "#lunch")

@@ -35,6 +35,7 @@ def refusal(response):
     return response.status, response.code
 
 
+@pytest.mark.quick
 def test_a_post_is_stored_as_a_note_of_the_bot(hook):
     assert is_ok(hook.post({"text": "<https://ci.example.org/7|Build 7> failed", "channel": "#other", "username": "root"}))
     (message,) = hook.messages()

@@ -55,6 +55,7 @@ def stopped(start, site):
 # --- events ---------------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.quick
 def test_a_room_s_events_arrive_in_order_and_as_in_history(site, receiver):
     site.post("before the webhook")
     secret = site.add("hook", receiver.url("/hook?key=1"), to="team")

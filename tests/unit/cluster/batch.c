@@ -1,4 +1,5 @@
 // What a batch says of itself: who can apply it, and in which form it is.
+#include "../repetitions.h"
 #include "../store/scratch.h"
 #include "cluster/log/order_replica.h"
 #include "etcd/wal.h"
@@ -272,7 +273,7 @@ static void what_is_ordered_in_an_unknown_form_stops_a_member_and_is_never_dropp
     size_t change = whole.len - 30; // its first byte
     assert_false(stops_at(whole));
     // Without any byte it would be one that cannot be read (order_remains.c).
-    for (size_t len = 1; len < whole.len; len++)
+    for (size_t len = 1; len < whole.len; len += repetition_step())
         if (len != change - 4) assert_true(stops_at((struct str){whole.ptr, len})); // there it is a whole one
     const size_t numbers[] = {0, 1, change,
                               change + 1}; // of the batch, of what it needs, of the change, of its kind

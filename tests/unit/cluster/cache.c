@@ -3,6 +3,7 @@
 #include "store/directory/cache.h"
 #include "store/internal.h"
 
+#include "../repetitions.h"
 #include "../store/scratch.h"
 #include "base/clock.h"
 #include "cluster/log/propose.h"
@@ -142,7 +143,7 @@ static void nobody_sees_what_was_before_a_change_that_was_answered(void **state)
         store_use(onlookers[i].reader, world->cache);
         assert_int_equal(pthread_create(&onlookers[i].thread, NULL, look_on, &onlookers[i]), 0);
     }
-    for (unsigned i = 0; i < CHANGES; i++) make(world, next_change(i));
+    for (unsigned i = 0; i < repetitions(CHANGES); i++) make(world, next_change(i));
     world->over = true;
     for (int i = 0; i < ONLOOKERS; i++) {
         pthread_join(onlookers[i].thread, NULL);

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "../repetitions.h"
 #include "base/clock.h"
 #include "frames.h"
 #include "stream/clients/subscriber.h"
@@ -464,7 +465,7 @@ static void each_hears_each_once_in_order(void **state) {
     (void)state;
     struct dice dice;
     dice_seed(&dice, seed_of_this_run());
-    for (unsigned round = 0; round < 300; round++) {
+    for (unsigned round = 0; round < repetitions(300); round++) {
         struct server servers[SERVERS];
         struct client clients[8] = {0};
         for (unsigned i = 0; i < SERVERS; i++) start(&servers[i], i, 512, RUN);

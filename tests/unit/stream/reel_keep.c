@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../repetitions.h"
 #include "frames.h"
 
 #include <errno.h>
@@ -201,7 +202,7 @@ static void a_file_that_was_cut_or_changed_anywhere_ends_before_that(void **stat
     struct stat status;
     const char *rounds = getenv("HERALD_ROUNDS");
     dice_seed(&dice, seed_of_this_run());
-    for (int round = 0; round < (rounds != NULL ? atoi(rounds) : 300); round++) {
+    for (int round = 0; round < (rounds != NULL ? atoi(rounds) : (int)repetitions(300)); round++) {
         uint64_t count = dice_below(&dice, 150), first;
         write_some(count);
         assert_int_equal(stat(path, &status), 0);
