@@ -12,8 +12,8 @@ TESTS = ROOT / "tests"
 MESON_FOLDERS = [TESTS / "unit", TESTS / "sim"]
 PYTEST_FOLDERS = [TESTS / "conformance", TESTS / "system", TESTS / "herald_harness", TESTS / "house"]
 # The tests of these folders need more than a build.
-OTHER_COMMANDS = {TESTS / "packaging": "scripts/test packages", TESTS / "soak": "scripts/soak", ROOT / "fuzz": "scripts/test fuzz",
-                  TESTS / "released": "scripts/test tests/system/upgrades"}
+OTHER_COMMANDS = {TESTS / "packaging": "scripts/test packages", TESTS / "soak": "scripts/soak",
+                  ROOT / "fuzz": "scripts/test fuzz", TESTS / "released": "scripts/test tests/system/upgrades"}
 
 
 def is_inside(path: Path, folders: list[Path]) -> bool:
