@@ -168,7 +168,7 @@ static void say_link_command(const struct api *api, const struct ask *ask) {
           add_option(&line, "--ca", args->ca) || add_option(&line, "--token-file", args->token_file) ||
           add_option(&line, "--user", anonymous ? "ADMIN" : args->user) ||
           add_option(&line, "--", like_option ? login : NULL)))
-        say("%s has no password yet; for a link to choose one, run: herald user link%.*s", login,
+        say("%s has no password yet; for a link to choose one, an admin can run: herald user link%.*s", login,
             (int)line.len, line.data);
     buf_free(&line);
 }
@@ -285,8 +285,13 @@ static enum exits look_up(struct api *api) {
     return outcome == EXIT_DONE ? output_value(args, api->parser, identity, describe) : outcome;
 }
 
+// With --user, `herald user` needs that user's password. The short forms continue without one, as released.
+static enum exchange_credentials credentials_to_read(const struct args *args) {
+    return args->noun == CLI_user && args->user ? CREDENTIALS_REQUIRED : CREDENTIALS_OPTIONAL;
+}
+
 enum exits account_lookup(struct args *args) {
-    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, look_up);
+    return exchange_run(args, args->user, credentials_to_read(args), look_up);
 }
 
 enum exits account_reverse_lookup(struct args *args) {
@@ -538,7 +543,9 @@ static enum exits list(struct api *api) {
 }
 
 enum exits account_list(struct args *args) {
-    if (columns_of(args) != NULL) return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, list);
+    if (args->noun == CLI_user && args->word_count > 0 && text_has("users uuids all", str_of(args->words[0])))
+        say("%s is used as a filter; to list all users, run: herald user list", args->words[0]);
+    if (columns_of(args) != NULL) return exchange_run(args, args->user, credentials_to_read(args), list);
     say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
     return EXIT_USAGE;
 }

@@ -100,3 +100,16 @@ def test_the_subcommands_print_the_same_as_their_short_forms(start, home):
     site.token = site.run("admin", "token", "create", "bot", "--act-for-everyone", "--data", site.server.directory).stdout.strip()
     assert json.loads(site.run("user", "token", "ann", "--ttl", "5m", "--json").stdout)["expires_in"] == 300
     assert site.run("user", "remove", "bob").stdout == "deleted bob\n"
+
+
+def test_list_says_that_the_word_all_is_a_filter(site):
+    assert "to list all users, run: herald user list" in site.run("user", "list", "all").stderr
+    assert site.run("list", "all").stderr == site.run("user", "list", "al").stderr == ""
+
+
+@pytest.mark.parametrize("verb", ["show", "list"])
+def test_user_without_a_password_is_not_ignored(site, verb):
+    login = new_name()
+    site.run("user", "add", login)
+    assert "password" in site.run("user", verb, login, "--user", login, status=USAGE, token=False).stderr
+    site.run("lookup", login, "--user", login, token=False)
