@@ -232,7 +232,8 @@ class ProtectedSites:
         site = texts[0].removesuffix("}\n") + MORE_PATHS[self.proxy]
         if self.proxy == "caddy":
             site = replaced(site, {"\tforward_auth ": "\tforward_auth @protected "})
-        return [site + code_block(PAGE, "caddyfile" if self.proxy == "caddy" else "nginx") + "}\n", *texts[1:]]
+        others = [text.removesuffix("}\n") + MORE_PATHS[self.proxy] + "}\n" for text in texts[1:]]
+        return [site + code_block(PAGE, "caddyfile" if self.proxy == "caddy" else "nginx") + "}\n", *others]
 
     def _with_marked_values(self, text: str) -> str:
         for pattern, path in (r"/etc/\S+/fullchain\.pem", self.tls[0]), (r"/etc/\S+/privkey\.pem", self.tls[1]), \

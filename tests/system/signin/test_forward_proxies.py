@@ -85,6 +85,7 @@ def test_a_member_opens_both_sites_until_the_account_is_disabled(sites):
 def test_further_path_blocks_of_a_site_are_protected_too(sites):
     urls = [f"{sites.tv}/{folder}/1" for folder in ("films", "music", "books")]
     assert [sites.visitor().request("GET", url).status for url in urls] == [401] * 3
+    assert sites.visitor().request("GET", f"{sites.files}/films/1").status == 401  # This site has no exceptions.
     visitor = sites.visitor(sites.add_member("bob"))
     assert [visitor.open(url).echo["path"] for url in urls] == ["/films/1", "/1", "/books/1"]
     for url in urls:
