@@ -1,4 +1,4 @@
-"""Runs the recipe "Direct TLS with certbot" of docs/admin/proxies.md. Pebble, an ACME server for tests, stands in for Let's Encrypt."""
+"""Runs "Direct TLS with certbot" of docs/admin/proxies.md. Pebble, an ACME server for tests, replaces Let's Encrypt."""
 
 import json
 import re

@@ -86,7 +86,6 @@ def test_the_next_server_is_asked_after_a_failure(at, start):
     assert users(at, server) == [name]
 
 
-@pytest.mark.long
 def test_a_server_that_hangs_is_left_for_the_next(at, start, home):
     """It has connected and does not answer: 6 s, and then it is asked last."""
     stuck, server = start(), start()

@@ -9,7 +9,7 @@ EVENTS = ["kill", "stall", "cut", "end_session"]
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("rounds", [1, pytest.param(4, marks=pytest.mark.long)])
+@pytest.mark.parametrize("rounds", [1, 4])
 def test_every_acknowledged_message_is_delivered_once_in_order_and_from_its_author(start, rounds):
     with NetworkStory(start, new_dice()) as story:
         story.play(EVENTS * rounds)

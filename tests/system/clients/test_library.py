@@ -682,7 +682,6 @@ def test_a_server_that_takes_little_at_a_time_is_waited_for(start, session):
         listeners[0].hear(n=n)
 
 
-@pytest.mark.long
 def test_a_server_that_hangs_is_left(start, session):
     """client-protocol.md, Clients, Heartbeat: its kernel still answers, but it has stopped sending heartbeats."""
     server, other = start(heartbeat="200ms"), start()

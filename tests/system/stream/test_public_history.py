@@ -194,7 +194,7 @@ def test_overwritten_messages_of_an_untracked_run_are_reported(start):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("cause", ["overwriting", pytest.param("restarts", marks=pytest.mark.long)])
+@pytest.mark.parametrize("cause", ["overwriting", "restarts"])
 def test_a_server_does_not_replay_messages_from_before_a_gap(start, cause):
     north = start(**SMALL)
     south = start(parent=north, **SMALL)

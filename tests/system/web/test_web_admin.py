@@ -224,7 +224,6 @@ def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, sta
 
 
 # --- health -------------------------------------------------------------------------------------------------------
-@pytest.mark.long
 def test_the_last_hour_is_told_in_steps(driver, start):
     """As numbers, and as charts with a sentence each."""
     roll = with_admin(start())

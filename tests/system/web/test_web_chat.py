@@ -273,7 +273,6 @@ def test_a_moderator_deletes_and_mutes_and_refused_text_is_kept(team, browse):
         ann.reads("This conversation is not available")
 
 
-@pytest.mark.long
 def test_a_retried_message_appears_once_and_unsent_messages_survive_a_kill_and_a_reload(team, browse):
     ann = browse(team).visit("ann", "7b")
     team.post("bob", "7b", "connected")
@@ -403,7 +402,6 @@ def test_the_server_refuses_the_cookie_of_another_account_than_the_expected_one(
     assert statuses == [200, 401, 401]
 
 
-@pytest.mark.long
 def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     team.post("bob", "10a", "@ann, this is old")
     ann = browse(team)

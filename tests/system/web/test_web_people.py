@@ -90,7 +90,6 @@ def write(window, selector, new):
 # --- people -----------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.long
 def test_people_are_found_by_their_first_letters_and_by_their_group(window):
     window.show("people")
     window.keys("car")  # the search has the focus

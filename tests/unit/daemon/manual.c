@@ -49,7 +49,7 @@ out:
 int main(int argc, char **argv) {
     int rc = 0;
     char path[4096];
-    if (argc != 2) return fprintf(stderr, "use: manual DOCS   the folder with configuration.md\n"), 2;
+    if (argc != 2) return fprintf(stderr, "use: manual DOCS   the folder with reference and man\n"), 2;
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) {
         snprintf(path, sizeof path, "%s/%s", argv[1], pages[i].name);
         rc |= write_page(path, &pages[i]);
