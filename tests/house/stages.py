@@ -342,7 +342,7 @@ def quick_unit():
 def quick_system():
     etcd.provide()
     return build("build-quick", [*SERVER, "herald"]) or pytest(
-        selection.quick_files(), "build-quick", "system", marks="quick", **unhurried())
+        selection.quick_files(), "build-quick", "system", marks="quick and not long", **unhurried())
 
 
 def quick_lint():
