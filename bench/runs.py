@@ -20,6 +20,7 @@ from backup import backup
 from cluster import cluster, replicas
 from files import file_runs
 from identity import identity
+from organization import organization_runs
 from rooms import client, push_fanout, reconnect, stored_rooms
 from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load, say, stoppable, urgency
 from shared.servers import heraldds
@@ -147,7 +148,7 @@ def main():
     words = sys.argv[1:]
     pages = {"backup": backup, "client": client, "cluster": cluster, "fanout": fanout, "files": file_runs,
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
-             "signin": sign_in, "push": push_fanout, "web": visits, "year": year_runs}
+             "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)

@@ -5,6 +5,7 @@ server under test, and 256 KiB for each TLS connection."""
 
 import collections
 import dataclasses
+import heapq
 import json
 import re
 import select
@@ -28,11 +29,11 @@ HEADERS = ("Host: localhost\r\nConnection: keep-alive\r\nCache-Control: max-age=
            "Accept-Encoding: gzip, deflate, br, zstd\r\nAccept-Language: en-US,en;q=0.9\r\n")
 
 
-def run_tasks(tasks: Iterable[Task[None]], concurrency: int = 1 << 30) -> None:
+def run_tasks(tasks: Iterable[Task[None]], concurrency: int = 1 << 30, deadline: float = DEADLINE) -> None:
     """Runs the tasks to their end. It starts `concurrency` of them before it resumes any."""
-    unstarted, end = collections.deque(tasks), time.monotonic() + DEADLINE
+    unstarted, end = collections.deque(tasks), time.monotonic() + deadline
     waiting: dict[int, Task[None]] = {}
-    pausing: list[tuple[float, Task[None]]] = []
+    pausing: list[tuple[float, int, Task[None]]] = []   # a heap
 
     def resume(task: Task[None]) -> None:
         awaited = next(task, None)
@@ -40,23 +41,21 @@ def run_tasks(tasks: Iterable[Task[None]], concurrency: int = 1 << 30) -> None:
             waiting[awaited[0].fileno()] = task
             poller.register(*awaited)
         elif awaited is not None:
-            pausing.append((time.monotonic() + awaited, task))
+            heapq.heappush(pausing, (time.monotonic() + awaited, id(task), task))
 
     with select.epoll() as poller:
         while unstarted or waiting or pausing:
             while unstarted and len(waiting) + len(pausing) < concurrency:
                 resume(unstarted.popleft())
-            for descriptor, _ in poller.poll(0.05 if waiting or pausing else 0):
+            timeout = pausing[0][0] - time.monotonic() if pausing else 1 if waiting else 0
+            for descriptor, _ in poller.poll(max(0, timeout)):
                 poller.unregister(descriptor)
                 resume(waiting.pop(descriptor))
-            now, paused, pausing = time.monotonic(), pausing, []
-            for until, task in paused:
-                if until <= now:
-                    resume(task)
-                else:
-                    pausing.append((until, task))
+            now = time.monotonic()
+            while pausing and pausing[0][0] <= now:
+                resume(heapq.heappop(pausing)[2])
             if now > end:
-                raise Failed(f"{len(waiting) + len(pausing)} clients were still waiting after {DEADLINE:.0f} s")
+                raise Failed(f"{len(waiting) + len(pausing)} clients were still waiting after {deadline:.0f} s")
 
 
 @dataclasses.dataclass
@@ -117,9 +116,12 @@ class Connection:
     def request(self, method: str, path: str, headers: str = "", body: Any = None) -> Task[Response]:
         """Sends a request. If the response is a stream, its body is left for next_event."""
         content = "" if body is None else json.dumps(body)
-        if content:
+        if method != "GET":
             headers += f"Content-Type: application/json\r\nContent-Length: {len(content)}\r\n"
-        self.socket.sendall(f"{method} {path} HTTP/1.1\r\n{HEADERS}{headers}\r\n{content}".encode())
+        return self.exchange(f"{method} {path} HTTP/1.1\r\n{HEADERS}{headers}\r\n{content}".encode())
+
+    def exchange(self, request: bytes) -> Task[Response]:
+        self.socket.sendall(request)
         head = (yield from self._read_until(b"\r\n\r\n")).decode()
         length = re.search(r"\nContent-Length: (\d+)", head)
         return Response(int(head[9:12]), head, (yield from self._read(int(length[1]) if length else 0)))

@@ -3,8 +3,8 @@
     once       import users ──► sign in ──► publish ──► take the cursor ──► publish ──► stop
     each run   start on a copy of the data ──► publish ──► all browsers reconnect ──► publish a live message
 
-Each browser has its own account, session and IP address, and is in General and five rooms. It sends the requests that the web
-chat sends after a reconnect, which tests/system/web/test_web_chat.py lists. It must receive exactly the messages that it
+Each browser has its own account, session and IP address, and is in General and five rooms. It requests only its session and
+its room list; scripts/bench organization sends all requests of the web UI. It must receive exactly the messages that it
 missed, in order, and then the live message. The server has its default settings, and shares the machine's cores with the
 browsers."""
 

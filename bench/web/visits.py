@@ -42,13 +42,16 @@ OBSERVER = """new MutationObserver(() => {
   if (!form || form.login.value) return;
   ({ login: form.login.value, password: form.password.value } = %s);
   form.requestSubmit();
-}).observe(document, { childList: true, subtree: true });""" % json.dumps(USER)
+}).observe(document, { childList: true, subtree: true });"""
 
 
 @dataclasses.dataclass
 class Request:
     path: str
-    received: int = 0
+    began: float = dataclasses.field(default_factory=time.monotonic)
+    sent: bytes = b""
+    received: bytearray = dataclasses.field(default_factory=bytearray)
+    closed: bool = False
 
 
 @dataclasses.dataclass
@@ -85,7 +88,11 @@ class Relay:
             while True:
                 client = self.listener.accept()[0]
                 established = time.monotonic() + self.round_trip
-                server = socket.create_connection(self.upstream)
+                try:
+                    server = socket.create_connection(self.upstream)
+                except ConnectionError:     # The server is restarting.
+                    client.close()
+                    continue
                 self.sockets += [client, server]
                 requests = [Request("")]
                 for source, target in ((client, server), (server, client)):
@@ -99,12 +106,15 @@ class Relay:
                  packets: queue.SimpleQueue[tuple[float, bytes]]) -> None:
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 20):
-                packets.put((time.monotonic(), data))
                 if not is_client:
-                    requests[-1].received += len(data)
+                    requests[-1].received += data
                 elif line := re.match(rb"[A-Z]+ (/\S*) HTTP/", data):
-                    requests.append(Request(line[1].decode()))
+                    requests.append(Request(line[1].decode(), sent=data))
                     self.requests.append(requests[-1])
+                else:
+                    requests[-1].sent += data
+                packets.put((time.monotonic(), data))
+        requests[-1].closed = True
         packets.put((time.monotonic(), b""))
 
     def _send(self, packets: queue.SimpleQueue[tuple[float, bytes]], target: socket.socket, established: float) -> None:
@@ -136,7 +146,7 @@ def visit(window: Any, relay: Relay, address: str) -> Visit:
     static = [request for request in relay.requests if not request.path.startswith("/v1/")]
     with contextlib.closing(Api(address, {})) as api:
         uncompressed = sum(len(api.send("GET", request.path)) for request in static)
-    return Visit(milliseconds, len(static), sum(request.received for request in static), uncompressed)
+    return Visit(milliseconds, len(static), sum(len(request.received) for request in static), uncompressed)
 
 
 def measure(driver: Any, program: str, round_trip: float) -> dict[str, Visit]:
@@ -146,7 +156,7 @@ def measure(driver: Any, program: str, round_trip: float) -> dict[str, Visit]:
         address = server.wait_for(r'msg="listening for HTTP" address=(\S+:\d+)').group(1)
         fill(address)
         with contextlib.closing(Relay(address, round_trip)) as relay, contextlib.closing(driver.open("about:blank")) as window:
-            window.tell("Page.addScriptToEvaluateOnNewDocument", source=OBSERVER)
+            window.tell("Page.addScriptToEvaluateOnNewDocument", source=OBSERVER % json.dumps(USER))
             results = {}
             for kind in VISITS:
                 if kind == FIRST:
