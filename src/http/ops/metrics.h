@@ -11,7 +11,7 @@
 #define METRICS_HISTOGRAMS(X)                                                                                \
     X(REQUEST, "herald_http_request_seconds", "Time from receiving a complete request to its response")      \
     X(QUEUE, "herald_apply_wait_seconds", "Time that a write waited for its batch to start")                 \
-    X(APPLY, "herald_apply_seconds", "Time to apply and commit a batch, including fsync")                    \
+    X(APPLY, "herald_apply_seconds", "Time from the start of a write's batch to its commit, per HTTP write") \
     X(HASH, "herald_hash_seconds", "Time to hash or verify a password, including queueing")
 
 enum metrics_histogram {
