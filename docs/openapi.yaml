@@ -5938,7 +5938,7 @@ paths:
         - name: v
           in: query
           schema: {$ref: '#/components/schemas/ImageVersion'}
-          description: "Gives each version its own address, so that an open page loads it. The response is always the current image."
+          description: "Gives each version its own address, so that an open page loads it. The response is always the current image, and may be cached only if this is its version."
         - name: If-None-Match
           in: header
           schema: {type: string}

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/image_type.h"
 #include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/files/download.h"
 #include "http/files/file_routes.h"
@@ -14,6 +15,20 @@
 #include "store/messages/rooms.h"
 
 // --- reading -------------------------------------------------------------------------------------------------
+
+// A version is a database revision, so another image can get the same version after a restore. A restore also ends all
+// sessions, and Vary ties a cached avatar to its session. The logo needs no session, and is cached only briefly instead.
+#define CACHE_AVATAR "private, max-age=604800\r\nVary: Authorization, Cookie"
+#define CACHE_LOGO   "max-age=3600"
+
+// Sets *version to the parameter `v`, or to 0 if that is not a number. Returns false if it has refused the request.
+static bool read_version(struct call *call, uint64_t *version) {
+    struct str text;
+    bool found;
+    if (!call_parameter(call, "v", &found, &text)) return false;
+    if (!found || !text_parse_u64(text, version)) *version = 0;
+    return true;
+}
 
 // Without access to the directory, users see their own name, their correspondents' and those of the members of their
 // groups. Returns 1 if the client may see the name of the account in the path, 0 if not, or -1.
@@ -34,18 +49,21 @@ static int may_see_name(const struct call *call, struct store *store, struct err
 
 static enum step_result step_send_avatar(struct call *call) {
     struct store *store = worker_store(call->worker);
-    struct avatar avatar;
+    struct avatar avatar = {0};
     struct err err;
+    uint64_t version;
+    if (!read_version(call, &version)) return STEP_OVER;
     int found = may_see_name(call, store, &err);
     if (found == 1) found = store_avatar(store, &call->target, &avatar, &err);
-    if (found == 0 && steps_catch_up(call)) return STEP_WAITING;
+    bool may_lag = found == 0 || (found == 1 && version > avatar.version);
+    if (may_lag && steps_catch_up(call)) return STEP_WAITING;
     if (found < 0)
         call_broken(call, &err);
     else if (found == 0)
         call_problem(call, PROBLEM_NO_AVATAR, "the user has no avatar, or you may not look up this user",
                      NULL);
     else
-        download_respond(call, &avatar.file, DOWNLOAD_REVALIDATE);
+        download_respond(call, &avatar.file, version == avatar.version ? CACHE_AVATAR : DOWNLOAD_REVALIDATE);
     return STEP_OVER;
 }
 
@@ -57,13 +75,15 @@ static const struct step avatar_read_steps[] = {
 static void send_logo(struct call *call) {
     struct avatar logo;
     struct err err;
+    uint64_t version;
+    if (!read_version(call, &version)) return;
     int found = store_avatar(worker_store(call->worker), LOGO_OWNER, &logo, &err);
     if (found < 0)
         call_broken(call, &err);
     else if (found == 0)
         call_problem(call, PROBLEM_NO_AVATAR, "this site has no logo; an admin can upload one", NULL);
     else
-        download_respond(call, &logo.file, "no-cache");
+        download_respond(call, &logo.file, version == logo.version ? CACHE_LOGO : "no-cache");
 }
 
 // --- writing -------------------------------------------------------------------------------------------------
@@ -157,7 +177,7 @@ static const struct route routes[] = {
 static const struct openapi_parameter parameters[] = {
     {"v", "query", "{$ref: '#/components/schemas/ImageVersion'}",
      "Gives each version its own address, so that an open page loads it. The response is always the current "
-     "image."},
+     "image, and may be cached only if this is its version."},
     {0},
 };
 

@@ -20,7 +20,8 @@
 
 // Responds to a GET or HEAD with a complete file, now or later, and handles If-None-Match, Range and If-Range. The
 // caller has checked the permission, and must not use `call` afterwards: a step returns STEP_OVER. `cache_control` must
-// be a static string. A user's download ends early if the credentials are revoked or the file becomes unreadable.
+// be a static string, and may continue with a line for Vary. A user's download ends early if the credentials are revoked
+// or the file becomes unreadable.
 void download_respond(struct call *call, const struct stored_file *file, const char *cache_control);
 
 extern const struct api_section download_api; // GET /v1/files/ID

@@ -49,6 +49,20 @@ def listed_versions(school):
     return {entry.get("avatar", "absent") for entry in entries}
 
 
+def test_only_the_current_version_of_an_image_may_be_cached(school):
+    for path, current, other in ((avatar_path(school["ann"].uuid), "private, max-age=604800", "private, no-cache"),
+                                 (LOGO, "max-age=3600", "no-cache")):
+        version = int(ask_as(school, None, "PUT", path, IMAGE).header("herald-clock").split(".")[1])
+        shown = ask_as(school, "bob", "GET", f"{path}?v={version}")
+        unchanged = ask_as(school, "bob", "GET", f"{path}?v={version}", If_None_Match=shown.header("etag"))
+        for response, status in (shown, 200), (unchanged, 304):
+            assert (response.status, response.header("cache-control")) == (status, current)
+            assert path == LOGO or response.header("vary") == "Authorization, Cookie"
+        for wrong in version - 1, version + 1, "latest":
+            response = ask_as(school, "bob", "GET", f"{path}?v={wrong}")
+            assert (response.body, response.header("cache-control")) == (IMAGE, other)
+
+
 def test_an_avatar_is_set_replaced_and_removed_and_its_version_appears_beside_the_name(school):
     assert ask_as(school, "ann", "POST", "/v1/activities?with=bob", {"text": "hello"}).status == 202
     assert listed_versions(school) == {"absent"} and avatar(school, "bob", "GET", "ann").code == "avatar_absent"
