@@ -11,5 +11,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (!room_cursor_parse((struct str){(const char *)data, size}, &cursor)) return 0;
     assert(room_cursor_parse(room_cursor_format(&cursor, text), &again));
     assert(again.generation == cursor.generation && again.id == cursor.id && again.last == cursor.last);
+    assert(again.lag == cursor.lag && cursor.lag <= cursor.id);
     return 0;
 }

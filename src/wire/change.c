@@ -288,6 +288,8 @@ bool change_has_revised_rules(const struct change *change) {
     // An account that is enabled again keeps the start of its memberships.
     if (change->kind == CHANGE_MODIFY && change->sets & CHANGE_SETS_DISABLED && !change->disabled)
         return true;
+    // Only the newest messages that lose a deleted account's reactions get an update notice.
+    if (change->kind == CHANGE_DELETE) return true;
     // Message IDs follow a slow clock beyond the limit for wall clocks.
     if (change_is_of_messages(change->kind) && change->message.now_us > MESSAGE_TIME_MAX_US) return true;
     return false;

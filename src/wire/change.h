@@ -110,7 +110,7 @@ struct change {
     // session, and a new login must differ from other accounts' verified addresses. propose() sets it once every node
     // knows these rules. Changes without it apply as they do at level 4.
     bool strict;
-    // Selects the rules of batch level 7 in the same way. change_has_revised_rules lists them.
+    // Selects later rules in the same way, from batch_revised_level on. change_has_revised_rules lists them.
     bool revised;
     struct uuid link; // The password link that allowed the change, or nil. It counts only with `strict`.
 

@@ -40,6 +40,10 @@ uint8_t batch_level_of(enum change_kind kind) {
     return change_level(kind);
 }
 
+uint8_t batch_revised_level(enum change_kind kind) {
+    return kind == CHANGE_DELETE ? BATCH_FEWER_UPDATES : BATCH_REVISED;
+}
+
 static bool uses_site_passwords(const struct change *change) {
     struct uuid app;
     if (change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY)
@@ -63,7 +67,7 @@ static uint8_t level_of_fields(const struct change *change) {
         return BATCH_INTEGRATIONS;
     if (imported_hash_is_recent(change->secret_hash)) return BATCH_INTEGRATIONS;
     if (change_has_privacy_fields(change)) return BATCH_PRIVACY;
-    if (change->revised) return BATCH_REVISED;
+    if (change->revised) return batch_revised_level(change->kind);
     if (change->kind == CHANGE_APP_ADD && app_name_has_capitals(change->label)) return BATCH_REVISED;
     if (change_has_room_fields(change) || change_has_signin_fields(change)) return BATCH_MESSAGES;
     if (change->strict) return BATCH_STRICT;

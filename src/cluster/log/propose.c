@@ -532,7 +532,8 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     // While an older node is present, the change keeps its earlier encoding and effect on every node.
     uint8_t level = atomic_load(&proposer->level);
     proposal->change.strict = level >= BATCH_STRICT && change_has_strict_rules(&proposal->change);
-    proposal->change.revised = level >= BATCH_REVISED && change_has_revised_rules(&proposal->change);
+    proposal->change.revised =
+        level >= batch_revised_level(proposal->change.kind) && change_has_revised_rules(&proposal->change);
     if (change_is_of_lifetime_setting(&proposal->change))
         proposal->change.signin.lifetimes = level >= BATCH_LIFETIMES;
     if (level < BATCH_PRIVACY) proposal->change.creator = CREATOR_UNKNOWN;

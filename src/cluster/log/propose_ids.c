@@ -59,6 +59,6 @@ void id_clock_stamp(struct id_clock *clock, struct proposal *batch, struct store
         struct change *change = &p->change;
         if (!change_is_of_messages(change->kind) || slow_us <= change->message.now_us) continue;
         change->message.now_us = slow_us;
-        change->revised = level >= BATCH_REVISED && change_has_revised_rules(change);
+        change->revised = level >= batch_revised_level(change->kind) && change_has_revised_rules(change);
     }
 }

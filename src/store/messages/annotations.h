@@ -13,6 +13,8 @@
 #define ACCOUNT_REACTIONS_MAX 100000 // reactions of one account
 #define ROOM_PINS_MAX         100
 #define REACTION_USERS_LISTED 20 // A reaction lists only the first users who chose it.
+// Deleting an account removes all its reactions, but renews the notices of only this many messages, the newest ones.
+#define DELETION_NOTICES_MAX 100
 
 enum annotation_fields {
     ANNOTATIONS_IN_USE, // A field is left out while it is empty or false.

@@ -92,7 +92,8 @@
     X(REACTION_TOTAL_DELETE, false, "DELETE FROM reaction_totals WHERE account = ?1")                        \
     X(REACTIONS_OF_ACCOUNT_ANNOUNCE, false,                                                                  \
       "UPDATE annotations SET notice = ?2 + place, at_ms = ?3 FROM (SELECT message AS id, "                  \
-      "row_number() OVER (ORDER BY message) AS place FROM reactions WHERE account = ?1 GROUP BY message) "   \
+      "row_number() OVER (ORDER BY message) AS place FROM (SELECT DISTINCT message FROM reactions "          \
+      "WHERE account = ?1 ORDER BY message DESC LIMIT ?4)) "                                                 \
       "WHERE message = id")                                                                                  \
     X(REACTIONS_OF_ACCOUNT_DROP, false,                                                                      \
       "DELETE FROM reaction_counts WHERE count = 1 AND " IS_REACTION_OF_ACCOUNT)                             \

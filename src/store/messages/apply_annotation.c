@@ -186,6 +186,7 @@ int annotations_remove_account(struct store *store, const struct change *deletio
     row_put_number(&row, account);
     row_put_natural(&row, start);
     row_put_number(&row, deletion->at_ms);
+    row_put_number(&row, deletion->revised ? DELETION_NOTICES_MAX : INT64_MAX);
     if (row_run(&row, err) != 0) return -1;
     uint64_t notices = (uint64_t)sqlite3_changes(store->db);
     if (notices > 0) {

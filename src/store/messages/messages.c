@@ -155,6 +155,12 @@ int store_message(struct store *store, struct str origin, uint64_t number, messa
     return found == 1 ? filter.count : found;
 }
 
+int store_update_notice(struct store *store, uint64_t id, message_callback *each, void *context,
+                        struct err *err) {
+    struct filter filter = {.kinds = MESSAGE_UPDATE_NOTICE, .each = each, .context = context};
+    return update_notice_read(store, id, &filter.hidden, pass, &filter, err) < 0 ? -1 : filter.count;
+}
+
 struct message_place {
     const struct uuid *reader;
     bool posted;

@@ -101,6 +101,9 @@ struct room_ref stored_message_room(const struct stored_message *message, const 
 // Finds a message or a tombstone by its name, and passes it to `each`. Checks no permission.
 int store_message(struct store *store, struct str origin, uint64_t number, message_callback *each,
                   void *context, struct err *err);
+// Finds an update notice by its ID in the same way. Returns 0 if it was replaced, or its message is deleted or expired.
+int store_update_notice(struct store *store, uint64_t id, message_callback *each, void *context,
+                        struct err *err);
 
 struct message_query {
     // The query starts next to this ID, which it excludes, and moves the position over every row that it

@@ -139,7 +139,7 @@ struct annotation_gap {
 // Returns the number of reactions, files and notices that it has removed, or -1.
 int64_t annotations_remove(struct store *store, uint64_t message, struct annotation_gap *gap,
                            struct err *err);
-// Removes the reactions of an account, and renews the update notices of their messages. Pins belong to the room.
+// Removes the reactions of an account, and renews up to DELETION_NOTICES_MAX update notices. Pins belong to the room.
 int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
                                struct err *err);
 

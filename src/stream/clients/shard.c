@@ -125,6 +125,8 @@ static void deadlines_arm(struct shard *shard) {
     if (shard->rooms.due_ms != 0 && shard->rooms.due_ms < when) when = shard->rooms.due_ms;
     uint64_t events_ms = shard->rooms.member_events.due_ms;
     if (events_ms != 0 && events_ms < when) when = events_ms;
+    uint64_t updates_ms = shard->rooms.updates.due_ms;
+    if (updates_ms != 0 && updates_ms < when) when = updates_ms;
     if (shard->unweighed && shard->weighed_ms + WEIGH_MS < when) when = shard->weighed_ms + WEIGH_MS;
     if (shard->stalled != NULL && atomic_load(&shard->hub->logins))
         when = now + 1; // another loop's pass is in the way: it takes a moment

@@ -18,7 +18,7 @@ struct delivery {
         subscriber_write *write; // NULL if the entry is unused
         // The position that the encoded cursor describes:
         reel_pos public_position;
-        uint64_t public_loss, generation, id;
+        uint64_t public_loss, generation, id, lag;
         struct buf bytes;
     } encodings[DELIVERY_FORMATS];
     char text[];

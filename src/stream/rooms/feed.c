@@ -3,6 +3,7 @@
 
 #include "auth/principal.h"
 #include "base/log.h"
+#include "cluster/log/order_batch.h"
 #include "store/messages/room_preferences.h"
 
 #include <inttypes.h>
@@ -142,6 +143,44 @@ static bool take_loss(const struct room_loss *loss, void *context) {
     return true;
 }
 
+static void fan_out_row(struct room_feed *feed, const struct stored_message *row) {
+    struct room_event event = room_event_of_row(row);
+    struct audience audience = {.group = row->group,
+                                .pair = {row->pair[0], row->pair[1]},
+                                .clock = row->past_all ? UINT64_MAX : row->clock};
+    fan_out(feed, &event, &audience, row->id);
+}
+
+bool room_feed_throttles(const struct room_feed *feed) {
+    return proposer_level(feed->proposer) >= BATCH_FEWER_UPDATES;
+}
+
+struct update_reader {
+    struct room_feed *feed;
+    struct err *err;
+    int found; // the result of the latest query
+};
+
+static bool take_postponed(const struct stored_message *row, void *feed) {
+    fan_out_row(feed, row);
+    return true;
+}
+
+// The notice is read again, so that the message's state and its readers are those of the current snapshot.
+static enum update_release send_postponed(uint64_t notice, void *context) {
+    struct update_reader *reader = context;
+    struct room_feed *feed = reader->feed;
+    if (feed->full) return UPDATE_RETRY;
+    reader->found = store_update_notice(feed->seats.store, notice, take_postponed, feed, reader->err);
+    return reader->found < 0 ? UPDATE_RETRY : reader->found == 0 ? UPDATE_OBSOLETE : UPDATE_SENT;
+}
+
+static int read_postponed(struct room_feed *feed, struct err *err) {
+    struct update_reader reader = {.feed = feed, .err = err};
+    update_throttle_release(&feed->updates, feed->listeners->now_ms, send_postponed, &reader);
+    return reader.found < 0 ? -1 : 0;
+}
+
 struct row_reader {
     struct room_feed *feed;
     bool waits; // The next row waits for a notification.
@@ -154,11 +193,9 @@ static bool take_row(const struct stored_message *row, void *context) {
     // was written must be stopped first.
     reader->waits = row->clock > feed->told && feed->seats.clock > feed->told;
     if (reader->waits) return false;
-    struct room_event event = room_event_of_row(row);
-    struct audience audience = {.group = row->group,
-                                .pair = {row->pair[0], row->pair[1]},
-                                .clock = row->past_all ? UINT64_MAX : row->clock};
-    fan_out(feed, &event, &audience, row->id);
+    bool postponed = row->kind == MESSAGE_UPDATE_NOTICE && room_feed_throttles(feed) &&
+                     update_throttle_postpone(&feed->updates, row->message, row->id, feed->listeners->now_ms);
+    if (!postponed) fan_out_row(feed, row);
     feed->id = row->id;
     return !feed->full;
 }
@@ -218,6 +255,7 @@ int room_feed_start(struct room_feed *feed, const struct history_state *history,
     feed->markers = history->markers;
     feed->live_position = reel_head(feed->live->reel);
     feed->due_ms = feed->overdue_clock = 0;
+    update_throttle_clear(&feed->updates);
     return read_settings(feed, err);
 }
 
@@ -233,6 +271,7 @@ static int read_snapshot(struct room_feed *feed, struct err *err) {
         return room_feed_start(feed, &history, err);
     }
     if (report_changes(feed, err) != 0) return -1;
+    if (read_postponed(feed, err) != 0) return -1;
     if (history.last_id > feed->id) {
         struct row_reader reader = {.feed = feed};
         struct message_query query = {
@@ -251,10 +290,15 @@ void room_feed_read(struct room_feed *feed) {
     uint64_t commits = proposer_commits(feed->proposer); // It must be read before the snapshot begins.
     struct err err;
     bool current = commits == feed->commits && feed->told == feed->read_told && feed->seats.generation != 0;
-    if (feed->all == NULL || (current && !feed->backlog)) return;
+    uint64_t now_ms = feed->listeners->now_ms;
+    bool updates_due = feed->updates.due_ms != 0 && feed->updates.due_ms <= now_ms;
+    if (feed->all == NULL || (current && !feed->backlog && !updates_due)) return;
     feed->backlog = false;
-    if (seats_hold(&feed->seats) != 0) return;
-    int rc = read_snapshot(feed, &err);
+    bool held = seats_hold(&feed->seats) == 0;
+    int rc = held ? read_snapshot(feed, &err) : -1;
+    // A failing database must not make the event loop spin.
+    if (rc != 0 && updates_due) feed->updates.due_ms = now_ms + UPDATE_INTERVAL_MS;
+    if (!held) return;
     seats_release(&feed->seats);
     if (rc != 0) log_error(L_MSG("cannot read new room messages"), L_STR("why", err.text));
     feed->commits = commits;
@@ -321,6 +365,7 @@ void room_feed_deliver(struct room_feed *feed) {
     } else {
         feed->backlog = false;
         feed->due_ms = 0;
+        update_throttle_clear(&feed->updates);
     }
     member_events_read(feed);
     while (feed->due != NULL) {
@@ -349,5 +394,6 @@ void room_feed_told(struct room_feed *feed, uint64_t clock, const struct ended *
 }
 
 void room_feed_fini(struct room_feed *feed) {
+    update_throttle_clear(&feed->updates);
     seats_fini(&feed->seats);
 }

@@ -10,6 +10,7 @@
 #include "stream/rooms/member_events.h"
 #include "stream/rooms/rooms_seats.h"
 #include "stream/rooms/subscription.h"
+#include "stream/rooms/update_throttle.h"
 #include "stream/rooms/user_presence.h"
 #include "stream/settings.h"
 
@@ -32,6 +33,7 @@ struct room_feed {
     struct room_subscription *all; // those with an account
     struct room_subscription *due; // those whose subscribers have to be notified
     struct member_events member_events;
+    struct update_throttle updates;
     // How far the database has been read:
     uint64_t commits, read_told; // proposer_commits and `told` at the last read
     uint64_t generation, id, markers, changes;

@@ -1,8 +1,6 @@
 // One connection's queue of room events. See subscription.h.
 #include "stream/rooms/subscription_private.h"
 
-#include "base/clock.h"
-#include "base/slow_clock.h"
 #include "stream/clients/subscriber_private.h"
 #include "stream/rooms/room_lookup.h"
 
@@ -20,7 +18,8 @@
 
 struct queued_event {
     struct delivery *delivery;
-    uint64_t id; // The position after the event, or 0 if the event does not move the position.
+    uint64_t id;         // The position after the event, or 0 if the event does not move the position.
+    uint64_t updates_id; // the same for the position among the update notices
 };
 
 // --- the queue ---------------------------------------------------------------------------------------------
@@ -58,17 +57,31 @@ static bool is_owed(const struct room_subscription *subscription, const struct r
     return event->kind == ROOM_EVENT_STORED || is_own_message(subscription, event);
 }
 
+// Returns the ID up to which every row has been queued or left out, except for postponed update notices.
+static uint64_t queued_through(const struct room_subscription *subscription) {
+    uint64_t fed = subscription->behind ? 0 : subscription->feed->id;
+    return fed > subscription->queued_id ? fed : subscription->queued_id;
+}
+
+// Returns the same ID without that exception. If `id` is not 0, an event with this position counts as queued.
+static uint64_t updates_queued_through(const struct room_subscription *subscription, uint64_t id) {
+    uint64_t through = queued_through(subscription);
+    if (id > through) through = id;
+    if (subscription->behind || !(subscription->filter.events & ROOM_WANTS_UPDATED)) return through;
+    through = update_throttle_sent_through(&subscription->feed->updates, through, id != 0);
+    return through > subscription->queued_id ? through : subscription->queued_id;
+}
+
 // A subscription with an empty queue has received everything that was read for it, so its position moves along.
 // Subscribers that are up to date then have equal cursors, and share the encoding of public messages.
 static void advance(struct room_subscription *subscription) {
     if (subscription->person == NULL || subscription->failed || !queue_is_empty(subscription)) return;
-    if (subscription->queued_id > subscription->sent.id) subscription->sent.id = subscription->queued_id;
-    if (!subscription->behind && subscription->feed->id > subscription->sent.id)
-        subscription->sent.id = subscription->feed->id;
+    room_position_advance(&subscription->sent, queued_through(subscription),
+                          updates_queued_through(subscription, 0));
 }
 
 static void queue_push(struct room_subscription *subscription, struct delivery *delivery, uint64_t id) {
-    struct queued_event entry = {delivery, id};
+    struct queued_event entry = {delivery, id, updates_queued_through(subscription, id)};
     if (subscription->stopped || subscription->failed) return;
     if (queue_is_empty(subscription)) {
         advance(subscription);
@@ -112,6 +125,12 @@ static void queue_clear(struct room_subscription *subscription, bool keep_acknow
     subscription->next = 0;
 }
 
+// A subscription that goes back for postponed update notices passes other rows that it has already sent.
+static void push_row(struct room_subscription *subscription, struct delivery *delivery, uint64_t id) {
+    if (id > subscription->sent.id || delivery == NULL || delivery->event.kind == ROOM_EVENT_UPDATED)
+        queue_push(subscription, delivery, id);
+}
+
 // Queues an event that has no row.
 static void push_unstored(struct room_subscription *subscription, struct delivery *delivery) {
     queue_push(subscription, delivery, subscription->behind ? 0 : subscription->feed->id);
@@ -130,7 +149,7 @@ static void cancel_page(struct room_subscription *subscription) {
     subscription->page = NULL;
 }
 
-static void fall_behind(struct room_subscription *subscription, uint64_t id) {
+void subscription_fall_behind(struct room_subscription *subscription, uint64_t id) {
     cancel_page(subscription);
     subscription->behind = true;
     subscription->queued_id = id;
@@ -150,7 +169,7 @@ static void take_page(struct room_subscription *subscription, const struct catch
     subscription_report_loss(subscription, page->lost);
     for (size_t i = 0; i < page->rows.len / sizeof *rows; i++) {
         rows[i].delivery->public_first = public_head;
-        queue_push(subscription, rows[i].delivery, rows[i].id);
+        push_row(subscription, rows[i].delivery, rows[i].id);
     }
     if (page->reached > subscription->queued_id) subscription->queued_id = page->reached;
     subscription->behind = !page->finished || subscription->skipped_id > subscription->queued_id;
@@ -192,12 +211,6 @@ static int request_page(struct room_subscription *subscription) {
 
 // --- events from the feed ----------------------------------------------------------------------------------
 
-// Returns the ID up to which every row has been queued or left out.
-static uint64_t queued_through(const struct room_subscription *subscription) {
-    uint64_t fed = subscription->behind ? 0 : subscription->feed->id;
-    return fed > subscription->queued_id ? fed : subscription->queued_id;
-}
-
 bool subscription_is_full(const struct room_subscription *subscription) {
     return subscription->queued_bytes >= QUEUE_BYTES;
 }
@@ -219,11 +232,9 @@ void subscription_offer(struct room_subscription *subscription, struct delivery 
         return;
     }
     if (!subscription->behind && subscription->queued_bytes >= QUEUE_BYTES)
-        fall_behind(subscription, queued_through(subscription));
-    if (subscription->behind)
-        subscription->skipped_id = row;
-    else if (row > subscription->queued_id)
-        queue_push(subscription, delivery, row);
+        subscription_fall_behind(subscription, updates_queued_through(subscription, 0));
+    if (subscription->behind && row > subscription->skipped_id) subscription->skipped_id = row;
+    if (!subscription->behind && row > subscription->queued_id) push_row(subscription, delivery, row);
 }
 
 void subscription_notice(struct room_subscription *subscription, enum room_event_kind kind) {
@@ -231,7 +242,9 @@ void subscription_notice(struct room_subscription *subscription, enum room_event
 }
 
 void subscription_report_loss(struct room_subscription *subscription, uint64_t lost) {
-    if (lost <= queued_through(subscription) || lost <= subscription->reported_loss) return;
+    if (lost <= queued_through(subscription) || lost <= subscription->sent.id ||
+        lost <= subscription->reported_loss)
+        return;
     subscription->reported_loss = lost;
     subscription_notice(subscription, ROOM_EVENT_MISSED);
 }
@@ -239,8 +252,8 @@ void subscription_report_loss(struct room_subscription *subscription, uint64_t l
 void subscription_restart(struct room_subscription *subscription, uint64_t common_id) {
     advance(subscription);
     queue_clear(subscription, true);
-    if (subscription->sent.id > common_id) subscription->sent.id = common_id;
-    fall_behind(subscription, subscription->sent.id);
+    room_position_limit(&subscription->sent, common_id);
+    subscription_fall_behind(subscription, subscription->sent.id - subscription->sent.lag);
     subscription->replays = true; // The following notice already covers what the rooms have lost.
     subscription->reported_loss = 0;
     push_event(subscription, &(struct room_event){.kind = ROOM_EVENT_MISSED});
@@ -287,10 +300,10 @@ static int send_event(struct room_subscription *subscription, struct delivery *d
     bool shares = subscriber->way.lists == NULL && position->last == 0;
     reel_pos public_position = subscriber->ask.rooms_only ? 0 : subscriber->way.cursor;
     struct delivery_encoding *encoding = encoding_for(delivery, subscriber->ask.write);
-    bool cached = shares && encoding->write == subscriber->ask.write &&
-                  encoding->public_position == public_position &&
-                  encoding->public_loss == subscriber->way.loss &&
-                  encoding->generation == position->generation && encoding->id == position->id;
+    bool cached =
+        shares && encoding->write == subscriber->ask.write && encoding->public_position == public_position &&
+        encoding->public_loss == subscriber->way.loss && encoding->generation == position->generation &&
+        encoding->id == position->id && encoding->lag == position->lag;
     subscriber_make_room(subscriber);
     subscription->cursor_id = position->id;
     if (cached) return buf_append_str(&subscriber->rest, buf_str(&encoding->bytes));
@@ -299,7 +312,8 @@ static int send_event(struct room_subscription *subscription, struct delivery *d
     if (!shares || delivery->references == 1) return 0;
     buf_truncate(&encoding->bytes, 0);
     *encoding = (struct delivery_encoding){subscriber->ask.write, public_position, subscriber->way.loss,
-                                           position->generation,  position->id,    encoding->bytes};
+                                           position->generation,  position->id,    position->lag,
+                                           encoding->bytes};
     if (buf_append(&encoding->bytes, subscriber->rest.data + start, subscriber->rest.len - start) != 0)
         encoding->write = NULL;
     return 0;
@@ -319,7 +333,7 @@ static int on_more(struct subscriber_rooms *hooks, struct subscriber *subscriber
     while (!queue_is_empty(subscription) && subscriber->rest.len < SEND_BYTES) {
         struct queued_event entry = queue_entries(subscription)[subscription->next];
         if (must_wait(subscription, entry.delivery)) break;
-        if (entry.id > subscription->sent.id) subscription->sent.id = entry.id;
+        room_position_advance(&subscription->sent, entry.id, entry.updates_id);
         // A cursor names a new generation only once the client has been told of the gap.
         if (entry.delivery->event.kind == ROOM_EVENT_MISSED)
             subscription->sent.generation = subscription->feed->generation;
@@ -439,103 +453,6 @@ static enum subscribe_result attach(struct room_subscription *subscription,
     return SUBSCRIBE_DONE;
 }
 
-// A machine that was rolled back keeps its generation, and may have lost the IDs of a clock that was ahead. Waiting
-// for such a position would skip every message until then.
-static bool is_in_future(uint64_t id, const struct history_state *history) {
-    return id > history->last_id && (int64_t)(id / 1000) > clock_wall_ms() + SLOW_CLOCK_LEAD_MS;
-}
-
-// Goes back to a position that a cursor names. The position may also be ahead of this node.
-static void start_at_cursor(struct room_subscription *subscription, struct str text,
-                            const struct history_state *history) {
-    struct cursor cursor;
-    struct room_position position;
-    bool readable = cursor_read(text, &cursor) == 0;
-    struct str half = cursor.behind;
-    cursor_free(&cursor);
-    if (readable && (half.len == 0 || str_equal_text(half, ROOM_CURSOR_NONE))) return;
-    if (!readable || !room_cursor_parse(half, &position)) {
-        subscription->sent.generation = 0;
-        subscription_notice(subscription, ROOM_EVENT_MISSED);
-        return;
-    }
-    bool same_generation = position.generation == subscription->sent.generation;
-    subscription->sent = position;
-    subscription->queued_id = position.id;
-    subscription->replays = position.last != 0;
-    subscription->behind = !same_generation || position.id < history->last_id || position.last != 0;
-    if (!same_generation)
-        subscription_restart(subscription, history->generation_began);
-    else if (is_in_future(position.id, history))
-        subscription_restart(subscription, history->last_id);
-}
-
-static bool note_row_id(const struct stored_message *row, void *context) {
-    *(uint64_t *)context = row->id;
-    return false;
-}
-
-// Returns whether this database has a message with the ID, or had one that was deleted.
-static bool is_stored(const struct room_subscription *subscription, uint64_t id) {
-    struct message_query query = {
-        .position = id - 1, .kinds = MESSAGES_HISTORY | MESSAGE_TOMBSTONE, .scan_max = 1};
-    uint64_t found = 0;
-    return id < MESSAGE_ID_MAX &&
-           store_messages_all(subscription->feed->seats.store, &query, note_row_id, &found, NULL) > 0 &&
-           found == id;
-}
-
-// Returns whether the ID may come from a node that has applied more of the log than this node.
-static bool may_arrive_later(const struct room_feed *feed, uint64_t id, const struct history_state *history) {
-    if (!atomic_load(feed->clustered) || id <= history->last_id || is_in_future(id, history)) return false;
-    return (int64_t)(id / 1000) >= clock_wall_ms() - SLOW_CLOCK_LEAD_MS ||
-           !proposer_is_current(feed->proposer);
-}
-
-// Starts after the message whose ID is `text`, or at the beginning for "start". Returns false for other text.
-static bool start_after_message(struct room_subscription *subscription, struct str text,
-                                const struct history_state *history) {
-    uint64_t id = 0;
-    if (!str_equal_text(text, "start") && (!text_parse_u64(text, &id) || id == 0)) return false;
-    bool known = id == 0 || is_stored(subscription, id);
-    if (!known && id < SINCE_ID_MIN) return false;
-    // An ID has no generation. One that is unknown here may come from a history that a restore has replaced.
-    if (!known && !may_arrive_later(subscription->feed, id, history)) {
-        subscription->sent.generation = 0;
-        subscription_restart(subscription, id);
-    } else {
-        subscription->sent.id = id;
-        subscription->replays = id == 0;
-        fall_behind(subscription, id);
-    }
-    return true;
-}
-
-static void start(struct room_subscription *subscription, struct subscriber_ask *ask,
-                  const struct history_state *history) {
-    uint64_t since_ms;
-    if (start_after_message(subscription, ask->since, history)) {
-        ask->since = (struct str){0}; // The public stream has no such IDs, and starts with new messages.
-        ask->last = 0;
-        return;
-    }
-    if (clock_parse_since(ask->since, clock_wall_ms(), &since_ms)) {
-        // A row's ID is never below its time in microseconds.
-        if (since_ms <= history->last_id / 1000)
-            subscription->sent.id = since_ms > 0 ? since_ms * 1000 - 1 : 0;
-        subscription->since_ms = (int64_t)since_ms;
-    } else if (ask->since.len > 0) {
-        start_at_cursor(subscription, ask->since, history);
-        return;
-    } else if (ask->last > 0) {
-        subscription->sent.last = ask->last < CATCH_UP_LAST_MAX ? ask->last : CATCH_UP_LAST_MAX;
-    } else {
-        return;
-    }
-    fall_behind(subscription, subscription->sent.id);
-    subscription->replays = true;
-}
-
 enum subscribe_result room_subscription_open(struct room_feed *feed, struct subscriber_ask *ask,
                                              const struct room_selection *selection,
                                              const struct uuid *account, uint64_t as_of) {
@@ -562,7 +479,7 @@ enum subscribe_result room_subscription_open(struct room_feed *feed, struct subs
         free(subscription);
         return result;
     }
-    if (!uuid_is_nil(account)) start(subscription, ask, &history);
+    if (!uuid_is_nil(account)) subscription_start(subscription, ask, &history);
     ask->rooms = &subscription->hooks;
     ask->rooms_only = single;
     if (single) {

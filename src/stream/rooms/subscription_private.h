@@ -1,4 +1,4 @@
-// Shared by feed.c, member_events.c, subscription.c and room_publish.c.
+// Shared by feed.c, member_events.c, subscription.c, subscription_start.c and room_publish.c.
 #pragma once
 
 #include "stream/rooms/feed.h"
@@ -55,9 +55,16 @@ void subscription_notice(struct room_subscription *subscription, enum room_event
 void subscription_report_loss(struct room_subscription *subscription, uint64_t lost);
 // Reports a gap, and continues in the feed's generation, which shares the IDs up to `common_id` with the old one.
 void subscription_restart(struct room_subscription *subscription, uint64_t common_id);
+// Makes the subscription read the rows after `id` from the database, until it is up to date again.
+void subscription_fall_behind(struct room_subscription *subscription, uint64_t id);
+// Moves a new subscription from the end of `history` to the position that ask->since or ask->last names.
+void subscription_start(struct room_subscription *subscription, struct subscriber_ask *ask,
+                        const struct history_state *history);
 
 // Makes the feed start at the end of the database. Call it before adding the first subscription, between
 // seats_hold and seats_release. Returns -1 if the database fails.
 int room_feed_start(struct room_feed *feed, const struct history_state *history, struct err *err);
+// Returns whether updates may be postponed, which requires that every node can resume from the resulting cursors.
+bool room_feed_throttles(const struct room_feed *feed);
 // Queues the rows that were committed since the last call.
 void room_feed_read(struct room_feed *feed);

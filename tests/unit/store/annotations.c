@@ -263,6 +263,28 @@ static void the_notices_of_a_deleted_account_have_ids_of_that_time(void **state)
     assert_int_equal(history_of(store).last_id, last_id);
 }
 
+static void a_revised_deletion_announces_only_the_newest_messages(void **state) {
+    struct store *store = store_of(state);
+    for (unsigned i = 0; i < DELETION_NOTICES_MAX + 2; i++) {
+        uint64_t id = post(store, BOB, ROOM, "a");
+        react(store, ANN, id, "x");
+        react(store, ANN, id, "y");
+        react(store, BOB, id, "x");
+    }
+    uint64_t before = history_of(store).last_id;
+    struct change deletion = change_of(CHANGE_DELETE, ANN);
+    deletion.revised = true;
+    done(store, deletion);
+    assert_rows(store, DELETION_NOTICES_MAX + 2, DELETION_NOTICES_MAX + 2);
+    assert_int_equal(history_of(store).last_id, before + DELETION_NOTICES_MAX);
+    assert_int_equal(ask(store, "SELECT notice FROM annotations ORDER BY message LIMIT 1 OFFSET 2"),
+                     before + 1);
+
+    before = history_of(store).last_id;
+    done(store, change_of(CHANGE_DELETE, BOB));
+    assert_int_equal(history_of(store).last_id, before + DELETION_NOTICES_MAX + 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(each_change_replaces_the_notice_and_a_repeat_does_not),
@@ -278,6 +300,7 @@ int main(void) {
         CHAT_TEST(reactions_count_towards_the_work_of_one_removal_step),
         CHAT_TEST(deleting_an_account_removes_its_reactions_and_keeps_its_pins),
         CHAT_TEST(the_notices_of_a_deleted_account_have_ids_of_that_time),
+        CHAT_TEST(a_revised_deletion_announces_only_the_newest_messages),
     };
     return cmocka_run_group_tests_name("annotations", tests, NULL, NULL);
 }

@@ -29,6 +29,8 @@ test('stream veil',
 test('stream trunk_flush', executable('stream_trunk_flush', 'trunk_flush.c', dependencies: [stream, cmocka]), suite: 'unit',
   timeout: 120)
 test('stream typing', executable('stream_typing', 'typing.c', dependencies: [stream, cmocka]), suite: 'unit', timeout: 120)
+test('stream update_throttle', executable('stream_update_throttle', 'update_throttle.c', dependencies: [stream, cmocka]),
+  suite: 'unit', timeout: 120)
 # A whole stream, with its threads.
 test('stream company', executable('stream_company', 'company.c', dependencies: [stream, cmocka]), suite: 'unit', timeout: 120)
 test('stream say', executable('stream_say', 'say.c', dependencies: [stream, cmocka]), suite: 'unit', timeout: 120)

@@ -1,0 +1,177 @@
+"""Subscribers get few `updated` events, and always a message's final state."""
+
+import os
+import random
+import time
+from urllib.parse import quote
+
+import pytest
+from herald_harness import binary, eventually
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import LEVEL_12, earlier
+from herald_harness.http import basic
+from herald_harness.replicas import await_equal_digests, await_equal_tables, reports
+from herald_harness.room_delivery import posted, request
+from herald_harness.rooms import School
+from herald_harness.sse import Reader
+
+
+@pytest.fixture
+def school(start):
+    return School(start(), {"7b": ["x", "y", "z"]})
+
+
+def subscribe(start, school, place="", login="y", server=None, query="&events=updated"):
+    reader = Reader(server or school.server, f"?rooms=all{query}", place, Authorization=basic(school[login].user))
+    return start.keep(reader).begun()
+
+
+def post(school, room="7b", text=""):
+    return posted(school, "x", f"to={room}", text)["id"]
+
+
+def react(school, message, number, login="x"):
+    path = f"/v1/activities/log.rooms/{message}/reactions/{quote(chr(0x1f600 + number))}"
+    assert request(school, login, "PUT", path).status == 204
+
+
+def receive(reader):
+    """Returns the next event other than `changed`, as its name, its message and the number of emoji."""
+    while (event := reader.event())[0] == "changed":
+        pass
+    name, data = event
+    return (name, data["id"], len(data.get("reactions", []))) if isinstance(data, dict) else (name, data[1], 0)
+
+
+def events_until(reader, message):
+    return list(iter(lambda: receive(reader), ("room", message, 0)))
+
+
+def postpone(school, reader):
+    """Returns a message whose second update the reader has not got, and a later message that it has got."""
+    def attempt():
+        message = post(school)
+        events_until(reader, message)
+        react(school, message, 0)
+        assert events_until(reader, post(school)) == [("updated", message, 1)]
+        react(school, message, 1)
+        later = post(school)
+        return not events_until(reader, later) and (message, later)
+    return eventually(attempt, "an update is postponed")
+
+
+def test_a_message_gets_one_update_a_second_between_other_messages(start, school):
+    message = post(school)
+    reader, began, updates = subscribe(start, school), time.monotonic(), []
+    for number in range(12):
+        react(school, message, number)
+        updates += events_until(reader, post(school))
+        assert updates[0] == ("updated", message, 1)
+    while updates[-1] != ("updated", message, 12):
+        updates.append(receive(reader))
+    assert len(updates) < 2 + time.monotonic() - began
+    assert events_until(subscribe(start, school, reader.place), post(school)) == []
+
+
+def test_a_resumed_stream_gets_a_postponed_update_also_after_a_crash(start, school):
+    reader = subscribe(start, school)
+    message, later = postpone(school, reader)
+    assert receive(subscribe(start, school, reader.place)) == ("updated", message, 2)
+    school.server.kill()
+    school.server = start(data=school.server.directory)
+    last = post(school)
+    assert events_until(subscribe(start, school, reader.place), last) == [("updated", message, 2)]
+    assert events_until(subscribe(start, school, str(later)), last)[-1] == ("updated", message, 2)
+    assert events_until(subscribe(start, school, reader.place, query=""), last) == []
+
+
+def test_a_postponed_update_skips_a_removed_user_and_a_deleted_message(start, school):
+    reader, removed = subscribe(start, school), subscribe(start, school, login="z")
+    deleted, _ = postpone(school, reader)
+    assert request(school, "x", "DELETE", f"/v1/activities/log.rooms/{deleted}").status == 204
+    events_until(reader, post(school))
+    witness = subscribe(start, school, reader.place)
+    message, _ = postpone(school, reader)
+    school.take_out("z", "7b")
+    events_until(removed, post(school, "@general"))
+    resumed = subscribe(start, school, removed.place, "z")
+    assert deleted not in [event[1] for event in iter(lambda: receive(witness), ("updated", message, 2))]
+    last = post(school, "@general")
+    assert events_until(removed, last) == events_until(resumed, last) == []
+    assert deleted not in [event[1] for event in events_until(reader, last)]
+
+
+@pytest.mark.long
+def test_every_cursor_of_a_slow_subscriber_leads_to_each_message_once_and_to_the_final_state(start):
+    seed = int(os.environ.get("HERALD_SEED", random.randrange(1 << 32)))
+    print("HERALD_SEED", seed)
+    chance = random.Random(seed)
+    school = School(start(publish_limit="1GiB"), {"7b": ["x", "y"]})
+    school.set("herald.history.rate", "1GiB")
+    final, messages = {}, [post(school)]
+    reader = subscribe(start, school)
+    for _ in range(300):
+        # The reader reads nothing yet, so these messages fill its socket and then its queue.
+        messages.append(post(school, text="x" * 30_000))
+        for message in chance.choices(messages[-4:], k=2):
+            final[message] = final.get(message, 0) + 1
+            react(school, message, final[message])
+
+    def follow(stream, received, state):
+        steps = []
+        while received != messages or state != final:
+            name, message, emoji = receive(stream)
+            if name == "updated":
+                assert emoji >= state.get(message, 0)
+                state = state | {message: emoji}
+            else:
+                assert (name, message) == ("room", messages[len(received)])
+                received = [*received, message]
+            steps.append((stream.place, received, state))
+        return steps
+    steps = follow(reader, messages[:1], {})
+    for _ in range(10):
+        place, received, state = chance.choice(steps)
+        steps += follow(subscribe(start, school, place), received, state)[:50]
+
+
+@needs_etcd
+@pytest.mark.long
+def test_a_cluster_sends_fewer_updates_once_every_node_is_upgraded(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+    cluster = Cluster.of_three(start, tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    upgrade(cluster, 0)
+    school = School(cluster.members[0], {"7b": ["x", "y", "early", "late"]})
+    messages = [post(school) for _ in range(105)]
+    for message in messages:
+        for login in "early", "late":
+            react(school, message, 0, login)
+
+    def announced_by_deleting(login):
+        reader = subscribe(start, school)
+        school.ask("DELETE", f"/v1/identities/{school[login].uuid}")
+        return [event[1] for event in events_until(reader, post(school))]
+
+    def restart_and_compare(number):
+        await_equal_tables(cluster)
+        written = max(report["applied"] for report in reports(cluster.members[number]))
+        upgrade(cluster, number)
+        await_equal_digests(cluster, written)
+    assert announced_by_deleting("early") == messages
+    reader = subscribe(start, school)
+    for number in 1, 2:
+        react(school, messages[0], number)
+        assert events_until(reader, post(school)) == [("updated", messages[0], number + 1)]
+    assert events_until(subscribe(start, school, reader.place, server=cluster.members[1]), post(school)) == []
+    for number in 1, 2:
+        restart_and_compare(number)
+    reader = subscribe(start, school)
+    message, _ = postpone(school, reader)
+    assert receive(subscribe(start, school, reader.place, server=cluster.members[1])) == ("updated", message, 2)
+    assert announced_by_deleting("late") == messages[5:]
+    restart_and_compare(2)
+    assert not any(node.count_log("diverged") for node in start.servers)

@@ -1,0 +1,55 @@
+// Disabling and deleting an account must not scan tables that grow with the organization.
+#include "chat.h"
+#include "signin_changes.h"
+
+// These tables have one row or a small limit.
+static bool is_small(const char *source) {
+    static const char *const prefixes[] = {"meta", "history", "apps", "webhooks", "(subquery"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncmp(source, prefixes[i], strlen(prefixes[i])) == 0) return true;
+    return false;
+}
+
+static void assert_no_scan(struct store *store, const char *sql) {
+    sqlite3_stmt *plan;
+    bool scans = false;
+    char *explain = sqlite3_mprintf("EXPLAIN QUERY PLAN %s", sql);
+    assert_int_equal(sqlite3_prepare_v2(store->db, explain, -1, &plan, NULL), SQLITE_OK);
+    while (sqlite3_step(plan) == SQLITE_ROW) {
+        const char *step = (const char *)sqlite3_column_text(plan, 3);
+        scans |= strncmp(step, "SCAN ", 5) == 0 && !is_small(step + 5);
+    }
+    sqlite3_finalize(plan);
+    sqlite3_free(explain);
+    if (scans) fail_msg("this statement scans a table: %s", sql);
+}
+
+// Returns whether the statement has run since the last call.
+static bool has_run(sqlite3_stmt *statement) {
+    return statement != NULL && sqlite3_stmt_status(statement, SQLITE_STMTSTATUS_RUN, true) > 0;
+}
+
+// For an admin, one more statement scans the sessions for the password links that the admin has issued.
+static void disabling_and_deleting_a_user_uses_indexes(void **state) {
+    struct store *store = store_of(state);
+    struct change changes[] = {change_of(CHANGE_MODIFY, ANN), change_of(CHANGE_DELETE, ANN)};
+    changes[0].sets = CHANGE_SETS_DISABLED;
+    changes[0].disabled = true;
+    post(store, ANN, group_room(CLASS), "a");
+    // The store skips some statements while there are no applications or no sessions.
+    done(store, change_app(CHANGE_APP_ADD, 900, 0, 0));
+    assert_int_equal(sqlite3_exec(store->db, "UPDATE meta SET sessions = 1", NULL, NULL, NULL), SQLITE_OK);
+    for (unsigned i = 0; i < STATEMENT_END; i++) (void)has_run(store->statements[i]);
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        changes[i].machine = changes[i].strict = true;
+        changes[i].revised = change_has_revised_rules(&changes[i]);
+        done(store, changes[i]);
+    }
+    for (unsigned i = 0; i < STATEMENT_END; i++)
+        if (has_run(store->statements[i])) assert_no_scan(store, sqlite3_sql(store->statements[i]));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {CHAT_TEST(disabling_and_deleting_a_user_uses_indexes)};
+    return cmocka_run_group_tests_name("query_plans", tests, NULL, NULL);
+}
