@@ -58,6 +58,9 @@ static void desk_login_ok(struct desk *desk, struct request *request) {
         desk_busy(request);
         return;
     }
+    if (request->opens_session && desk_earns_credit(desk, &request->account))
+        throttle_credit(throttle_of(request), address_key(&request->from), &request->account.uuid,
+                        loop_now(desk->loop));
     if (!request->recheck) desk_count(&desk->succeeded);
     desk_answer(request, VERDICT_OK, request->account.login, "");
 }

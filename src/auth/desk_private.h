@@ -57,6 +57,8 @@ void desk_resolve(struct desk *desk, struct request *request);
 int desk_look_up(struct desk *desk, struct request *request);
 // Returns true, with the account loaded, if the request presents a valid app password.
 bool desk_has_app_password(struct desk *desk, struct request *request);
+// Returns whether the account's sign-ins may offset the failures of their address (throttle_credit).
+bool desk_earns_credit(struct desk *desk, const struct account *account);
 
 // --- verify.c
 void verify_work(struct job *job); // on the pool: fills `verified`, `worked`, `renewed`, `foreign_ms`

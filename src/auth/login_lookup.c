@@ -4,6 +4,7 @@
 #include "auth/app_password.h"
 #include "base/log.h"
 #include "store/directory/directory.h"
+#include "store/directory/privacy.h"
 #include "store/signin/apps.h"
 #include "store/signin/user_credentials.h"
 
@@ -49,6 +50,12 @@ bool desk_has_app_password(struct desk *desk, struct request *request) {
     if (desk_look_up(desk, request) > 0 && !uuid_is_nil(&request->app_password)) return true;
     request->looked_up = false; // The account may change while the request waits.
     return false;
+}
+
+// Accounts of unknown origin qualify, because they predate an upgrade and nobody can create more of them.
+bool desk_earns_credit(struct desk *desk, const struct account *account) {
+    enum creator creator;
+    return store_creator(desk->store, &account->uuid, &creator, NULL) == 1 && creator != CREATOR_SELF;
 }
 
 // Sets request->login from the username. Over HTTP, a verified e-mail address that is not a login stands for its account's

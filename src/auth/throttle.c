@@ -6,6 +6,7 @@
 //   address ────────► repeats   ┐
 //   address ────────► refunds   │ token buckets
 //   address ────────► buckets   ┘ (registrations)
+//   account ────────► credited    the account has used its daily credit
 //
 // No login or password is stored. Entries are found by a digest under a random key of this process, so they have
 // a fixed size and a client cannot choose their position. A full table evicts its least recently changed entry.
@@ -27,18 +28,24 @@
 
 // These rates are multiples of `free_failures` per period (see forget_after). DECAY and REFUNDS together limit the
 // guesses from one address. Their sum stays below PER_ADDRESS, so an address never averages that many in a period.
+// Credits come on top, and are limited by the number of accounts.
 #define DECAY   2u  // failures that an address loses with time; more than guessing at one account can add
 #define REFUNDS 7u  // failures that an address can lose because their users signed in
 #define REPEATS 60u // repeats that are not counted; limited because each costs a password hash
 // Addresses and wrong passwords are dropped after this many periods without a failure.
 #define KEPT_PERIODS (PER_ADDRESS / DECAY + 1)
 
+#define CREDITS_PER_FAILURE 4u
+// It is less than a day, because users may arrive earlier than on the previous morning.
+#define CREDIT_PERIOD_MS (UINT64_C(20) * 60 * MINUTE_MS)
+
 struct entry {
     struct secret_digest digest;
     uint64_t at_ms;  // of the last failure; when `allowance` was true
     uint64_t amount; // failures; tokens times the bucket's period in ms, so that it fills by whole numbers
     uint64_t decayed_ms; // Addresses only: the decay up to this time has been subtracted from `amount`.
-    uint64_t under_way;  // attempts that are being verified
+    uint32_t under_way;  // attempts that are being verified
+    uint32_t credits;    // Addresses only: the credits that do not yet add up to a whole failure.
     struct entry *prev, *next;
     UT_hash_handle hh;
 };
@@ -52,7 +59,7 @@ struct table {
 struct throttle {
     struct secret_key key;
     struct throttle_limits limits;
-    struct table pairs, addresses, wrong, repeats, refunds, buckets;
+    struct table pairs, addresses, wrong, repeats, refunds, buckets, credited;
     bool ignores_addresses; // `addresses` stays empty.
 };
 
@@ -307,6 +314,18 @@ void throttle_login_succeeded(struct throttle *throttle, struct address_key from
     forget(&throttle->pairs, entry, now_ms);
 }
 
+void throttle_credit(struct throttle *throttle, struct address_key from, const struct uuid *account,
+                     uint64_t now_ms) {
+    struct secret_digest address = digest_of(throttle, from, NULL), user;
+    struct entry *total = current_address(throttle, &address, now_ms);
+    if (!total || total->amount == 0) return;
+    secret_digest2(&throttle->key, STR("account"), (struct str){(const char *)account, sizeof *account},
+                   &user);
+    if (take_token(&throttle->credited, &user, 1, CREDIT_PERIOD_MS, now_ms) > 0) return;
+    total->credits = (total->credits + 1) % CREDITS_PER_FAILURE;
+    if (total->credits == 0) total->amount--;
+}
+
 // --- registrations --------------------------------------------------------------------------------------
 
 uint64_t throttle_register(struct throttle *throttle, struct address_key from, uint64_t now_ms) {
@@ -338,6 +357,7 @@ void throttle_close(struct throttle *throttle) {
     clear(&throttle->repeats);
     clear(&throttle->refunds);
     clear(&throttle->buckets);
+    clear(&throttle->credited);
     secret_wipe(&throttle->key, sizeof throttle->key);
     free(throttle);
 }

@@ -12,6 +12,7 @@
 #pragma once
 
 #include "base/text.h"
+#include "base/uuid.h"
 #include "net/sock.h"
 
 #include <stdbool.h>
@@ -48,6 +49,11 @@ void throttle_login_failed(struct throttle *throttle, struct address_key from, c
                            struct str password, uint64_t version, uint64_t now_ms);
 void throttle_login_succeeded(struct throttle *throttle, struct address_key from, const char *fold,
                               uint64_t now_ms);
+// Subtracts a quarter of a failure from the address, so that the typos of a crowd do not add up to a delay. An account
+// has one such credit in 20 hours, and keeps it if the address has no failures. Call this after
+// throttle_login_succeeded, and never for an account that an attacker could have created.
+void throttle_credit(struct throttle *throttle, struct address_key from, const struct uuid *account,
+                     uint64_t now_ms);
 
 // Takes one registration from the address's allowance. 0: allowed; else the milliseconds until the next one is.
 uint64_t throttle_register(struct throttle *throttle, struct address_key from, uint64_t now_ms);

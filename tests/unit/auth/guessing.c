@@ -55,7 +55,11 @@ static void interleave(struct throttle *throttle, enum extra extra, const char *
     // The victim's sign-in is never refused here, which is the best case for the attacker.
     if (extra != VICTIM_SIGNS_IN && throttle_login_delay(throttle, FROM, login, now) > 0) return;
     if (extra == REPEAT || extra == OWN_TYPO_AND_SIGN_IN) fail_login(throttle, login, password, now);
-    if (extra != REPEAT) throttle_login_succeeded(throttle, FROM, login, now);
+    if (extra == REPEAT) return;
+    struct uuid account = {0};
+    (void)str_copy(str_of(login), (char *)&account, sizeof account);
+    throttle_login_succeeded(throttle, FROM, login, now);
+    throttle_credit(throttle, FROM, &account, now);
 }
 
 // The attacker sits out delays up to `patience_ms`. After a longer delay, it pauses until the count may have expired.

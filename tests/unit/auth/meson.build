@@ -8,5 +8,9 @@ endforeach
 test('auth guessing',
   executable('auth_guessing', 'guessing.c', objects: auth_lib.extract_objects('throttle.c'), dependencies: [base, cmocka]),
   suite: 'long', timeout: 120)
+test('auth shared_address',
+  executable('auth_shared_address', 'shared_address.c', objects: auth_lib.extract_objects('throttle.c'),
+    dependencies: [base, cmocka]),
+  suite: 'unit', timeout: 120)
 test('auth signed_in', executable('auth_signed_in', 'signed_in.c', dependencies: [auth, cmocka]), suite: 'unit', timeout: 120)
 test('auth second_factors', executable('auth_second_factors', 'second_factors.c', dependencies: [auth, cmocka]), suite: 'unit')
