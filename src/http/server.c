@@ -56,7 +56,7 @@ static struct conn *admit(struct http_server *server, int fd, const struct addre
     struct conn *conn = (struct conn *)connection_admit(server->on.visitors, &worker->connections,
                                                         sizeof *conn, fd, from, &why);
     if (conn != NULL)
-        conn_init(conn, worker);
+        conn_init(conn, worker, server->on.visitors);
     else
         turn_away(server, fd, from, why);
     return conn;

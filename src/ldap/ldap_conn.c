@@ -59,7 +59,7 @@ void ldap_conn_disconnect(struct ldap_conn *conn, enum ldap_code code, const cha
 
 void ldap_conn_close(struct ldap_conn *conn) {
     if (!conn->closed) {
-        evictable_fini(conn->worker->server->on.visitors, &conn->place);
+        evictable_fini(&conn->place);
         connection_detach(&conn->transport);
     }
     conn->closed = true;
@@ -277,7 +277,7 @@ static int arm(struct ldap_conn *conn) {
 
 static void update_place(struct ldap_conn *conn) {
     bool keeps = conn->bind != NULL || (bind_is_present(conn) && !conn->revoked);
-    if (keeps != conn->keeps_place) evictable_set(conn->worker->server->on.visitors, &conn->place, !keeps);
+    if (keeps != conn->keeps_place) (void)evictable_set(&conn->place, !keeps);
     conn->keeps_place = keeps;
 }
 

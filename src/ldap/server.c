@@ -107,7 +107,8 @@ static void on_accepted(void *context, int fd, const struct address *from) {
     }
     server->connections++;
     conn->worker = worker;
-    evictable_init(server->on.visitors, &conn->place, from, fd);
+    evictable_init(server->on.visitors, &conn->place, from, fd, EVICT_ABRUPTLY);
+    (void)evictable_set(&conn->place, true);
     conn->transport.mail.deliver = on_arrived;
     mailbox_post(worker->mailbox, &conn->transport.mail);
 }

@@ -60,41 +60,54 @@ static void set_listed(struct conn_limits *visitors, struct evictable *connectio
 }
 
 void evictable_init(struct conn_limits *visitors, struct evictable *connection, const struct address *from,
-                    int fd) {
+                    int fd, enum eviction eviction) {
     struct address_key key;
-    *connection = (struct evictable){.visitor = visitor_of(visitors, from, &key), .fd = fd};
+    *connection = (struct evictable){
+        .limits = visitors, .visitor = visitor_of(visitors, from, &key), .fd = fd, .eviction = eviction};
     assert(connection->visitor != NULL);
-    evictable_set(visitors, connection, true);
 }
 
-void evictable_set(struct conn_limits *visitors, struct evictable *connection, bool evictable) {
+bool evictable_set(struct evictable *connection, bool evictable) {
+    struct conn_limits *visitors = connection->limits;
     pthread_mutex_lock(&visitors->lock);
-    set_listed(visitors, connection, evictable && !connection->evicted);
+    bool present = !connection->evicted;
+    set_listed(visitors, connection, evictable && present);
     pthread_mutex_unlock(&visitors->lock);
+    return present;
 }
 
-void evictable_fini(struct conn_limits *visitors, struct evictable *connection) {
+void evictable_fini(struct evictable *connection) {
+    struct conn_limits *visitors = connection->limits;
     pthread_mutex_lock(&visitors->lock);
     set_listed(visitors, connection, false);
     if (connection->evicted) visitors->evicting--;
     pthread_mutex_unlock(&visitors->lock);
 }
 
+static bool has_request_waiting(const struct evictable *connection) {
+    char byte;
+    return connection->eviction == EVICT_IF_SILENT &&
+           recv(connection->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
 // Evicts the oldest evictable connection of one address, or of any if `visitor` is NULL. Returns false if it cannot.
 static bool evict(struct conn_limits *visitors, struct visitor *visitor) {
     pthread_mutex_lock(&visitors->lock);
-    struct evictable *oldest = visitor != NULL ? visitor->evictable : visitors->evictable;
+    struct evictable **list = visitor != NULL ? &visitor->evictable : &visitors->evictable;
+    while (*list != NULL && has_request_waiting(*list)) set_listed(visitors, *list, false);
+    struct evictable *oldest = *list;
     bool found = oldest != NULL && visitors->evicting < EVICTING_MAX;
     if (found) {
         set_listed(visitors, oldest, false);
         oldest->evicted = true;
         visitors->evicting++;
-        (void)shutdown(oldest->fd, SHUT_RDWR); // The lock keeps its owner from closing the descriptor.
+        // The lock keeps its owner from closing the descriptor.
+        (void)shutdown(oldest->fd, oldest->eviction == EVICT_IF_SILENT ? SHUT_RD : SHUT_RDWR);
     }
     pthread_mutex_unlock(&visitors->lock);
     // Log only one eviction in a thousand, so that a connection flood does not fill the log.
     if (found && visitors->evictions++ % 1000 == 0)
-        log_warn(L_MSG("unauthenticated connection closed to admit a new one"),
+        log_warn(L_MSG("idle or unauthenticated connection closed to admit a new one"),
                  L_STR("limit", visitor != NULL ? "connections_per_address" : "max_connections"));
     return found;
 }

@@ -22,23 +22,33 @@ const char *conn_limits_enter(struct conn_limits *visitors, const struct address
 void conn_limits_leave(struct conn_limits *visitors, const struct address *from);
 void conn_limits_close(struct conn_limits *visitors); // accepts NULL
 
-// A connection that may have to give up its place at a limit. Eviction shuts its socket down, and its owner then
-// closes it as if the peer had left. The fields are private.
+enum eviction {
+    EVICT_ABRUPTLY, // The socket is shut down in both directions.
+    // A connection with unread input is protected instead. Otherwise only the input is shut down, so that the owner
+    // can end TLS properly. The owner must protect the connection before each read.
+    EVICT_IF_SILENT,
+};
+
+// A connection that may have to give up its place at a limit. Eviction makes its socket readable, and its owner then
+// closes it. The fields are private.
 struct evictable {
+    struct conn_limits *limits;
     struct visitor *visitor;
     int fd;
+    enum eviction eviction;
     bool listed, evicted;
     struct evictable *prev, *next;                 // among all
     struct evictable *visitor_prev, *visitor_next; // among those of its address
 };
 
-// Makes a connection evictable that conn_limits_enter has just admitted.
+// Prepares a connection that conn_limits_enter has just admitted. It starts out protected.
 void evictable_init(struct conn_limits *visitors, struct evictable *connection, const struct address *from,
-                    int fd);
-// Protects the connection, or makes it the newest evictable one. Any thread may call this.
-void evictable_set(struct conn_limits *visitors, struct evictable *connection, bool evictable);
+                    int fd, enum eviction eviction);
+// Protects the connection, or makes it the newest evictable one. Returns false if it has already been evicted. Any
+// thread may call this.
+bool evictable_set(struct evictable *connection, bool evictable);
 // Call this once, on any thread, before the socket is closed.
-void evictable_fini(struct conn_limits *visitors, struct evictable *connection);
+void evictable_fini(struct evictable *connection);
 
 // These counters may be read from any thread.
 unsigned conn_limits_now(const struct conn_limits *visitors);

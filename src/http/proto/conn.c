@@ -11,7 +11,8 @@ static void conn_ready(void *context, unsigned events);
 
 // --- life -----------------------------------------------------------------------------------------------
 
-void conn_init(struct conn *conn, struct http_worker *worker) {
+void conn_init(struct conn *conn, struct http_worker *worker, struct conn_limits *limits) {
+    evictable_init(limits, &conn->place, &conn->transport.peer, conn->transport.fd, EVICT_IF_SILENT);
     conn->from = conn->transport.peer;
     conn->worker = worker;
     conn->ops = worker->ops;
@@ -52,6 +53,7 @@ void conn_close(struct conn *conn) {
     body_charge_release(&conn->charge);
     buf_free(&conn->refusal);
     http_fini(&conn->http);
+    evictable_fini(&conn->place);
     connection_detach(&conn->transport);
     conn->ops->gone(conn);
 }
@@ -67,6 +69,19 @@ void conn_finish(struct conn *conn) {
     connection_finish(&conn->transport);
     conn->ops->unfollow(conn);
     http_fini(&conn->http);
+}
+
+// Cluster nodes and reverse proxies keep their connections, so that a flood of clients cannot displace them.
+static bool may_be_evicted(const struct conn *conn) {
+    return conn->responded && conn->transport.wait == CONNECTION_WAIT_IDLE && conn->mutual == NULL &&
+           !networks_hold(&conn->worker->settings.forwarded_from, &conn->transport.peer);
+}
+
+// Returns false if it finds that the connection has been evicted.
+static bool set_evictable(struct conn *conn, bool evictable) {
+    if (evictable == conn->evictable) return true;
+    conn->evictable = evictable;
+    return evictable_set(&conn->place, evictable);
 }
 
 // --- answering ------------------------------------------------------------------------------------------
@@ -89,6 +104,7 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     if (http_write(waits ? &conn->refusal : conn_out(conn), request, &last, worker_date(worker)) != 0)
         conn->doomed = true;
     if (!waits) conn->transport.progressed = true;
+    conn->responded = true;
     conn->ops->answered(conn, reply->status);
     body_charge_release(&conn->charge);
     if (waits || conn->body != NULL) return;
@@ -301,6 +317,12 @@ static enum connection_event conn_receive(struct conn *conn) {
 }
 
 static void conn_read(struct conn *conn) {
+    conn->responded = false;
+    if (!set_evictable(conn, false)) { // A request that has crossed the eviction is not executed.
+        conn_finish(conn);
+        conn->doomed = true;
+        return;
+    }
     switch (conn_is_deaf(conn) ? connection_discard(&conn->transport) : conn_receive(conn)) {
     case CONNECTION_MORE: break;
     case CONNECTION_ENDED: conn_ended(conn); break;
@@ -369,7 +391,7 @@ void conn_settle(struct conn *conn) {
     while (conn->follow != NULL && conn->transport.out.len == 0 && !conn->doomed && conn->ops->pump(conn))
         conn_flush(conn);
     if (conn->transport.eof && conn_is_open(conn) && conn->http.phase == HTTP_IDLE) conn_finish(conn);
-    if (conn->doomed || conn_arm(conn) != 0) conn_close(conn);
+    if (conn->doomed || conn_arm(conn) != 0 || !set_evictable(conn, may_be_evicted(conn))) conn_close(conn);
 }
 
 // --- from the worker --------------------------------------------------------------------------------------

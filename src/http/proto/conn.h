@@ -4,12 +4,15 @@
 //
 // One request is served at a time. Until it is answered the socket is not read, and input that followed it waits
 // in `transport.held`. A client that does not read its responses is not read either.
+//
+// Between a complete response and the next request, a new client can evict the connection (serve/conn_limits.h).
 #pragma once
 
 #include "http/proto/body_budget.h"
 #include "http/proto/problem.h"
 #include "http/route.h"
 #include "http/worker.h"
+#include "serve/conn_limits.h"
 #include "serve/connection.h"
 
 // The body of a response that its owner sends piece by piece, with connection_send or straight to the socket.
@@ -47,6 +50,9 @@ struct conn {
     bool rests;       // and is not heard just now: what it said last has to wait
     bool spoken;      // something has come under TLS
     uint64_t paid_us; // what it has said is paid by then
+    struct evictable place;
+    bool responded; // Nothing has been read since the last response, not even a part of a TLS record.
+    bool evictable; // the value that evictable_set was last given
 };
 
 // Whom the connections of a worker serve.
@@ -72,7 +78,7 @@ struct conn_ops {
 };
 
 // Prepares a connection from connection_admit for its worker. Call it on the main thread.
-void conn_init(struct conn *conn, struct http_worker *worker);
+void conn_init(struct conn *conn, struct http_worker *worker, struct conn_limits *limits);
 
 void conn_arrived(struct mail *mail, void *context); // mail.deliver
 

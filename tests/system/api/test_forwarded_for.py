@@ -74,7 +74,7 @@ def test_limits_apply_to_clients_and_not_to_the_proxy(start):
     connections = [start.keep(Http(server, source=PROXY)) for _ in range(3)]
     clients = "192.0.2.1", "192.0.2.2", "192.0.2.1"
     assert [register(http, client).status for http, client in zip(connections, clients)] == [201, 201, 429]
-    assert start.keep(Http(server, source=UNTRUSTED)).get("/health/live").status == 200
+    assert start.keep(Http(server, source=UNTRUSTED)).follow().status == 200
     assert start.keep(Http(server, source=UNTRUSTED)).answer().status == 503
     assert server.count_log(WARNING) == 0
 

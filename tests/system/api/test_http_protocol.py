@@ -311,7 +311,7 @@ def test_connections_count_against_the_limits_of_the_stream(start):
     server = start(connections_per_address=3)
     clients = [server.client(), server.client()]
     with Http(server) as one:
-        assert one.get("/health/live").status == 200
+        assert one.follow().status == 200
         with Http(server) as two:
             answer = two.answer()
             assert (answer.status, answer.header("retry-after")) == (503, "1")

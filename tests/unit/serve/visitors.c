@@ -8,6 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -65,11 +67,37 @@ static void without_memory_nobody_is_counted(void **state) {
     }
 }
 
+static void a_connection_with_an_unread_request_is_not_evicted(void **state) {
+    (void)state;
+    const struct address from = at("10.0.0.1");
+    struct conn_limits *limits = conn_limits_open(&(struct visitor_limits){.per_address = 2}, NULL);
+    struct evictable places[2];
+    int sockets[2][2];
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, sockets[i]), 0);
+        assert_null(conn_limits_enter(limits, &from));
+        evictable_init(limits, &places[i], &from, sockets[i][0], EVICT_IF_SILENT);
+        assert_true(evictable_set(&places[i], true));
+    }
+    assert_int_equal(write(sockets[0][1], "G", 1), 1);
+    assert_null(conn_limits_enter(limits, &from));
+    assert_non_null(conn_limits_enter(limits, &from));
+    assert_true(evictable_set(&places[0], false));
+    assert_false(evictable_set(&places[1], false));
+    for (int i = 0; i < 2; i++) {
+        evictable_fini(&places[i]);
+        close(sockets[i][0]);
+        close(sockets[i][1]);
+    }
+    conn_limits_close(limits);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_is_one_too_many_is_told_which_limit_it_was),
         cmocka_unit_test(a_whole_network_of_ipv6_counts_as_one_address),
         cmocka_unit_test(without_memory_nobody_is_counted),
+        cmocka_unit_test(a_connection_with_an_unread_request_is_not_evicted),
     };
     return cmocka_run_group_tests_name("serve visitors", tests, NULL, NULL);
 }
