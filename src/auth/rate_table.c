@@ -14,10 +14,10 @@
 
 struct rate_entry {
     struct uuid id;
-    unsigned count;
+    unsigned count, capacity;
     UT_hash_handle hh;
     struct rate_entry *prev, *next;
-    uint64_t until_ms[]; // when each event stops counting, oldest first
+    uint64_t *until_ms; // when each event stops counting, oldest first
 };
 
 struct rate_table {
@@ -42,6 +42,7 @@ static void drop(struct rate_table *table, struct rate_entry *entry) {
     assert(table->by_id != NULL);
     HASH_DEL(table->by_id, entry);
     DL_DELETE(table->by_age, entry);
+    free(entry->until_ms);
     free(entry);
 }
 
@@ -59,8 +60,21 @@ static struct rate_entry *find(const struct rate_table *table, const struct uuid
 }
 
 static void expire(struct rate_entry *entry, uint64_t now_ms) {
-    while (entry->count > 0 && entry->until_ms[0] <= now_ms)
-        memmove(entry->until_ms, entry->until_ms + 1, --entry->count * sizeof *entry->until_ms);
+    unsigned expired = 0;
+    while (expired < entry->count && entry->until_ms[expired] <= now_ms) expired++;
+    entry->count -= expired;
+    if (expired > 0)
+        memmove(entry->until_ms, entry->until_ms + expired, entry->count * sizeof *entry->until_ms);
+}
+
+// Most IDs stay far below the limit, so their arrays start small. Returns false if out of memory.
+static bool grow(struct rate_entry *entry) {
+    unsigned capacity = entry->capacity * 2 + 1;
+    uint64_t *until_ms = realloc(entry->until_ms, capacity * sizeof *until_ms);
+    if (until_ms == NULL) return false;
+    entry->until_ms = until_ms;
+    entry->capacity = capacity;
+    return true;
 }
 
 // Also frees the entries that no longer count. Returns NULL if out of memory.
@@ -70,7 +84,7 @@ static struct rate_entry *add(struct rate_table *table, const struct uuid *id, u
         if (table->by_age->count > 0 && HASH_COUNT(table->by_id) < RATE_TABLE_IDS) break;
         drop(table, table->by_age);
     }
-    struct rate_entry *entry = calloc(1, sizeof *entry + table->limit * sizeof *entry->until_ms);
+    struct rate_entry *entry = calloc(1, sizeof *entry);
     if (entry == NULL) return NULL;
     entry->id = *id;
     HASH_ADD(hh, table->by_id, id, sizeof entry->id, entry);
@@ -87,6 +101,7 @@ static uint64_t take(struct rate_table *table, const struct uuid *id, uint64_t n
     if (entry == NULL) entry = add(table, id, now_ms);
     if (entry == NULL) return OUT_OF_MEMORY_WAIT_MS;
     expire(entry, now_ms);
+    if (entry->count == entry->capacity && !grow(entry)) return OUT_OF_MEMORY_WAIT_MS;
     if (entry->count == table->limit) return entry->until_ms[0] - now_ms;
     entry->until_ms[entry->count++] = now_ms + table->window_ms;
     DL_DELETE(table->by_age, entry);

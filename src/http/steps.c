@@ -20,6 +20,7 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "http/signin/sessions.h"
+#include "http/write_limit.h"
 
 #include <assert.h>
 #include <stddef.h>
@@ -250,13 +251,17 @@ static enum step_result step_learn_privacy(struct call *call) {
                                                                                            : STEP_DONE;
 }
 
+void steps_park(struct call *call, uint64_t clock, uint64_t timeout_ms) {
+    call->clock = clock;
+    call->due_ms = loop_now(call->worker->loop) + timeout_ms;
+    call->parked = true;
+    DL_APPEND(call->worker->parked, call);
+}
+
 bool call_reaches(struct call *call, uint64_t clock) {
     struct http_worker *worker = call->worker;
     if (proposer_clock(worker->proposer) >= clock || (call->due_ms > 0 && call->clock == clock)) return true;
-    call->clock = clock;
-    call->due_ms = loop_now(worker->loop) + CLOCK_WAIT_MS;
-    call->parked = true;
-    DL_APPEND(worker->parked, call);
+    steps_park(call, clock, CLOCK_WAIT_MS);
     return false;
 }
 
@@ -319,13 +324,12 @@ enum step_result steps_confirm_absence(struct call *call) {
 // Authenticates by session cookie. If the other nodes are unreachable, a user whose session has not been
 // replicated to this node must sign in again here.
 enum step_result step_session(struct call *call) {
-    struct credentials *credentials = &call->credentials;
     bool is;
-    if (credentials->kind != CREDENTIALS_COOKIE) return STEP_DONE;
+    if (call->credentials.kind != CREDENTIALS_COOKIE) return STEP_DONE;
     enum step_result result = sessions_find(call, SESSION_BROWSER, &is);
     if (result != STEP_DONE) return result;
     call->lapsed = !is;
-    if (!is) credentials->kind = CREDENTIALS_NONE;
+    if (!is) call->credentials.kind = CREDENTIALS_NONE;
     return STEP_DONE;
 }
 
@@ -523,11 +527,10 @@ static void keep_here(const struct call *call) {
 
 enum step_result step_propose(struct call *call) {
     struct proposal *proposal = &call->edit->proposal;
-    struct metrics *metrics = &call->worker->metrics;
     if (proposal->done != NULL && !edit_retries(call->edit)) {
         proposal->done = NULL;
-        metrics_time(metrics, METRICS_QUEUE, proposal->waited_us);
-        metrics_time(metrics, METRICS_APPLY, proposal->committed_us);
+        metrics_time(&call->worker->metrics, METRICS_QUEUE, proposal->waited_us);
+        metrics_time(&call->worker->metrics, METRICS_APPLY, proposal->committed_us);
         keep_here(call);
         return STEP_DONE;
     }
@@ -542,6 +545,7 @@ enum step_result step_propose(struct call *call) {
         proposal->answer.outcome = OUTCOME_FAILED;
         return STEP_DONE;
     }
+    if (!write_limit_permit(call)) return STEP_WAITING;
     proposal->done = on_proposed;
     propose(call->worker->proposer, proposal);
     return STEP_WAITING;
