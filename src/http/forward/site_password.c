@@ -83,14 +83,8 @@ static bool read_password(struct call *call) {
 // e-mail address stands for its login.
 static int authenticate(struct store *store, const struct credentials *credentials, const struct app *app,
                         struct account *account, struct err *err) {
-    struct login login;
-    struct email email;
     struct uuid id;
-    int found = login_parse(credentials->login, &login, NULL) == 0
-                    ? store_find(store, login.fold, account, NULL, err)
-                    : 0;
-    if (found == 0 && email_parse_stored(credentials->login, &email, NULL) == 0)
-        found = store_find_verified(store, email.fold, account, err);
+    int found = store_find_login_or_email(store, credentials->login, account, err);
     if (found < 0) return -1;
     if (found == 0) *account = (struct account){.disabled = true}; // An unknown user costs the same lookup.
     found = app_password_find(store, &account->uuid, &app->uuid, credentials->secret, &id, err);

@@ -55,16 +55,6 @@ static void on_stored(struct proposal *proposal, void *context) {
     conclude(reset, queued ? "queued" : "not_queued");
 }
 
-// A username takes precedence over another account's address, as it does at sign-in.
-static bool find_account(struct store *store, const char *text, struct account *account) {
-    struct login login;
-    struct email email;
-    return (login_parse(str_of(text), &login, NULL) == 0 &&
-            store_find(store, login.fold, account, NULL, NULL) == 1) ||
-           (email_parse_stored(str_of(text), &email, NULL) == 0 &&
-            store_find_verified(store, email.fold, account, NULL) == 1);
-}
-
 static bool find_recent_link(const struct stored_session *session, void *context) {
     bool *found = context;
     *found = session->kind == SESSION_LINK && strcmp(session->client, LINK_BY_MAIL) == 0 &&
@@ -78,7 +68,8 @@ static const char *refusal(struct reset *reset) {
     const struct account *account = &reset->account;
     bool recent = false;
     struct store *store = worker_store(reset->worker);
-    if (!find_account(store, reset->login, &reset->account)) return "unknown_user";
+    if (store_find_login_or_email(store, str_of(reset->login), &reset->account, NULL) != 1)
+        return "unknown_user";
     if (account->disabled) return "disabled";
     if (account->admin) return "admin";
     if (!account->verified) return "no_verified_address";

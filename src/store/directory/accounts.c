@@ -117,6 +117,15 @@ int store_find_verified(struct store *store, const char *fold, struct account *a
     return found == 1 ? account->verified : found;
 }
 
+int store_find_login_or_email(struct store *store, struct str text, struct account *account,
+                              struct err *err) {
+    struct login login;
+    struct email email;
+    int found = login_parse(text, &login, NULL) == 0 ? store_find(store, login.fold, account, NULL, err) : 0;
+    if (found != 0 || email_parse_stored(text, &email, NULL) != 0) return found;
+    return store_find_verified(store, email.fold, account, err);
+}
+
 int store_warm(struct store *store, uint64_t *after, unsigned limit, struct err *err) {
     assert(store->writer && sqlite3_get_autocommit(store->db));
     struct row row = row_begin(store, STATEMENT_ACCOUNTS);

@@ -40,6 +40,9 @@ int store_email(struct store *store, const char *fold, unsigned limit,
 // Finds the account that has verified this case-folded e-mail address. Returns 1 if found, 0 if there is
 // none, and -1 on error.
 int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err);
+// Like store_find_verified, for a login or a verified address as a user has typed it. A login takes precedence over
+// another account's address.
+int store_find_login_or_email(struct store *store, struct str text, struct account *account, struct err *err);
 
 // --- groups ------------------------------------------------------------------------------------------------
 // Groups contain only accounts, never other groups. Deleting an account removes it from its groups without a
