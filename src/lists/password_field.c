@@ -2,6 +2,7 @@
 #include "lists/password_field.h"
 
 #include "base/imported_hash.h"
+#include "base/scan.h"
 #include "lists/record.h"
 
 #include <string.h>
@@ -12,10 +13,6 @@
 #define DES_LENGTH        13u
 #define HEX_DIGITS        "0123456789abcdefABCDEF"
 #define LETTERS_OR_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-
-static struct str skip(struct str text, size_t len) {
-    return (struct str){text.ptr + len, text.len - len};
-}
 
 // Returns the length of the longest prefix of `text` that contains only characters from `bytes`.
 static size_t span(struct str text, const char *bytes) {
@@ -44,15 +41,16 @@ static bool is_placeholder(struct str text) {
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strlen(words[i]) == text.len && str_starts_caseless(text, words[i])) return true;
     if (text.len == 1 + DJANGO_UNUSABLE && text.ptr[0] == '!')
-        return span(skip(text, 1), LETTERS_OR_DIGITS) == DJANGO_UNUSABLE;
+        return span(str_skip(text, 1), LETTERS_OR_DIGITS) == DJANGO_UNUSABLE;
     return repeats(text, "*") || repeats(text, "\xe2\x80\xa2");
 }
 
 // Returns the length of a leading "{SCHEME}", or 0.
 static size_t scheme_length(struct str text) {
     if (!str_starts_caseless(text, "{")) return 0;
-    size_t name = span(skip(text, 1), LETTERS_OR_DIGITS "-_.");
-    return name > 0 && name <= SCHEME_MAX && str_starts_caseless(skip(text, 1 + name), "}") ? name + 2 : 0;
+    size_t name = span(str_skip(text, 1), LETTERS_OR_DIGITS "-_.");
+    return name > 0 && name <= SCHEME_MAX && str_starts_caseless(str_skip(text, 1 + name), "}") ? name + 2
+                                                                                                : 0;
 }
 
 // Returns the length of the prefix, such as "!" or "*LK*", that marks a password hash as locked, or 0.
@@ -80,8 +78,8 @@ bool password_field_has_clear_scheme(struct str text) {
 // Matches "algorithm$salt$digest", as Django and Werkzeug write it.
 static bool has_algorithm_and_digest(struct str text) {
     size_t name = span(text, LETTERS_OR_DIGITS "_:-");
-    if (name == 0 || !str_starts_caseless(skip(text, name), "$")) return false;
-    struct str rest = skip(text, name + 1);
+    if (name == 0 || !str_starts_caseless(str_skip(text, name), "$")) return false;
+    struct str rest = str_skip(text, name + 1);
     const char *last = rest.len > 0 ? memrchr(rest.ptr, '$', rest.len) : NULL;
     return last && span(rest, LETTERS_OR_DIGITS "$./+=,") == rest.len &&
            (size_t)(rest.ptr + rest.len - last) > DIGEST_TEXT_MIN;
@@ -104,19 +102,19 @@ static bool is_hex_digest(struct str text) {
 
 // MySQL writes "*" and a SHA-1 digest. That asterisk is not a lock.
 static bool is_mysql_hash(struct str text) {
-    return text.len == 41 && text.ptr[0] == '*' && is_hex_digest(skip(text, 1));
+    return text.len == 41 && text.ptr[0] == '*' && is_hex_digest(str_skip(text, 1));
 }
 
 // Matches a hexadecimal digest with an optional prefix from a database, and an optional ":salt".
 static bool has_hex_digest(struct str text) {
-    if (str_starts_caseless(text, "0x") || str_starts_caseless(text, "\\x")) text = skip(text, 2);
-    if (str_starts_caseless(text, "md5")) text = skip(text, 3);
+    if (str_starts_caseless(text, "0x") || str_starts_caseless(text, "\\x")) text = str_skip(text, 2);
+    if (str_starts_caseless(text, "md5")) text = str_skip(text, 3);
     size_t len = span(text, HEX_DIGITS);
     return is_hex_digest((struct str){text.ptr, len}) && (len == text.len || text.ptr[len] == ':');
 }
 
 static bool is_base64_digest(struct str text) {
-    size_t len = span(text, LETTERS_OR_DIGITS "+/"), padding = span(skip(text, len), "=");
+    size_t len = span(text, LETTERS_OR_DIGITS "+/"), padding = span(str_skip(text, len), "=");
     if (len + padding != text.len || text.len % 4 != 0 || padding > 2) return false;
     size_t bytes = len * 3 / 4;
     // ASP.NET Identity stores a version byte, a salt and a key.
@@ -129,13 +127,13 @@ static bool is_base64_digest(struct str text) {
 static bool is_des_hash(struct str text) {
     return text.len == DES_LENGTH && span(text, LETTERS_OR_DIGITS "./") == DES_LENGTH &&
            strchr(".26AEIMQUYcgkosw", text.ptr[DES_LENGTH - 1]) &&
-           span(skip(text, 1), "abcdefghijklmnopqrstuvwxyz0123456789") < DES_LENGTH - 1;
+           span(str_skip(text, 1), "abcdefghijklmnopqrstuvwxyz0123456789") < DES_LENGTH - 1;
 }
 
 bool password_field_may_be_digest(struct str text) {
     text = record_trim(text);
     if (text.len == 0) return false;
-    text = skip(text, lock_length(text));
+    text = str_skip(text, lock_length(text));
     return has_hex_digest(text) || is_base64_digest(text) || is_des_hash(text);
 }
 
@@ -150,19 +148,19 @@ enum password_kind password_field_classify(struct str *value, enum password_colu
     struct str text = record_trim(*value);
     if (value->len == 0) return PASSWORD_EMPTY;
     if (password_field_has_clear_scheme(text)) {
-        *value = skip(text, scheme_length(text));
+        *value = str_skip(text, scheme_length(text));
         text = record_trim(*value);
         column = PASSWORD_COLUMN_PLAIN;
     } else if (column == PASSWORD_COLUMN_HASH &&
                str_starts_caseless(text, "$plaintext$")) { // as Authelia writes it
-        *value = skip(text, strlen("$plaintext$"));
+        *value = str_skip(text, strlen("$plaintext$"));
         return value->len == 0 || is_placeholder(*value) ? PASSWORD_PLACEHOLDER : PASSWORD_CLEAR;
     }
-    if (is_lock_word(text) || (lock_length(text) > 0 && is_reference(skip(text, lock_length(text)))))
+    if (is_lock_word(text) || (lock_length(text) > 0 && is_reference(str_skip(text, lock_length(text)))))
         return PASSWORD_LOCKED;
     if (text.len == 0 || is_placeholder(text) || is_reference(text)) return PASSWORD_PLACEHOLDER;
     size_t lock = is_mysql_hash(text) ? 0 : lock_length(text);
-    struct str unlocked = skip(text, lock), payload = skip(unlocked, scheme_length(unlocked));
+    struct str unlocked = str_skip(text, lock), payload = str_skip(unlocked, scheme_length(unlocked));
     bool digest = is_hex_digest(unlocked) || is_mysql_hash(text) || (lock > 0 && is_des_hash(unlocked));
     if (column != PASSWORD_COLUMN_HASH && !is_hash(unlocked) && !(column == PASSWORD_COLUMN_MIXED && digest))
         return PASSWORD_CLEAR;

@@ -2,6 +2,7 @@
 #include "lists/record.h"
 
 #include "base/clock.h"
+#include "base/scan.h"
 #include "base/uuid.h"
 #include "lists/account_status.h"
 #include "lists/cells.h"
@@ -79,10 +80,7 @@ const char *record_thing(enum column column) {
 }
 
 struct str record_trim(struct str text) {
-    while (text.len > 0 && text.ptr[0] && strchr(" \t\r\n", text.ptr[0]))
-        text = (struct str){text.ptr + 1, text.len - 1};
-    while (text.len > 0 && text.ptr[text.len - 1] && strchr(" \t\r\n", text.ptr[text.len - 1])) text.len--;
-    return text;
+    return str_trim(text, " \t\r\n");
 }
 
 void record_add(struct texts *texts, enum column column, struct str text, bool literal) {

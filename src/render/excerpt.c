@@ -17,7 +17,7 @@
     "scala sh shell sql swift text toml ts tsx txt typescript xml yaml yml zsh"
 
 static bool ends_line(uint32_t character) {
-    return is_one_of(character, "\n\r") || character == 0x2028 || character == 0x2029;
+    return character_is_in(character, "\n\r") || character == 0x2028 || character == 0x2029;
 }
 
 // --- pairs of marks -----------------------------------------------------------------------------------------
@@ -25,12 +25,12 @@ static bool ends_line(uint32_t character) {
 
 static bool may_open(struct span text, size_t i, size_t width) {
     uint32_t first = at(text, i + width);
-    return !is_space(first) && !is_one_of(first, "*,;)]") && at(text, i - 1) != '/' &&
-           !(is_one_of(at(text, i - 1), "\"'") && is_one_of(first, "\"'"));
+    return !is_space(first) && !character_is_in(first, "*,;)]") && at(text, i - 1) != '/' &&
+           !(character_is_in(at(text, i - 1), "\"'") && character_is_in(first, "\"'"));
 }
 
 static bool may_close(struct span text, size_t i) {
-    return !is_space(at(text, i - 1)) && !is_one_of(at(text, i - 1), "\\([");
+    return !is_space(at(text, i - 1)) && !character_is_in(at(text, i - 1), "\\([");
 }
 
 static size_t next_asterisk(struct span text, size_t i) {
@@ -40,11 +40,12 @@ static size_t next_asterisk(struct span text, size_t i) {
 
 // Recognizes x**2 and (a)**n + (b)**n.
 static bool is_power(struct span text, size_t i) {
-    bool after_bracket = is_one_of(at(text, i - 1), ")]");
-    if (is_one_of(at(text, i + 2), "0123456789")) return after_bracket || is_ascii_word(at(text, i - 1));
+    bool after_bracket = character_is_in(at(text, i - 1), ")]");
+    if (character_is_in(at(text, i + 2), "0123456789"))
+        return after_bracket || is_ascii_word(at(text, i - 1));
     size_t next = next_asterisk(text, i + 2);
-    return after_bracket && is_one_of(at(text, next - 1), ")]") && has_prefix(text, next, "**", false) &&
-           is_ascii_word(at(text, next + 2));
+    return after_bracket && character_is_in(at(text, next - 1), ")]") &&
+           has_prefix(text, next, "**", false) && is_ascii_word(at(text, next + 2));
 }
 
 static bool opens_bold(struct span text, size_t i) {
@@ -69,21 +70,22 @@ static bool closes_strikethrough(struct span text, size_t first, size_t i) {
 
 static bool opens_italic(struct span text, size_t i) {
     uint32_t before = at(text, i - 1), first = at(text, i + 1);
-    return is_one_of(at(text, i), "*_") && may_open(text, i, 1) && !is_alphanumeric(before) &&
-           !is_one_of(before, "*_\\)]") && !is_one_of(first, "/:_") &&
+    return character_is_in(at(text, i), "*_") && may_open(text, i, 1) && !is_alphanumeric(before) &&
+           !character_is_in(before, "*_\\)]") && !character_is_in(first, "/:_") &&
            (first != '.' || at(text, i + 2) == '.');
 }
 
 static bool is_in_url(struct span text, size_t slash) {
-    for (size_t i = slash - 1; i >= 3 && !is_space(at(text, i)) && !is_one_of(at(text, i), "*_"); i--)
+    for (size_t i = slash - 1; i >= 3 && !is_space(at(text, i)) && !character_is_in(at(text, i), "*_"); i--)
         if (has_prefix(text, i - 3, "://", false)) return true;
     return false;
 }
 
 static bool closes_italic(struct span text, size_t first, size_t i) {
     uint32_t before = at(text, i - 1), after = at(text, i + 1);
-    if (at(text, i) != at(text, first - 1) || is_alphanumeric(after) || is_one_of(after, "*_")) return false;
-    return before == '/' ? is_in_url(text, i - 1) : !is_one_of(before, "*_") || at(text, i - 2) == '\\';
+    if (at(text, i) != at(text, first - 1) || is_alphanumeric(after) || character_is_in(after, "*_"))
+        return false;
+    return before == '/' ? is_in_url(text, i - 1) : !character_is_in(before, "*_") || at(text, i - 2) == '\\';
 }
 
 static const struct style {

@@ -33,20 +33,20 @@ static bool is_in_path(struct span text, size_t backslash) {
 
 size_t mention_skip_escape(struct span text, size_t i) {
     uint32_t next = at(text, i + 1);
-    bool escapes = at(text, i) == '\\' && (is_one_of(next, "*_~`") || is_at_sign(next));
+    bool escapes = at(text, i) == '\\' && (character_is_in(next, "*_~`") || is_at_sign(next));
     return escapes && !is_in_path(text, i) ? i + 2 : i;
 }
 
 size_t mention_skip_code(struct span text, size_t i) {
     if (at(text, i) != '`') return i;
     size_t end = i + 1;
-    while (end - i <= CODE_MAX && !is_one_of(at(text, end), "`\n")) end++;
+    while (end - i <= CODE_MAX && !character_is_in(at(text, end), "`\n")) end++;
     return at(text, end) == '`' && end > i + 1 ? end + 1 : i;
 }
 
 // A link ends at whitespace, at a control of the text's direction, and at most punctuation outside ASCII.
 bool mention_ends_link(uint32_t character) {
-    if (is_space(character) || is_one_of(character, "<>\"") || character == 0xff5e) return true;
+    if (is_space(character) || character_is_in(character, "<>\"") || character == 0xff5e) return true;
     if ((character >= 0x202a && character <= 0x202e) || (character >= 0x2066 && character <= 0x2069))
         return true;
     bool occurs_in_words = character == 0xb7 || character == 0x30fb || character == 0x2019;
@@ -55,7 +55,7 @@ bool mention_ends_link(uint32_t character) {
 
 static bool ends_host(struct span text, size_t i) {
     uint32_t character = at(text, i), before = at(text, i - 1);
-    return mention_ends_link(character) || is_one_of(character, "/?#") ||
+    return mention_ends_link(character) || character_is_in(character, "/?#") ||
            (character_script(character) >= SCRIPT_HAN && before < 0x80 && is_alphanumeric(before));
 }
 
@@ -64,11 +64,11 @@ size_t mention_skip_link(struct span text, size_t i) {
     if (has_prefix(text, i, "https://", true)) host += strlen("https://");
     if (has_prefix(text, i, "http://", true)) host += strlen("http://");
     if (has_prefix(text, i, "www.", false)) host += strlen("www.");
-    if (host == i || is_latin_or_number(at(text, i - 1)) || is_one_of(at(text, i - 1), "@.")) return i;
+    if (host == i || is_latin_or_number(at(text, i - 1)) || character_is_in(at(text, i - 1), "@.")) return i;
     size_t end = host;
     while (!ends_host(text, end)) end++;
     if (end == host) return i;
-    if (is_one_of(at(text, end), "/?#"))
+    if (character_is_in(at(text, end), "/?#"))
         while (!mention_ends_link(at(text, end))) end++;
     return end;
 }
@@ -83,7 +83,7 @@ static size_t skip_hidden(struct span text, size_t i) {
 
 static size_t word_end(struct span text, size_t from) {
     size_t end = from;
-    while (end - from < WORD_MAX && !is_space(at(text, end)) && !is_one_of(at(text, end), "*`") &&
+    while (end - from < WORD_MAX && !is_space(at(text, end)) && !character_is_in(at(text, end), "*`") &&
            !is_at_sign(at(text, end)))
         end++;
     return end;
@@ -100,7 +100,7 @@ struct span mention_word_after(struct span text, size_t sign) {
 // Returns whether the punctuation at `i` joins two words, as in ann.lee or all/core.
 static bool joins_words(struct span word, size_t i) {
     size_t next = i;
-    while (is_one_of(at(word, next), "._@+-")) next++;
+    while (character_is_in(at(word, next), "._@+-")) next++;
     if (next == i && at(word, i) == '/') next++;
     return next > i && is_alphanumeric(at(word, next));
 }
@@ -281,9 +281,9 @@ static int silence_paragraph(struct span text, void *context) {
     for (size_t i = 0, next; i < text.len; i = next) {
         if (at(text, i) == '\n') after_mark = ambiguous = false;
         next = ambiguous || silencing->everywhere ? i : skip_hidden(text, i);
-        for (size_t k = i; after_mark && k < next; k++) ambiguous |= is_one_of(at(text, k), "*_~\\");
+        for (size_t k = i; after_mark && k < next; k++) ambiguous |= character_is_in(at(text, k), "*_~\\");
         if (next > i && !ambiguous) continue;
-        after_mark |= is_one_of(at(text, i), "*_~") && !is_space(at(text, i + 1));
+        after_mark |= character_is_in(at(text, i), "*_~") && !is_space(at(text, i + 1));
         if (may_start_mention(text, i) && silence_word(silencing, text, i) != 0) return -1;
         next = i + 1;
     }
@@ -294,8 +294,8 @@ static int silence_paragraph(struct span text, void *context) {
 static bool has_controls(struct span text) {
     for (size_t i = 0; i < text.len; i++) {
         uint32_t character = at(text, i);
-        if ((character < ' ' && !is_one_of(character, "\t\r\n")) || (character >= 0x7f && character < 0xa0) ||
-            character == 0x2028 || character == 0x2029)
+        if ((character < ' ' && !character_is_in(character, "\t\r\n")) ||
+            (character >= 0x7f && character < 0xa0) || character == 0x2028 || character == 0x2029)
             return true;
     }
     return false;

@@ -1,6 +1,7 @@
 // The rules for reading a message's text that mention.c shares with excerpt.c.
 #pragma once
 
+#include "base/scan.h"
 #include "base/script.h"
 #include "render/mention.h"
 
@@ -21,10 +22,6 @@ static inline struct span span_part(struct span span, size_t from, size_t to) {
 // Returns a line feed outside the span, which includes the position before 0.
 static inline uint32_t at(struct span span, size_t i) {
     return i < span.len ? span.characters[i] : '\n';
-}
-
-static inline bool is_one_of(uint32_t character, const char *ascii) {
-    return character > 0 && character < 0x80 && strchr(ascii, (int)character) != NULL;
 }
 
 static inline bool has_prefix(struct span span, size_t i, const char *ascii, bool any_case) {

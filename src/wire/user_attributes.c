@@ -1,6 +1,7 @@
 // Lists of user attributes, and the names that applications receive. See user_attributes.h.
 #include "wire/user_attributes.h"
 
+#include "base/scan.h"
 #include "wire/value.h"
 
 #include <assert.h>
@@ -28,9 +29,7 @@ bool user_value_is_valid(struct str value) {
 }
 
 struct str user_value_trim(struct str value) {
-    while (value.len > 0 && value.ptr[value.len - 1] == ' ') value.len--;
-    while (value.len > 0 && value.ptr[0] == ' ') value = (struct str){value.ptr + 1, value.len - 1};
-    return value;
+    return str_trim(value, " ");
 }
 
 // --- lists --------------------------------------------------------------------------------------------------

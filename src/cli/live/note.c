@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/glyph.h"
+#include "base/scan.h"
 #include "lists/decode.h"
 #include "wire/value.h"
 
@@ -127,9 +128,7 @@ static bool is_one_of(char c, const char *these) {
 }
 
 static struct str trim(struct str line) {
-    while (line.len > 0 && is_one_of(line.ptr[0], " \t\r\n")) line = (struct str){line.ptr + 1, line.len - 1};
-    while (line.len > 0 && is_one_of(line.ptr[line.len - 1], " \t\r\n")) line.len--;
-    return line;
+    return str_trim(line, " \t\r\n");
 }
 
 // A quote of another language is meant for one of JSON.

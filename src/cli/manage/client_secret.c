@@ -1,23 +1,16 @@
 // Reads a client secret from a file. See client_secret.h.
 #include "cli/manage/client_secret.h"
 
+#include "base/scan.h"
 #include "cli/local/place.h"
 #include "cli/say.h"
 #include "lists/decode.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
 #define FILE_MAX 4096 // bytes, which hold the longest secret in any encoding
-
-static struct str trim(struct str text) {
-    while (text.len > 0 && isspace((unsigned char)text.ptr[0]))
-        text = (struct str){text.ptr + 1, text.len - 1};
-    while (text.len > 0 && isspace((unsigned char)text.ptr[text.len - 1])) text.len--;
-    return text;
-}
 
 // Any file mode is accepted, because the file usually belongs to the application.
 static int read_secret(const char *path, struct buf *file, struct buf *secret, struct err *err) {
@@ -31,7 +24,7 @@ static int read_secret(const char *path, struct buf *file, struct buf *secret, s
     if (place_read(source, FILE_MAX, 0, file, err) != 0) return -1;
     if (decode_whole(file, err) != 0 || !text_is_utf8(buf_str(file)))
         return err_set(err, ERR_INVALID, "%s is not plain text; save it as UTF-8", path);
-    struct str line = trim(decode_unmarked(buf_str(file)));
+    struct str line = str_trim(decode_unmarked(buf_str(file)), " \t\n\v\f\r");
     if (line.len == 0 || !text_is_one_line(line))
         return err_set(err, ERR_INVALID, "%s must have the secret on one line, and nothing else", path);
     return buf_append_str(secret, line) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");

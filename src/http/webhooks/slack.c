@@ -1,6 +1,7 @@
 // Converts Slack's messages into text. See slack.h.
 #include "http/webhooks/slack.h"
 
+#include "base/scan.h"
 #include "http/proto/http.h"
 #include "http/webhooks/slack_text.h"
 #include "oauth/form.h"
@@ -8,14 +9,8 @@
 
 #include <string.h>
 
-static struct str skip(struct str text, size_t count) {
-    return (struct str){text.ptr + count, text.len - count};
-}
-
 static struct str trim(struct str text) {
-    while (text.len > 0 && slack_is_space(text.ptr[text.len - 1])) text.len--;
-    while (text.len > 0 && slack_is_space(text.ptr[0])) text = skip(text, 1);
-    return text;
+    return str_trim(text, " \t\r\n");
 }
 
 static struct str field(const struct value *object, const char *name) {
@@ -229,7 +224,7 @@ static int convert_text(struct str text, struct buf *out, struct err *err) {
 static int convert(struct str body, enum slack_media media, struct buf *out, struct err *err) {
     struct str value;
     // Scripts often leave the JSON unencoded, as in curl -d 'payload={"text":"1+1 & 2"}'.
-    if (str_starts_with(body, "payload={") && convert_json(skip(body, strlen("payload=")), out, err) == 0)
+    if (str_starts_with(body, "payload={") && convert_json(str_skip(body, strlen("payload=")), out, err) == 0)
         return 0;
     buf_truncate(out, 0);
     bool is_object = str_starts_with(trim(body), "{");
@@ -240,7 +235,8 @@ static int convert(struct str body, enum slack_media media, struct buf *out, str
 }
 
 int slack_to_text(struct str body, enum slack_media media, struct buf *out, struct err *err) {
-    if (str_starts_with(body, "\xef\xbb\xbf")) body = skip(body, 3); // PowerShell sends a byte order mark.
+    if (str_starts_with(body, "\xef\xbb\xbf"))
+        body = str_skip(body, 3); // PowerShell sends a byte order mark.
     if (trim(body).len > 0 && convert(body, media, out, err) != 0) return -1;
     if (out->len > 0) return 0;
     return err_set(err, ERR_INVALID,

@@ -2,6 +2,7 @@
 #include "http/webhooks/slack_text.h"
 
 #include "base/glyph.h"
+#include "base/scan.h"
 #include "base/script.h"
 #include "http/webhooks/slack_emoji.h"
 #include "render/mention.h"
@@ -9,14 +10,6 @@
 #include <string.h>
 
 #define EMPHASIS_MAX 500 // The chat formats at most this many characters between two marks.
-
-static struct str skip(struct str text, size_t count) {
-    return (struct str){text.ptr + count, text.len - count};
-}
-
-static bool is_one_of(uint32_t character, const char *ascii) {
-    return character > 0 && character < 0x80 && strchr(ascii, (int)character) != NULL;
-}
 
 static bool is_word_character(uint32_t character) {
     enum character_class class = character_class(character);
@@ -27,7 +20,7 @@ static uint32_t last_character(const struct buf *out) {
     if (out->len == 0) return '\n';
     size_t start = out->len - 1;
     while (start > 0 && ((uint8_t)out->data[start] & 0xc0) == 0x80) start--;
-    return glyph_next(skip(buf_str(out), start)).character;
+    return glyph_next(str_skip(buf_str(out), start)).character;
 }
 
 void slack_put(struct slack_text *text, struct str literal) {
@@ -40,8 +33,8 @@ void slack_put(struct slack_text *text, struct str literal) {
 
 // Returns the length of the formatting mark at `position` if the line opened it before, as in *<url|label>*, or 0.
 static size_t closing_mark_length(const struct slack_text *text, size_t position) {
-    struct str rest = skip(buf_str(text->out), position);
-    size_t len = str_starts_with(rest, "~~") ? 2 : is_one_of((uint8_t)*rest.ptr, "*_`");
+    struct str rest = str_skip(buf_str(text->out), position);
+    size_t len = str_starts_with(rest, "~~") ? 2 : character_is_in((uint8_t)*rest.ptr, "*_`");
     size_t from = position - text->line > EMPHASIS_MAX ? position - EMPHASIS_MAX : text->line;
     if (len == 0 || from >= text->reference_end) return 0;
     return memmem(text->out->data + from, text->reference_end - from, rest.ptr, len) != NULL ? len : 0;
@@ -52,7 +45,7 @@ static size_t closing_mark_length(const struct slack_text *text, size_t position
 static size_t punctuation_end(const struct slack_text *text) {
     size_t end = text->reference_end;
     for (size_t len = 1; len > 0 && end < text->out->len; end += len) {
-        len = is_one_of((uint8_t)text->out->data[end], text->reference_is_link ? ".,;:!?')]" : "._+-/");
+        len = character_is_in((uint8_t)text->out->data[end], text->reference_is_link ? ".,;:!?')]" : "._+-/");
         if (len == 0 && text->reference_is_link) len = closing_mark_length(text, end);
     }
     return end;
@@ -64,7 +57,7 @@ static void separate_reference(struct slack_text *text) {
     size_t end = text->reference_end > 0 ? punctuation_end(text) : out->len;
     text->reference_end = 0;
     if (end >= out->len) return;
-    uint32_t next = glyph_next(skip(buf_str(out), end)).character;
+    uint32_t next = glyph_next(str_skip(buf_str(out), end)).character;
     if (text->reference_is_link ? mention_ends_link(next) : !is_word_character(next) && next != '@') return;
     if (buf_append_text(out, " ") != 0) {
         text->failed = true;
@@ -77,7 +70,7 @@ static void separate_reference(struct slack_text *text) {
 // Examines only the text after the last reference, which separate_reference handles.
 static bool ends_in_bare_url(const struct slack_text *text) {
     for (size_t i = text->out->len; i > text->reference_end; i--) {
-        struct str rest = skip(buf_str(text->out), i - 1);
+        struct str rest = str_skip(buf_str(text->out), i - 1);
         if (slack_is_space(*rest.ptr)) break;
         if (str_starts_with(rest, "://") || str_starts_with(rest, "www.")) return true;
     }
@@ -86,7 +79,7 @@ static bool ends_in_bare_url(const struct slack_text *text) {
 
 static void begin_reference(struct slack_text *text) {
     uint32_t before = last_character(text->out);
-    if (is_word_character(before) || is_one_of(before, "@./\\") || ends_in_bare_url(text))
+    if (is_word_character(before) || character_is_in(before, "@./\\") || ends_in_bare_url(text))
         slack_put(text, STR(" "));
 }
 
@@ -103,7 +96,7 @@ static char take_unescaped(struct str *rest) {
     char byte = *rest->ptr;
     if (byte == '&' && str_take_prefix(rest, "&lt;")) return '<';
     if (byte == '&' && str_take_prefix(rest, "&gt;")) return '>';
-    if (byte != '&' || !str_take_prefix(rest, "&amp;")) *rest = skip(*rest, 1);
+    if (byte != '&' || !str_take_prefix(rest, "&amp;")) *rest = str_skip(*rest, 1);
     return byte;
 }
 
@@ -111,12 +104,12 @@ static char take_unescaped(struct str *rest) {
 static bool take_emoji(struct slack_text *text, struct str *rest) {
     if (*rest->ptr != ':' || text->in_code) return false;
     uint32_t before = last_character(text->out);
-    if ((before < 0x80 && is_word_character(before)) || is_one_of(before, ":/=")) return false;
+    if ((before < 0x80 && is_word_character(before)) || character_is_in(before, ":/=")) return false;
     const char *name = rest->ptr + 1, *end = memchr(name, ':', rest->len - 1);
     const char *emoji = end != NULL ? slack_emoji((struct str){name, (size_t)(end - name)}) : NULL;
     if (emoji == NULL) return false;
     slack_put(text, str_of(emoji));
-    *rest = skip(*rest, (size_t)(end - rest->ptr) + 1);
+    *rest = str_skip(*rest, (size_t)(end - rest->ptr) + 1);
     return true;
 }
 
@@ -148,7 +141,7 @@ void slack_put_emoji(struct slack_text *text, struct str name) {
 static void put_url(struct slack_text *text, struct str rest) {
     while (rest.len > 0) {
         char byte = take_unescaped(&rest);
-        if (!is_one_of((uint8_t)byte, " \"<>()"))
+        if (!character_is_in((uint8_t)byte, " \"<>()"))
             slack_put(text, (struct str){&byte, 1});
         else if (buf_printf(text->out, "%%%02X", (unsigned)byte) != 0)
             text->failed = true;
@@ -191,14 +184,14 @@ void slack_put_broadcast(struct slack_text *text) {
 static bool is_url(struct str text) {
     size_t len = 0;
     while (len < text.len && (text.ptr[len] | 0x20) >= 'a' && (text.ptr[len] | 0x20) <= 'z') len++;
-    return (len > 0 && str_starts_with(skip(text, len), "://")) || str_starts_with(text, "mailto:");
+    return (len > 0 && str_starts_with(str_skip(text, len), "://")) || str_starts_with(text, "mailto:");
 }
 
 // Converts what stands between < and >. Returns false if it is ordinary text, as in List<String>.
 static bool put_reference(struct slack_text *text, struct str inside) {
     const char *bar = memchr(inside.ptr, '|', inside.len);
     struct str target = {inside.ptr, bar != NULL ? (size_t)(bar - inside.ptr) : inside.len};
-    struct str label = skip(inside, bar != NULL ? target.len + 1 : inside.len);
+    struct str label = str_skip(inside, bar != NULL ? target.len + 1 : inside.len);
     if (is_url(target) && (bar != NULL || memchr(target.ptr, ' ', target.len) == NULL)) {
         slack_put_link(text, label, target);
     } else if (text_has("!channel !everyone !here", target)) {
@@ -225,7 +218,7 @@ void slack_put_markup(struct slack_text *text, struct str markup) {
         start = put_reference(text, (struct str){markup.ptr + open + 1, at - open - 1}) ? at + 1 : open;
         open = SIZE_MAX;
     }
-    if (start < markup.len) put_words(text, skip(markup, start));
+    if (start < markup.len) put_words(text, str_skip(markup, start));
 }
 
 // --- lines -------------------------------------------------------------------------------------------------
