@@ -35,22 +35,38 @@ export function shield(login, fullName) {
 // The pictures that failed within the last minute. Without this list, each message would request its author's picture again.
 const failed = new Set();
 
-// Returns a user's avatar. The picture covers the initials once it has loaded, so nothing moves.
+// The pictures that the browser has loaded. They need not wait for the observer, which would show the initials for a moment.
+const loaded = new Set();
+
+// SVG images have no attribute for lazy loading.
+const onScreen = new IntersectionObserver((entries) => {
+  for (const { target, isIntersecting } of entries) if (isIntersecting) target.dispatchEvent(new Event("visible"));
+});
+
+// Returns a user's avatar. The picture loads when it comes on screen, and then covers the initials, so nothing moves.
 /** @param {{uuid: string, login: string, name?: string, avatar?: number}} user */
 export function avatarOf({ uuid, login, name, avatar }) {
   const whole = shield(login, name),
     href = `v1/identities/${uuid}/avatar?v=${avatar}`;
-  if (avatar && !failed.has(href)) {
+  const load = () => {
+    onScreen.unobserve(whole);
+    if (failed.has(href)) return;
     const picture = draw("image", { href, width: "20", height: "20", preserveAspectRatio: "xMidYMid slice" });
     // Initials would show through a transparent picture.
-    picture.onload = () => whole.querySelector("text")?.remove();
+    picture.onload = () => {
+      loaded.add(href);
+      whole.querySelector("text")?.remove();
+    };
     picture.onerror = () => {
       picture.remove();
       failed.add(href);
       setTimeout(() => failed.delete(href), 60_000);
     };
     whole.append(picture);
-  }
+  };
+  whole.addEventListener("visible", load, { once: true });
+  if (loaded.has(href)) load();
+  else if (avatar) onScreen.observe(whole);
   return whole;
 }
 

@@ -4,6 +4,8 @@
 
 // Beyond this number of messages, the marks that were used least recently are forgotten.
 const MESSAGES_MAX = 5000;
+// For this long after a click, an event may still lack the user's change. The server sends one event a second for a message.
+const EXPECTED_MS = 2000;
 
 /**
  * @typedef {object} Entry
@@ -12,6 +14,7 @@ const MESSAGES_MAX = 5000;
  * @property {StoredFile[]} files
  * @property {boolean} isLive Whether it comes from an event.
  * @property {Set<string>} own The emoji with which the user is known to have reacted.
+ * @property {{reactions: Reaction[], pinned: boolean, isRecent: boolean}} [expected] The marks to show after the user's click.
  */
 
 export class Marks {
@@ -20,9 +23,11 @@ export class Marks {
   // This number increases whenever the pinned messages of any room may have changed.
   pinVersion = 0;
   #me;
+  #changed;
 
-  /** @param {string} me The user's UUID. */
-  constructor(me) {
+  /** @param {string} me The user's UUID. @param {() => void} changed */
+  constructor(me, changed) {
+    this.#changed = changed;
     this.#me = me;
   }
 
@@ -36,7 +41,8 @@ export class Marks {
 
   /** @param {number} id */
   isPinned(id) {
-    return Boolean(this.#use(id)?.pinned);
+    const entry = this.#use(id);
+    return Boolean((entry?.expected ?? entry)?.pinned);
   }
 
   /** @param {number} id */
@@ -49,6 +55,7 @@ export class Marks {
   /** @param {number} id @returns {Reaction[]} */
   reactions(id) {
     const entry = this.#use(id);
+    if (entry?.expected) return entry.expected.reactions;
     return (entry?.reactions ?? []).map((one) => ({
       ...one,
       me: one.users.includes(this.#me) || (one.count > one.users.length && entry?.own.has(one.emoji)),
@@ -69,13 +76,31 @@ export class Marks {
   update({ id, reactions, pinned, files = [] }) {
     const before = this.#entries.get(id);
     if (pinned !== Boolean(before?.pinned)) this.pinVersion++;
-    this.#use(id, { reactions, pinned, files, own: before?.own ?? new Set(), isLive: true });
+    const expected = before?.expected?.isRecent ? before.expected : undefined;
+    this.#use(id, { reactions, pinned, files, expected, own: before?.own ?? new Set(), isLive: true });
   }
 
-  // Notes that the server has accepted a change of the user's reaction.
-  /** @param {{id: number, emoji: string, added: boolean}} change */
-  setOwn({ id, emoji, added }) {
-    this.#entries.get(id)?.own[added ? "add" : "delete"](emoji);
+  // Shows the user's change of a reaction, or of the pin if `emoji` is empty, until EXPECTED_MS have passed and an event has come.
+  /** @param {{id: number, emoji: string, added: boolean, failed: boolean}} change */
+  setOwn({ id, emoji, added, failed }) {
+    /** @type {Entry} */
+    const entry = this.#entries.get(id) ?? { reactions: [], pinned: false, files: [], own: new Set(), isLive: true };
+    let reactions = this.reactions(id);
+    if (emoji && !reactions.some((one) => one.emoji === emoji)) reactions.push({ emoji, count: 0, users: [] });
+    reactions = reactions
+      .map((one) => (one.emoji === emoji && !one.me === added ? { ...one, me: added, count: one.count + (added ? 1 : -1) } : one))
+      .filter(({ count }) => count > 0);
+    const expected = { reactions, pinned: emoji ? this.isPinned(id) : added, isRecent: true };
+    entry.own[added === failed ? "delete" : "add"](emoji);
+    entry.expected = failed ? undefined : expected;
+    entry.isLive = true;
+    this.#use(id, entry);
+    setTimeout(() => {
+      const latest = this.#entries.get(id);
+      expected.isRecent = false;
+      if (latest !== entry && latest?.expected === expected) latest.expected = undefined;
+      this.#changed();
+    }, EXPECTED_MS);
   }
 
   // Lets the history replace all marks, because events were missed.

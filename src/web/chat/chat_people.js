@@ -83,7 +83,8 @@ export class People {
   #lookedUp = new Set();
   /** @type {string[]} The lookups that got no response. */
   #failed = [];
-  #lookups = Promise.resolve();
+  // This promise resolves when the lookups so far have ended.
+  lookups = Promise.resolve();
   #waiting = 0;
   // This number increases whenever a name is added or changed.
   version = 0;
@@ -115,6 +116,11 @@ export class People {
 
   get all() {
     return [...this.#byUuid.values()];
+  }
+
+  /** @param {string} uuid */
+  known(uuid) {
+    return this.#byUuid.get(uuid);
   }
 
   /** @param {string} login */
@@ -153,7 +159,7 @@ export class People {
     this.#lookedUp.add(selector);
     this.#waiting++;
     // If the directory is private or the user was deleted, the username is shown instead.
-    this.#lookups = this.#lookups
+    this.lookups = this.lookups
       .then(() => this.#herald.request("GET", `/v1/identities${selector}`))
       .then(
         (user) => this.learn(user),

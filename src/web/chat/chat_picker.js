@@ -35,12 +35,13 @@ function moveInGrid(event, grid, field) {
 }
 
 /** @param {ChatState} state @param {Reaction[]} reactions */
-const listOfReactions = (state, reactions) =>
-  make(
-    "ul",
-    { className: "small soft names", "aria-label": "Reactions so far" },
-    ...reactions.map((one) => make("li", {}, `${one.emoji} ${whoReacted(state, one)}`)),
-  );
+function listOfReactions(state, reactions) {
+  const list = make("ul", { className: "small soft names", "aria-label": "Reactions so far" });
+  const draw = () => fill(list, ...reactions.map((one) => make("li", {}, `${one.emoji} ${whoReacted(state, one, true)}`)));
+  draw();
+  state.people.lookups.then(draw);
+  return list;
+}
 
 /** @param {ChatState} state @param {ChatMessage} message */
 export function pickReaction(state, message) {

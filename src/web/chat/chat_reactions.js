@@ -9,23 +9,29 @@ export const QUICK_EMOJI = ["👍", "✅", "👀"];
 export const mayReact = (state, { info }, { id }) =>
   id > 0 && state.features.has("rooms") && info !== null && !info.muted && !info.archived;
 
-// Adds or removes a mark. The page shows the result when the subscription reports it. Resolves to true on success.
-/** @param {ChatState} state @param {string} path @param {boolean} add */
-const setMark = ({ herald }, path, add) =>
-  herald.attempt(add ? "PUT" : "DELETE", `/v1/activities/${path}`).then(
-    () => true,
-    (why) => void toast(`Not saved: ${why.message}`),
-  );
+// Requests wait for each other, so that the second click of a double click cannot overtake the first.
+let requests = Promise.resolve();
+
+// Adds or removes a reaction, or the pin if `emoji` is empty. Every tab shows the result at once, and undoes it after a failure.
+/** @param {ChatState} state @param {ChatMessage} message @param {string} emoji @param {boolean} added */
+function setMark({ herald, connection }, { id, key }, emoji, added) {
+  const show = (/** @type {boolean} */ failed) => connection.emit({ type: "reacted", id, emoji, added, failed }),
+    path = `/v1/activities/${key}/${emoji ? `reactions/${encodeURIComponent(emoji)}` : "pin"}`;
+  show(false);
+  requests = requests
+    .then(() => herald.attempt(added ? "PUT" : "DELETE", path))
+    .catch((why) => {
+      show(true);
+      toast(`Not saved: ${why.message}`);
+    });
+}
 
 /** @param {ChatState} state @param {ChatMessage} message @param {boolean} pinned */
-export const setPinned = (state, { key }, pinned) => setMark(state, `${key}/pin`, pinned);
+export const setPinned = (state, message, pinned) => setMark(state, message, "", pinned);
 
 /** @param {ChatState} state @param {ChatMessage} message @param {string} emoji */
-export async function toggleReaction(state, { id, key }, emoji) {
-  const added = !state.marks.reactions(id).some((one) => one.emoji === emoji && one.me);
-  if (await setMark(state, `${key}/reactions/${encodeURIComponent(emoji)}`, added))
-    state.connection.emit({ type: "reacted", id, emoji, added });
-}
+export const toggleReaction = (state, message, emoji) =>
+  setMark(state, message, emoji, !state.marks.reactions(message.id).some((one) => one.emoji === emoji && one.me));
 
 /** @param {ChatState} state @param {ChatMessage} message */
 export const openPicker = (state, message) =>
@@ -34,12 +40,12 @@ export const openPicker = (state, message) =>
     (why) => toast(why.message),
   );
 
-// Returns a list such as "You, Bob Stone and 3 others".
+// Returns a list such as "You, Bob Stone and 3 others". With `lookUp`, it requests the names that the page lacks.
 /** @param {ChatState} state @param {Reaction} reaction */
-export function whoReacted({ herald, people }, { count, users, me }) {
+export function whoReacted({ herald, people }, { count, users, me }, lookUp = false) {
   const known = users
     .filter((author) => author !== herald.me?.uuid)
-    .map((author) => people.authorOf({ author, login: "?" }))
+    .flatMap((author) => (lookUp ? people.authorOf({ author, login: "?" }) : (people.known(author) ?? [])))
     .filter(({ login }) => login !== "?");
   const names = [...(me ? ["You"] : []), ...known.map(displayName)],
     rest = count - names.length;
@@ -61,7 +67,8 @@ export function drawReactions(row, message, { state, room }) {
     chips = new Map(Array.from(place.querySelectorAll("button"), (chip) => [chip.value, chip]));
   for (const reaction of reactions) {
     const { emoji, count, me } = reaction,
-      title = `${whoReacted(state, reaction)} reacted with ${emoji}`;
+      title = `${whoReacted(state, reaction)} reacted with ${emoji}`,
+      lookUp = () => whoReacted(state, reaction, true);
     const chip =
       chips.get(emoji) ?? place.appendChild(make("button", { value: emoji, tabIndex: row.matches(":focus-within") ? 0 : -1 }));
     chips.delete(emoji);
@@ -70,6 +77,8 @@ export function drawReactions(row, message, { state, room }) {
       title,
       ariaPressed: `${Boolean(me)}`,
       ariaDisabled: `${!allowed}`,
+      onpointerenter: lookUp,
+      onfocus: lookUp,
       onclick: () => (allowed ? toggleReaction(state, message, emoji) : toast(title)),
     });
   }

@@ -94,7 +94,7 @@ export class ChatState {
     this.herald = herald;
     this.#observer = observer;
     this.people = new People(herald, observer.changed);
-    this.marks = new Marks(herald.me?.uuid ?? "");
+    this.marks = new Marks(herald.me?.uuid ?? "", observer.changed);
     this.typing = new Typing(this, observer.changed);
     const { signal } = this.#closed;
     this.connection = new SharedConnection(herald, (event) => this.#receive(event));

@@ -118,7 +118,7 @@ type ChatEvent =
   | { type: "updated"; marks: MarksEvent }
   | { type: "typing"; notice: RoomFields & { author: string } }
   // The server has accepted a change of the user's reaction.
-  | { type: "reacted"; id: number; emoji: string; added: boolean }
+  | { type: "reacted"; id: number; emoji: string; added: boolean; failed: boolean }
   | { type: "features"; features: string[] }
   | { type: "member"; change: MemberEvent }
   | { type: "changed" | "missedRooms" | "disconnected" }

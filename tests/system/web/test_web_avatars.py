@@ -106,6 +106,28 @@ def test_a_photo_is_turned_upright_cropped_previewed_and_saved_as_the_avatar(tea
 
 
 @pytest.mark.long
+def test_an_avatar_is_requested_when_it_comes_on_screen_and_once_in_a_session(team, chat):
+    for login in "ann", "bob":
+        team.ask("PUT", avatar_path(team[login].uuid), png())
+    team.post("bob", "7b", "far above")
+    team.take_out("bob", "7b")
+    last = team.post("ann", "7b", *(f"line\n{number}" for number in range(40)))
+    team.request("ann", "PUT", "/v1/read?to=7b", {"id": last["id"]})
+    requests = record_requests(team)
+    chat.visit("ann", "7b").receives("far above")
+    chat.wait(LOADED, "[data-control='user ann']")
+    assert len(requests) == 1
+    chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
+    chat.wait(LOADED, ".message-avatar")
+    chat.reload()
+    chat.wait(LOADED, "#me")
+    assert len(requests) == 2
+    chat.ask("DELETE", "/cookie")
+    fetch = "fetch(document.querySelector('#me image').href.baseVal).then(({ status }) => status)"
+    assert chat.run(f"return {fetch}") == 401
+
+
+@pytest.mark.long
 def test_the_chat_requests_an_avatar_once_and_keeps_its_layout(team, chat):
     team.ask("PUT", avatar_path(team["bob"].uuid), png(40, 10))
     team.post("bob", "ann", "hello")

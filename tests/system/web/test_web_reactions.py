@@ -8,7 +8,9 @@ from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, HOLD_TIMERS, ROW, Chat, Team
+from herald_harness.http import basic
 from herald_harness.rooms import School
+from herald_harness.sse import Reader
 from herald_harness.unreliable_proxy import UnreliableProxy
 
 # The reactions below a message. A star marks the user's own.
@@ -90,6 +92,52 @@ def test_reactions_are_counted_named_and_toggled(team, chat):
     chips(chat, "Lunch?", "🍕 3*", "🎉 1*")
     team.request("bob", "PUT", f"/v1/activities/log.rooms/{message['id']}", {"object": {"type": "Note", "content": "Dinner?"}})
     chips(chat, "Dinner?", "🍕 3*", "🎉 1*")
+
+
+@pytest.mark.long
+def test_a_click_shows_at_once_and_an_earlier_event_does_not_undo_it(team, chat):
+    message = team.post("bob", "7b", "Vote")
+    react(team, "bob", message, "👍")
+    chips(visit(chat), "Vote", "👍 1")
+    chat.run(HOLD_TIMERS % 2000)
+    chat.run("""const real = fetch, held = new Promise((resolve) => (window.release = resolve));
+        window.fetch = async (address, how) => (address.includes("/log.rooms/") && await held, real(address, how));""")
+    observer = Reader(team.server, "?to=7b&events=updated", Authorization=basic(team["bob"].user)).begun()
+    chat.click(".reactions button")
+    chat.act("Vote", "Pin")
+    react(team, "mara", message, "🎉")
+    with closing(observer):
+        while observer.event()[0] != "updated":
+            pass
+    team.post("bob", "7b", "after the event")
+    chat.receives("after the event")
+    chips(chat, "Vote", "👍 2*")
+    chat.find(".pin-mark")
+    chat.run("release(); expire()")
+    chips(chat, "Vote", "👍 2*", "🎉 1")
+    team.proxy.rule = lambda request: "502" if "/reactions/" in request else "pass"
+    chat.click(".reactions button")
+    chat.reads("Not saved")
+    chips(chat, "Vote", "👍 2*", "🎉 1")
+
+
+@pytest.mark.long
+def test_the_names_of_a_reaction_are_requested_only_when_the_user_looks_at_them(team, chat):
+    team.people |= School(team.server, {}, "fan", "critic").people
+    for login in "fan", "critic":
+        team.put(login, "7b")
+    message = team.post("bob", "7b", "Vote")
+    for login, emoji in ("fan", "👍"), ("critic", "👀"):
+        react(team, login, message, emoji)
+        team.take_out(login, "7b")
+    visit(chat)
+    react(team, "bob", message, "🎉")
+    chips(chat, "Vote", "👍 1", "👀 1", "🎉 1")
+    chat.run("document.querySelector('.reactions button').focus()")
+    chat.find(".reactions [title='fan reacted with 👍']")
+    assert team.proxy.count(f"GET /v1/identities/{team['critic'].uuid}") == 0
+    chat.act("Vote", "'Add reaction'")
+    chat.reads("👀 critic")
 
 
 @pytest.mark.long
@@ -194,6 +242,7 @@ def test_the_user_s_own_reaction_among_more_than_twenty_is_known_in_every_tab(te
     chips(chat, "Popular", "👍 22*")
     chat.reload()
     chips(chat, "Popular", "👍 22*")
+    chat.run("document.querySelector('.reactions button').focus()")
     chat.wait("/^You, .* and 1 other reacted/.test(document.querySelector('.reactions button').title)")
     chat.click(".reactions button")
     chips(chat, "Popular", "👍 21")
