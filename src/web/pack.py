@@ -39,9 +39,13 @@ UNUSED_DECLARATIONS = b"class Pending|function nameOf|function keptByEdit|functi
 COMMENT = re.compile(rb"^ *(//.*|/\*\*([^*]|\*(?!/))*\*/)$", re.M)
 TRAILING_COMMENT = re.compile(rb'(?<=[;,{]) // [^"`\n]*$', re.M)  # Without a closing quote, it cannot be part of a string.
 CSS_COMMENT = re.compile(rb" */\*.*?\*/", re.S)
+# The groups are a string and a punctuation mark, which stay. Spaces beside that mark and a rule's last semicolon are optional.
+CSS_SPACES = re.compile(rb"""("[^"\n]*"|'[^'\n]*')|;? (?=[{}])|([{;:,]) +""")
 INDENTATION = re.compile(rb"^ +", re.M)
 # A line break that has no meaning, because punctuation precedes it outside a comment. A trailing comma is not part of the groups.
 CONTINUED_LINE = re.compile(r"^(?!.*//)(?:(.*),\n(?=[)}\]])|(.*[,;=>&|({[])\n)", re.M)
+# The start or end of a line whose spaces are optional, and cannot be inside a string.
+SPACED_CODE = re.compile(r"^(?:if|for) \(|(?:^|(?<=^const ))[\w.#]+ = | \{$", re.M)
 TYPE = re.compile(rb"/\*\* @type \{[^*\n]*\} \*/ ")
 FOLDERS = re.compile(rb'(?<=")\.\.?/(?:\w+/)*(?=[\w-]+\.\w+")')  # "../chat/" in "../chat/chat.js"
 REFERENCE = re.compile(rb'(?:(?<="\./)|(?<="web/)|(?<="src": "))[\w.-]+\.\w+(?=")')  # In a script, a page or the manifest.
@@ -86,7 +90,8 @@ def split_client(client: bytes) -> Files:
 def content(name: str, whole: bytes) -> bytes:
     """Returns a file's bytes without the parts that a browser does not need."""
     if name.endswith(".css"):
-        return INDENTATION.sub(b"", CSS_COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
+        rules = INDENTATION.sub(b"", CSS_COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
+        return CSS_SPACES.sub(rb"\1\2", rules)
     if not name.endswith(".js"):
         return whole
     code = TYPE.sub(b"", COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
@@ -147,6 +152,7 @@ class Joiner:
         if other := re.search(r"(?m)^(import|export) .*", code):
             sys.exit(f"pack.py: cannot join {module}; use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
         if not has_long_literal(code.encode()):
+            code = SPACED_CODE.sub(lambda found: found[0].replace(" ", ""), code)
             code = CONTINUED_LINE.sub(r"\1\2", re.sub(r"(?m)^\n", "", code))
         aliases = ", ".join(f"{name}: {self.alias(module, name)}" for name in names)
         return f"// {module}\nexport const {{ {aliases} }} = (() => {{\n{code}return {{ {', '.join(names)} }};\n}})();\n"
