@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <uthash.h>
 #include <utlist.h>
@@ -85,9 +86,9 @@ void evictable_fini(struct evictable *connection) {
 }
 
 static bool has_request_waiting(const struct evictable *connection) {
-    char byte;
-    return connection->eviction == EVICT_IF_SILENT &&
-           recv(connection->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+    int unread;
+    return connection->eviction == EVICT_IF_SILENT && ioctl(connection->fd, FIONREAD, &unread) == 0 &&
+           unread > 0;
 }
 
 // Evicts the oldest evictable connection of one address, or of any if `visitor` is NULL. Returns false if it cannot.
