@@ -85,7 +85,7 @@ paths:
         - name: begins
           in: query
           schema: {type: string}
-          description: "Search by prefix of the login or of words in the full name, ignoring case, accents and width. For admins, three or more characters also match any part of an e-mail address."
+          description: "Search by prefix of the login or of words in the full name, ignoring case, accents and width. For admins who list accounts, three or more characters also match any part of an e-mail address."
         - name: email
           in: query
           schema: {type: string}
@@ -1134,6 +1134,18 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Add the field `disabled` to each disabled member."
+        - name: begins
+          in: query
+          schema: {type: string}
+          description: "Search by prefix of the login or of words in the full name, ignoring case, accents and width. For admins who list accounts, three or more characters also match any part of an e-mail address."
+        - name: users
+          in: query
+          schema: {type: string}
+          description: "Return only these members, in one page: up to 100 logins or UUIDs, separated by spaces."
+        - name: details
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the fields `online`, `position` and `disabled`. Only members of the room can request them."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -1399,7 +1411,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1571,7 +1583,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -4180,6 +4192,18 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Add the field `disabled` to each disabled member."
+        - name: begins
+          in: query
+          schema: {type: string}
+          description: "Search by prefix of the login or of words in the full name, ignoring case, accents and width. For admins who list accounts, three or more characters also match any part of an e-mail address."
+        - name: users
+          in: query
+          schema: {type: string}
+          description: "Return only these members, in one page: up to 100 logins or UUIDs, separated by spaces."
+        - name: details
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the fields `online`, `position` and `disabled`. Only members of the room can request them."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4787,7 +4811,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists.
       security: []
       responses:
         "200":
@@ -6564,6 +6588,8 @@ components:
               login: {$ref: '#/components/schemas/Login'}
               name: {type: string}
               avatar: {$ref: '#/components/schemas/ImageVersion'}
+              online: {type: boolean}
+              position: {type: integer, format: int64, description: It ascends in the order of joining.}
               muted: {const: true}
               moderator: {const: true}
               disabled: {const: true, description: Only with `status=true`.}
@@ -6739,6 +6765,7 @@ components:
         changed: {const: rooms, description: Reload the user's rooms and their member lists.}
         presence: {$ref: '#/components/schemas/PresenceEvent'}
         members: {$ref: '#/components/schemas/MembersEvent'}
+        details: {$ref: '#/components/schemas/DetailsEvent'}
         updated: {$ref: '#/components/schemas/UpdatedEvent'}
         typing: {$ref: '#/components/schemas/TypingEvent'}
         heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
@@ -7260,7 +7287,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -7283,6 +7310,21 @@ components:
         peer: {$ref: '#/components/schemas/Uuid'}
         user: {$ref: '#/components/schemas/Uuid'}
         joined: {type: boolean}
+    DetailsEvent:
+      description: One detail of a room has changed. Sent only with `events=details`.
+      type: object
+      properties:
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        topic: {type: string}
+        members: {type: integer, format: int32, description: The number of members.}
+        user: {$ref: '#/components/schemas/Uuid'}
+        member: {type: [object, 'null'], description: The entry of the member list with `details=true`.}
+        deleted: {const: true, description: The account was deleted and has left all rooms.}
+        online: {type: boolean, description: Only rooms of up to 200 members report it.}
+        missed: {enum: [presence, all], description: Such events were left out.}
     Reaction:
       type: object
       required: [emoji, count, users]

@@ -12,8 +12,7 @@ const struct openapi_parameter core_parameters[] = {
      "The second part of the message ID (`name`), a sequence number."},
     {"begins", "query", "{type: string}",
      "Search by prefix of the login or of words in the full name, ignoring case, accents and width. For "
-     "admins, "
-     "three or more characters also match any part of an e-mail address."},
+     "admins who list accounts, three or more characters also match any part of an e-mail address."},
     {"email", "query", "{type: string}",
      "Return the users with this e-mail address, verified or not. Admins only."},
     {"groups", "query", "{type: boolean, default: false}", "Include the groups of each user. Admins only."},
@@ -50,6 +49,10 @@ const struct openapi_parameter core_parameters[] = {
      "Also return the options `self_service`, `password_min` and `web`."},
     {"status", "query", "{type: boolean, default: false}",
      "Add the field `disabled` to each disabled member."},
+    {"details", "query", "{type: boolean, default: false}",
+     "Add the fields `online`, `position` and `disabled`. Only members of the room can request them."},
+    {"users", "query", "{type: string}",
+     "Return only these members, in one page: up to 100 logins or UUIDs, separated by spaces."},
     {"has_password", "query", "{type: boolean, default: false}",
      "Include whether the user has a password. Admins only."},
     {"preview", "query", "{type: boolean, default: false}",

@@ -149,8 +149,8 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .limited = true, .query = "limit after flagged online status", .operation = "listMembers",
-     .tag = "groups", .summary = "List group members",
+     .limited = true, .query = "limit after flagged online status begins users details",
+     .operation = "listMembers", .tag = "groups", .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
      .gives = "200 MemberPage,403,404"},

@@ -307,6 +307,9 @@ const char *const core_schemas[] = {
     "              login: {$ref: '#/components/schemas/Login'}",
     "              name: {type: string}",
     "              avatar: {$ref: '#/components/schemas/ImageVersion'}",
+    "              online: {type: boolean}",
+    "              position: {type: integer, format: int64, description: It ascends in the order of "
+    "joining.}",
     "              muted: {const: true}",
     "              moderator: {const: true}",
     "              disabled: {const: true, description: Only with `status=true`.}",
@@ -507,6 +510,7 @@ const char *const core_schemas[] = {
     "        changed: {const: rooms, description: Reload the user's rooms and their member lists.}",
     "        presence: {$ref: '#/components/schemas/PresenceEvent'}",
     "        members: {$ref: '#/components/schemas/MembersEvent'}",
+    "        details: {$ref: '#/components/schemas/DetailsEvent'}",
     "        updated: {$ref: '#/components/schemas/UpdatedEvent'}",
     "        typing: {$ref: '#/components/schemas/TypingEvent'}",
     "        heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}",

@@ -128,6 +128,8 @@ int search_fill(struct store *store,
 
 // --- groups.c, sessions.c: what an account takes along -------------------------------------------------------
 int groups_leave(struct store *store, uint64_t account, struct err *err);
+// Reads the columns of STATEMENT_MEMBER, which start at `column`.
+struct membership membership_at(struct row *row, int column);
 // Lists the rows of a query that has the columns of STATEMENT_MEMBERS, and ends it.
 int give_members(struct row row, member_callback *each, void *context, struct err *err);
 int sessions_end(struct store *store, uint64_t account, struct err *err);

@@ -52,14 +52,22 @@ static const char *optional_event_name(const struct room_event *event) {
     static const char *const names[] = {[ROOM_EVENT_PRESENCE] = "presence",
                                         [ROOM_EVENT_MEMBERS] = "members",
                                         [ROOM_EVENT_UPDATED] = "updated",
-                                        [ROOM_EVENT_TYPING] = "typing"};
+                                        [ROOM_EVENT_TYPING] = "typing",
+                                        [ROOM_EVENT_DETAILS] = "details"};
     return names[event->kind];
 }
 
 static void put_optional_event(struct json_line *line, const struct room_event *event) {
     json_line_raw(line, "{");
+    if (event->kind == ROOM_EVENT_DETAILS && uuid_is_nil(&event->room)) {
+        if (line->status == 0) line->status = buf_append_str(line->out, event->annotations);
+        json_line_raw(line, "}");
+        return;
+    }
     put_room(line, event);
-    if (event->kind == ROOM_EVENT_UPDATED) {
+    if (event->kind == ROOM_EVENT_DETAILS) {
+        put_annotations(line, event);
+    } else if (event->kind == ROOM_EVENT_UPDATED) {
         json_line_number(line, "id", event->id);
         put_annotations(line, event);
     } else if (event->kind == ROOM_EVENT_TYPING) {
@@ -99,6 +107,7 @@ int room_write_line(struct buf *out, const struct room_event *event, struct str 
     case ROOM_EVENT_MEMBERS:
     case ROOM_EVENT_UPDATED:
     case ROOM_EVENT_TYPING:
+    case ROOM_EVENT_DETAILS:
         json_line_name(&line, optional_event_name(event));
         put_optional_event(&line, event);
         break;
@@ -134,6 +143,7 @@ int room_format_sse(struct buf *out, const struct room_event *event) {
     case ROOM_EVENT_MEMBERS:
     case ROOM_EVENT_UPDATED:
     case ROOM_EVENT_TYPING:
+    case ROOM_EVENT_DETAILS:
         json_line_raw(&line, "event: ");
         json_line_raw(&line, optional_event_name(event));
         json_line_raw(&line, "\ndata: ");

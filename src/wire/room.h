@@ -27,6 +27,7 @@ enum room_event_kind {
     ROOM_EVENT_MEMBERS,  // The user in `author` joined the room, or left it if `state` is false.
     ROOM_EVENT_UPDATED,  // The reactions or the pin of the message with `id` changed.
     ROOM_EVENT_TYPING,   // The user in `author` is typing in the room.
+    ROOM_EVENT_DETAILS,  // Its JSON fields are in `annotations`. A nil room is omitted.
 };
 
 struct room_event {

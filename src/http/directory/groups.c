@@ -11,7 +11,7 @@
 #include "http/messaging/member_list.h"
 #include "http/signin/credentials.h"
 #include "store/directory/directory.h"
-#include "store/messages/rooms.h"
+#include "store/messages/room_members.h"
 #include "wire/json_writer.h"
 
 #include <inttypes.h>

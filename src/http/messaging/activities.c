@@ -199,7 +199,8 @@ static unsigned event_named(struct str name) {
     } events[] = {{"presence", ROOM_WANTS_PRESENCE},
                   {"members", ROOM_WANTS_MEMBERS},
                   {"updated", ROOM_WANTS_UPDATED},
-                  {"typing", ROOM_WANTS_TYPING}};
+                  {"typing", ROOM_WANTS_TYPING},
+                  {"details", ROOM_WANTS_DETAILS}};
     for (size_t i = 0; i < sizeof events / sizeof *events; i++)
         if (str_equal_text(name, events[i].name)) return events[i].bit;
     return 0;
@@ -216,13 +217,22 @@ static bool take_events(struct call *call, struct room_selection *selection, boo
         struct str name = {list.ptr + start, end - start};
         unsigned event = event_named(name);
         if (event == 0) {
-            call_problem(call, PROBLEM_PARAMETER,
-                         "the events are presence, members, updated and typing; separate them with commas",
-                         "events");
+            call_problem(
+                call, PROBLEM_PARAMETER,
+                "the events are details, presence, members, updated and typing; separate them with commas",
+                "events");
             return false;
         }
         selection->events |= event;
         start = end + 1;
+    }
+    if (selection->events & ROOM_WANTS_DETAILS) {
+        if (selection->events & (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS)) {
+            call_problem(call, PROBLEM_PARAMETER, "details replaces presence and members; remove those two",
+                         "events");
+            return false;
+        }
+        selection->events |= ROOM_WANTS_MEMBER_EVENTS;
     }
     selection->admin = call_is_admins(call);
     if (!rooms)

@@ -16,7 +16,8 @@ static const struct {
                 {"webhooks", BATCH_COLLABORATION},
                 {"files", BATCH_FILES},
                 {"session_lifetimes", BATCH_LIFETIMES},
-                {"site_passwords", BATCH_SITE_PASSWORDS}};
+                {"site_passwords", BATCH_SITE_PASSWORDS},
+                {"details", BATCH_SITE_PASSWORDS}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -70,14 +71,16 @@ static const struct route routes[] = {
               "message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, "
               "blocks, reactions, pins and typing. `files` is listed while users can upload files. "
               "`session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. "
-              "`site_passwords` stands for app passwords at protected sites.",
+              "`site_passwords` stands for app passwords at protected sites. `details` stands for the event "
+              "`details`, and for the parameters `details`, `begins` and `users` of member lists.",
      .gives = "200 Features"},
 };
 
 static const struct openapi_parameter parameters[] = {
     {"events", "query", "{type: string}",
      "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the "
-     "feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`."},
+     "feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. "
+     "`details` needs the feature `details`, and replaces `presence` and `members`."},
     {0},
 };
 
@@ -89,7 +92,7 @@ static const char *const schemas[] = {
     "        features:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords]}"),
+     "session_lifetimes, site_passwords, details]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",
@@ -106,6 +109,19 @@ static const char *const schemas[] = {
     ROOM_PROPERTIES,
     "        user: {$ref: '#/components/schemas/Uuid'}",
     "        joined: {type: boolean}",
+    "    DetailsEvent:",
+    "      description: One detail of a room has changed. Sent only with `events=details`.",
+    "      type: object",
+    "      properties:",
+    ROOM_PROPERTIES,
+    "        topic: {type: string}",
+    "        members: {type: integer, format: int32, description: The number of members.}",
+    "        user: {$ref: '#/components/schemas/Uuid'}",
+    "        member: {type: [object, 'null'], description: The entry of the member list with "
+    "`details=true`.}",
+    "        deleted: {const: true, description: The account was deleted and has left all rooms.}",
+    "        online: {type: boolean, description: Only rooms of up to 200 members report it.}",
+    "        missed: {enum: [presence, all], description: Such events were left out.}",
     NULL,
 };
 

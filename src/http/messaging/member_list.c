@@ -5,55 +5,140 @@
 #include "http/call_read.h"
 #include "http/list_page.h"
 #include "http/messaging/online.h"
+#include "store/messages/room_members.h"
+
+#define NAMED_USERS_MAX 100u // in the parameter `users`
 
 struct member_page {
+    struct call *call;
     struct list_page page;
-    bool with_status;        // The list marks the disabled accounts.
-    struct stream *stream;   // If it is not NULL, the list has only the members who are online.
-    const struct uuid *room; // NULL if a subscription to any room counts
+    enum member_fields fields;
+    bool flagged, online, here, searches, names_users; // the parameters that select members
+    struct room_view room;                             // Only `begins` and `users` need it.
     unsigned count;
+    bool failed;
+    struct err err;
 };
 
-void member_write_flags(struct json_writer *json, const struct membership *membership) {
-    if (membership->muted) json_put_bool(json, "muted", true);
-    if (membership->moderator) json_put_bool(json, "moderator", true);
+// --- the request -------------------------------------------------------------------------------------------
+
+static bool check_users(struct call *call, struct str users) {
+    struct str word;
+    unsigned count = 0;
+    bool has_limit, has_after;
+    while (search_next_word(&users, &word)) count++;
+    if (!call_parameter(call, "limit", &has_limit, &word) ||
+        !call_parameter(call, "after", &has_after, &word))
+        return false;
+    if (has_limit || has_after)
+        call_problem(call, PROBLEM_PARAMETER, "users returns a single page; remove limit and after", "users");
+    else if (count == 0 || count > NAMED_USERS_MAX)
+        call_problem(call, PROBLEM_PARAMETER, "users must be 1 to 100 logins or UUIDs, separated by spaces",
+                     "users");
+    else
+        return true;
+    return false;
 }
+
+// Returns false after it has sent an error response.
+static bool read_parameters(struct member_page *members) {
+    struct call *call = members->call;
+    struct str value;
+    bool status, details;
+    if (!call_switch(call, "flagged", &members->flagged) ||
+        !online_parse(call, &members->online, &members->here) || !call_switch(call, "status", &status) ||
+        !call_switch(call, "details", &details) ||
+        !call_parameter(call, "begins", &members->searches, &value) ||
+        !call_search_parameter(call, "users", &members->names_users, &value))
+        return false;
+    members->fields = details ? MEMBER_WITH_DETAILS : status ? MEMBER_WITH_STATUS : MEMBER_PLAIN;
+    if (members->flagged + members->searches + members->names_users > 1) {
+        call_problem(call, PROBLEM_PARAMETER, "send only one of flagged, begins and users",
+                     members->searches ? "begins" : "users");
+        return false;
+    }
+    return !members->names_users || check_users(call, value);
+}
+
+// --- the entries -------------------------------------------------------------------------------------------
 
 static bool add_member(const struct account *account, const struct membership *membership, void *context) {
     struct member_page *members = context;
     struct json_writer *json = &members->page.json;
-    members->page.last = membership->joined;
-    if (members->stream != NULL && !stream_is_online(members->stream, &account->uuid, members->room))
+    struct stream *stream = members->call->worker->stream;
+    const struct uuid *room = &members->call->target;
+    members->page.last = members->searches ? account->created : membership->joined;
+    if (members->online && !stream_is_online(stream, &account->uuid, members->here ? room : NULL))
         return true;
     json_begin_object(json, NULL);
-    json_put_uuid(json, "uuid", &account->uuid);
-    json_put_text(json, "login", account->login);
-    json_put_text(json, "name", account->name);
-    if (account->avatar != 0) json_put_int(json, "avatar", (int64_t)account->avatar);
-    member_write_flags(json, membership);
-    if (members->with_status && account->disabled) json_put_bool(json, "disabled", true);
+    member_write_fields(json, account, membership, members->fields);
+    if (members->fields == MEMBER_WITH_DETAILS)
+        json_put_bool(json, "online", stream_is_online(stream, &account->uuid, room));
     json_end_object(json);
     return ++members->count < members->page.limit;
 }
 
+static bool add_if_member(const struct account *account, void *context) {
+    struct member_page *members = context;
+    struct membership membership;
+    int found =
+        store_member_of(members->call->worker->store, &members->room, account, &membership, &members->err);
+    members->failed = found < 0;
+    return found == 1 ? add_member(account, &membership, members) : found == 0;
+}
+
+static void add_named(struct member_page *members, struct str users) {
+    struct store *store = members->call->worker->store;
+    struct str word;
+    while (!members->failed && search_next_word(&users, &word)) {
+        struct room_ref user;
+        struct account account;
+        int found = store_peer_named(store, word, &user, &members->err);
+        if (found == 1) found = store_find_uuid(store, &user.uuid, &account, NULL, &members->err);
+        members->failed = found < 0;
+        if (found == 1) (void)add_if_member(&account, members);
+    }
+}
+
+// Writes the entries. `text` is the value of `begins` or `users`. Returns 1 if a page may follow, 0 if not, or -1.
+static int add_members(struct member_page *members, const struct member_source *source, struct str text) {
+    struct store *store = members->call->worker->store;
+    const struct uuid *room = &members->call->target;
+    const struct list_page *page = &members->page;
+    unsigned scan_max = members->online ? ONLINE_SCAN_MAX : page->limit;
+    if (members->searches || members->names_users) {
+        int found = store_whole_room(store, room, &members->room, &members->err);
+        if (found != 1) return found;
+    }
+    if (members->names_users) {
+        add_named(members, text);
+        return members->failed ? -1 : 0;
+    }
+    member_lister *list = members->flagged ? source->flagged : source->all;
+    int scanned = members->searches
+                      ? store_search_members(store, &members->room, text, page->last, scan_max, add_if_member,
+                                             members, &members->err)
+                      : list(store, room, page->last, scan_max, add_member, members, &members->err);
+    if (scanned < 0 || members->failed) return -1;
+    return members->count == page->limit || (unsigned)scanned == scan_max;
+}
+
 void member_list_respond(struct call *call, const struct member_source *source) {
-    struct member_page members = {0};
-    struct list_page *page = &members.page;
-    struct err err;
-    bool flagged, online, here;
-    if (!call_switch(call, "flagged", &flagged) || !online_parse(call, &online, &here) ||
-        !call_switch(call, "status", &members.with_status) || !source->permit(call) ||
-        (online && !online_prepare(call)) || !list_page_begin(call, "members", page))
+    struct member_page members = {.call = call};
+    struct str text;
+    if (!read_parameters(&members) || !source->permit(call)) return;
+    if ((members.online || members.fields == MEMBER_WITH_DETAILS) &&
+        !online_prepare(call, members.online ? "online" : "details"))
         return;
-    if (online) members.stream = call->worker->stream;
-    if (here) members.room = &call->target;
-    unsigned scan_max = online ? ONLINE_SCAN_MAX : page->limit;
-    int scanned = (flagged ? source->flagged : source->all)(call->worker->store, &call->target, page->last,
-                                                            scan_max, add_member, &members, &err);
-    if (scanned < 0) {
-        call_broken(call, &err);
+    // The text is read last, because all parameters share one buffer.
+    if (!list_page_begin(call, "members", &members.page) ||
+        !call_search_parameter(call, members.searches ? "begins" : "users", &(bool){false}, &text))
+        return;
+    int more = add_members(&members, source, text);
+    if (more < 0) {
+        call_broken(call, &members.err);
         return;
     }
-    list_page_end(page, members.count == page->limit || (unsigned)scanned == scan_max);
-    list_page_send(call, page);
+    list_page_end(&members.page, more == 1);
+    list_page_send(call, &members.page);
 }

@@ -1,8 +1,7 @@
-// The member list of a group, of General or of a user room, with its parameters `flagged`, `online` and `status`.
+// The member list of a group, of General or of a user room, with its filters and its search.
 #pragma once
 
 #include "http/call.h"
-#include "wire/json_writer.h"
 
 typedef int member_lister(struct store *store, const struct uuid *room, uint64_t after, unsigned limit,
                           member_callback *each, void *context, struct err *err);
@@ -15,6 +14,3 @@ struct member_source {
 
 // Responds with a page of members, or waits for presence and lets the route's handler run again.
 void member_list_respond(struct call *call, const struct member_source *source);
-
-// Writes the fields `muted` and `moderator` if they are true.
-void member_write_flags(struct json_writer *json, const struct membership *membership);

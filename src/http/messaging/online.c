@@ -20,7 +20,7 @@ bool online_parse(struct call *call, bool *online, bool *here) {
 }
 
 // Presence is private to a room, so an admin must also be a member.
-static bool permit_member(struct call *call) {
+static bool permit_member(struct call *call, const char *parameter) {
     struct room_view view;
     struct err err;
     int member = call->asker != ASKER_ACCOUNT
@@ -32,16 +32,16 @@ static bool permit_member(struct call *call) {
         call_problem(call, PROBLEM_FORBIDDEN,
                      "only the members of a room can see who is online; ask an admin to add you to a group, "
                      "or join a user room",
-                     "online");
+                     parameter);
     return member == 1;
 }
 
-bool online_prepare(struct call *call) {
+bool online_prepare(struct call *call, const char *parameter) {
     if (call->worker->draining) {
         call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
         return false;
     }
-    if (!permit_member(call)) return false;
+    if (!permit_member(call, parameter)) return false;
     if (call->kept != NULL) return true;
     struct presence_wait *wait = malloc(sizeof *wait);
     if (wait == NULL) {

@@ -8,5 +8,5 @@
 // Parses `online`. *here is set if only subscriptions to the room itself count. Returns false if it has responded.
 bool online_parse(struct call *call, bool *online, bool *here);
 // Checks that the client is a member of the room call->target, and brings presence up to date. Returns false if it
-// has responded, or if the request waits and its handler will run again.
-bool online_prepare(struct call *call);
+// has responded, or if the request waits and its handler will run again. A refusal names `parameter`.
+bool online_prepare(struct call *call, const char *parameter);

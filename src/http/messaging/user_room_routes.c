@@ -27,8 +27,8 @@ static const struct route routes[] = {
      .about = "Deletes a room and its messages. Only admins can. The name stays reserved.",
      .gives = "204,404"},
     {METHOD_GET, ROOM "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_members,
-     .limited = true, .query = "limit after flagged online status", .operation = "listRoomMembers",
-     .tag = "rooms", .summary = "List the members of a user room",
+     .limited = true, .query = "limit after flagged online status begins users details",
+     .operation = "listRoomMembers", .tag = "rooms", .summary = "List the members of a user room",
      .about =
          "Returns a page of members in the order in which they joined. Only members and admins can read the "
          "list, and with `directory = admin` only admins.",

@@ -42,7 +42,7 @@ int store_group_named(struct store *store, const char *fold, struct group *group
     return take_group(&row, group, err);
 }
 
-static struct membership membership_at(struct row *row, int column) {
+struct membership membership_at(struct row *row, int column) {
     uint64_t joined = row_natural(row, column), restarted = row_natural(row, column + 3);
     return (struct membership){.joined = joined,
                                .since = restarted > joined ? restarted : joined,

@@ -5,6 +5,11 @@
     "uuid, name, speakers, created_ms, modified_ms, created, version, members, live_only, past_all, "        \
     "max_age_ms "
 #define GROUP_TABLES "groups LEFT JOIN rooms ON id = created "
+// Whether an account, given by its `created`, is in the member list of the room with the number ?4.
+#define IS_LISTED(created)                                                                                   \
+    "iif(?4 = 0, EXISTS (SELECT 1 FROM accounts e WHERE e.created = " created " AND NOT e.disabled), "       \
+    "EXISTS (SELECT 1 FROM membership WHERE account = " created " AND grp = ?4) OR "                         \
+    "EXISTS (SELECT 1 FROM user_room_members WHERE account = " created " AND room = ?4 AND joined > 0)) "
 
 #define GROUP_STATEMENTS(X)                                                                                  \
     X(GROUP_OWNER, true, "SELECT created FROM groups WHERE uuid = ?1")                                       \
@@ -31,6 +36,9 @@
       "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \
       "JOIN accounts ON created = account "                                                                  \
       "WHERE grp = (SELECT created FROM groups WHERE uuid = ?1) AND joined > ?2 ORDER BY joined LIMIT ?3")   \
+    X(SEARCH_MEMBERS, true,                                                                                  \
+      "SELECT " ACCOUNT_ROW "WHERE created IN (SELECT rowid FROM found WHERE found MATCH ?1 AND rowid > ?2 " \
+      "AND " IS_LISTED("found.rowid") "ORDER BY rowid LIMIT ?3) ORDER BY created")                           \
     X(MEMBER, true,                                                                                          \
       "SELECT joined, muted, moderator, restarted FROM membership WHERE account = ?1 AND grp = ?2")          \
     X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1 AND grp > 0")                  \

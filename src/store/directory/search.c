@@ -14,6 +14,7 @@
 // The boundary depends only on the revision, so it is the same on every node of a cluster.
 #include "base/glyph.h"
 #include "store/internal.h"
+#include "store/messages/room_members.h"
 
 #include <string.h>
 
@@ -252,7 +253,11 @@ struct question {
     struct buf plain;
     struct str words[SEARCH_WORDS]; // the search terms, which point into `plain`
     unsigned count;
-    struct buf email; // Case-folded text to find in e-mail addresses, or empty.
+    struct buf email;             // Case-folded text to find in e-mail addresses, or empty.
+    const struct room_view *room; // If it is not NULL, only its members are found.
+    struct store *store;
+    struct err *err;
+    bool failed; // The lookup of a membership has failed.
     bool (*each)(const struct account *account, void *context);
     void *context;
     // Pagination cursor: the database revision that created the last account returned, or the caller's
@@ -320,7 +325,13 @@ static bool give_fitting(const struct account *account, void *context) {
         fits = one_begins(buf_str(&words), question->words[i]);
     buf_free(&words);
     fits = fits || email_fits(question, account);
-    return question->rc == 0 && (!fits || give(account, question));
+    if (fits && question->room != NULL) {
+        int found =
+            store_member_of(question->store, question->room, account, &(struct membership){0}, question->err);
+        question->failed = found < 0;
+        fits = found == 1;
+    }
+    return question->rc == 0 && !question->failed && (!fits || give(account, question));
 }
 
 // Searches the index, then scans the newer accounts that are not indexed yet, starting after the last result
@@ -330,10 +341,13 @@ static int find(struct store *store, struct question *question, struct str match
     struct store_meta meta;
     if (meta_read(store, &meta, err) != 0) return -1;
     uint64_t until = found_until(meta.clock);
-    struct row row = row_begin(store, question->email.len > 0 ? STATEMENT_SEARCH_EMAIL : STATEMENT_SEARCH);
+    struct row row = row_begin(store, question->room != NULL    ? STATEMENT_SEARCH_MEMBERS
+                                      : question->email.len > 0 ? STATEMENT_SEARCH_EMAIL
+                                                                : STATEMENT_SEARCH);
     row_put_str(&row, match);
     row_put_natural(&row, question->last);
     row_put_natural(&row, question->left);
+    if (question->room != NULL) row_put_number(&row, question->room->number);
     if (question->email.len > 0) {
         row_put_str(&row, buf_str(&question->email));
         row_put_natural(&row, until);
@@ -342,7 +356,8 @@ static int find(struct store *store, struct question *question, struct str match
     if (old < 0 || question->left == 0) return old;
     unsigned left = question->left;
     if (store_accounts(store, question->last > until ? question->last : until, UINT32_MAX, give_fitting,
-                       question, err) < 0)
+                       question, err) < 0 ||
+        question->failed)
         return -1;
     return question->rc != 0 ? err_set(err, ERR_MEMORY, "out of memory") : old + (int)(left - question->left);
 }
@@ -374,4 +389,17 @@ int store_search_with_email(struct store *store, struct str begins, uint64_t aft
                             struct err *err) {
     struct question question = {.each = each, .context = context, .last = after, .left = limit};
     return search(store, &question, begins, true, err);
+}
+
+int store_search_members(struct store *store, const struct room_view *room, struct str begins, uint64_t after,
+                         unsigned limit, bool (*each)(const struct account *account, void *context),
+                         void *context, struct err *err) {
+    struct question question = {.room = room,
+                                .store = store,
+                                .err = err,
+                                .each = each,
+                                .context = context,
+                                .last = after,
+                                .left = limit};
+    return search(store, &question, begins, false, err);
 }

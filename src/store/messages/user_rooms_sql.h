@@ -85,6 +85,9 @@
     X(ROOM_MEMBER, true,                                                                                     \
       "SELECT " ROOM_MEMBER_COLUMNS "FROM user_room_members m WHERE account = " ACCOUNT_OF_UUID              \
       "AND room = (SELECT id FROM user_rooms WHERE uuid = ?2)")                                              \
+    X(ROOM_MEMBER_JOINED, true,                                                                              \
+      "SELECT joined, muted, moderator, 0 FROM user_room_members WHERE account = ?1 AND room = ?2 AND "      \
+      "joined > 0")                                                                                          \
     X(ROOM_MEMBERS, true,                                                                                    \
       "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, joined, muted, moderator, 0 "                      \
       "FROM user_room_members CROSS JOIN accounts ON created = account "                                     \

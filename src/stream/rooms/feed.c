@@ -238,11 +238,21 @@ static int read_settings(struct room_feed *feed, struct err *err) {
     return 0;
 }
 
+// A subscriber of `details` gets a new topic in that event.
+static bool has_changes(const struct room_subscription *subscription) {
+    const struct seats *seats = &subscription->feed->seats;
+    const struct person *person = subscription->person;
+    uint64_t known = subscription->changes;
+    if (person->changed > known || seats->all_changed > known) return true;
+    return !(subscription->events & ROOM_WANTS_DETAILS) &&
+           (person->topic_changed > known || seats->topic_changed > known);
+}
+
 static int report_changes(struct room_feed *feed, struct err *err) {
     const struct seats *seats = &feed->seats;
     if (feed->changes == seats->changed) return 0;
     for (struct room_subscription *each = feed->all; each != NULL; each = each->next_all) {
-        if (each->person->changed <= each->changes && seats->all_changed <= each->changes) continue;
+        if (!has_changes(each)) continue;
         each->changes = seats->clock;
         if (wants_state(each)) subscription_notice(each, ROOM_EVENT_CHANGED);
     }

@@ -1,140 +1,196 @@
-// Turns changes of presence and membership into events. See member_events.h.
+// Turns changes of presence, membership and topics into events. See member_events.h.
 #include "stream/rooms/subscription_private.h"
 
 #include "base/log.h"
 #include "store/messages/user_rooms.h"
+#include "stream/rooms/room_details.h"
 
 #include <utlist.h>
+
+// What an event is about. The first two subjects have events of their own, and the others share the event `details`.
+enum subject { PRESENCE, MEMBERS, DETAIL_PRESENCE, DETAIL_MEMBER, DETAIL_TOPIC, SUBJECTS };
 
 // The state of one read.
 struct pass {
     struct room_feed *feed;
     struct store *store;
-    unsigned events_max; // for a watcher of presence
-    // The watchers that still take events: their number, those among them that want presence, and those of General.
-    unsigned active, active_presence;
-    struct room_subscription *general;
+    unsigned presence_max;     // events for one watcher
+    unsigned takers[SUBJECTS]; // the number of watchers that still take each subject
+    bool general_is_on;
+    uint64_t accounts; // the size of General
     bool failed;
     struct err err;
-    const struct presence_change *change; // the one whose rooms are being listed
 };
 
 // One event for one room. Its delivery is created for the first watcher.
 struct announcement {
-    struct room_event event;
-    enum room_scope scope; // of the room
-    uint64_t clock;        // the revision of a change of membership, or UINT64_MAX
+    enum subject subject;
+    struct uuid room, user;
+    bool state;     // The user is online, or has joined.
+    uint64_t clock; // the revision of the change, or UINT64_MAX for presence
+    // announce() sets the following fields.
+    struct str room_name;
+    enum room_scope scope;
     struct delivery *delivery;
 };
 
 // --- finding the watchers ----------------------------------------------------------------------------------
 
-// Access check: the member lists of General and of user rooms are as private as the directory.
-static bool sees_members(const struct room_subscription *watcher, const struct uuid *room,
-                         enum room_scope scope) {
-    return (scope == ROOMS_GROUPS || watcher->admin || !watcher->feed->settings->private_directory) &&
-           room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = *room}, scope);
+static bool wants_details(const struct room_subscription *watcher) {
+    return watcher->events & ROOM_WANTS_DETAILS;
 }
 
-static void find_watchers(struct pass *pass, bool general_is_on) {
-    const struct room_feed *feed = pass->feed;
+static unsigned class_of(enum subject subject) {
+    return subject == PRESENCE || subject == DETAIL_PRESENCE ? ROOM_WANTS_PRESENCE : ROOM_WANTS_MEMBERS;
+}
+
+static bool takes(const struct room_subscription *watcher, enum subject subject) {
+    return wants_details(watcher) == (subject >= DETAIL_PRESENCE) &&
+           (watcher->events & ~watcher->left_out & class_of(subject));
+}
+
+static bool selects(const struct room_subscription *watcher, const struct uuid *room, enum room_scope scope) {
+    return room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = *room}, scope);
+}
+
+// Access check: the member lists of General and of user rooms are as private as the directory.
+static bool sees_members(const struct room_subscription *watcher, enum room_scope scope) {
+    return scope == ROOMS_GROUPS || watcher->admin || !watcher->feed->settings->private_directory;
+}
+
+static void count_taker(struct pass *pass, const struct room_subscription *watcher) {
+    for (enum subject subject = 0; subject < SUBJECTS; subject++)
+        pass->takers[subject] += takes(watcher, subject);
+}
+
+// Makes the watcher reload what it shows. Only a watcher of `details` can miss presence and nothing else.
+static void leave_out_watcher(struct pass *pass, struct room_subscription *watcher, unsigned classes) {
+    for (enum subject subject = 0; subject < SUBJECTS; subject++)
+        pass->takers[subject] -= takes(watcher, subject);
+    watcher->left_out |=
+        wants_details(watcher) && classes == ROOM_WANTS_PRESENCE ? classes : ROOM_WANTS_MEMBER_EVENTS;
+    count_taker(pass, watcher);
+}
+
+static void leave_out(struct pass *pass, unsigned classes) {
     struct room_subscription *watcher;
-    DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) {
-        if (watcher->events_left_out) continue;
-        pass->active++;
-        pass->active_presence += (watcher->events & ROOM_WANTS_PRESENCE) != 0;
-        if (general_is_on && sees_members(watcher, &room_general, ROOMS_NOT_DIRECT))
-            LL_PREPEND2(pass->general, watcher, general_next);
+    DL_FOREACH2(pass->feed->member_events.watchers, watcher, watch_next) {
+        if (watcher->events & classes) leave_out_watcher(pass, watcher, classes);
     }
 }
 
-// Makes the watcher reload its member lists.
-static void leave_out_watcher(struct pass *pass, struct room_subscription *watcher) {
-    if (watcher->events_left_out) return;
-    watcher->events_left_out = true;
-    pass->active--;
-    pass->active_presence -= (watcher->events & ROOM_WANTS_PRESENCE) != 0;
+static int write_details(struct pass *pass, const struct announcement *announcement, struct buf *out) {
+    if (announcement->subject == DETAIL_PRESENCE)
+        return room_details_of_presence(out, &announcement->user, announcement->state, &pass->err);
+    if (announcement->subject == DETAIL_TOPIC)
+        return room_details_of_topic(out, pass->store, &announcement->room, &pass->err);
+    return room_details_of_member(out, pass->store, pass->feed->presence, &announcement->room,
+                                  &announcement->user, &pass->err);
+}
+
+// Returns false if there is nothing to send.
+static bool create_delivery(struct pass *pass, struct announcement *announcement) {
+    struct room_event event = {.kind = announcement->subject == PRESENCE  ? ROOM_EVENT_PRESENCE
+                                       : announcement->subject == MEMBERS ? ROOM_EVENT_MEMBERS
+                                                                          : ROOM_EVENT_DETAILS,
+                               .room = announcement->room,
+                               .room_name = announcement->room_name,
+                               .author = announcement->user,
+                               .state = announcement->state};
+    struct buf object = {0};
+    int found = event.kind == ROOM_EVENT_DETAILS ? write_details(pass, announcement, &object) : 1;
+    if (object.len > 0)
+        event.annotations = (struct str){object.data + 1, object.len - 2}; // without the braces
+    if (found == 1) announcement->delivery = delivery_new(&event);
+    buf_free(&object);
+    pass->failed |= found < 0;
+    return found == 1;
 }
 
 static void offer(struct pass *pass, struct announcement *announcement, struct room_subscription *watcher) {
-    const struct room_event *event = &announcement->event;
-    unsigned wanted = event->kind == ROOM_EVENT_PRESENCE ? ROOM_WANTS_PRESENCE : ROOM_WANTS_MEMBERS;
-    if (!(watcher->events & wanted) || watcher->events_left_out ||
-        announcement->clock <= watcher->watched_at ||
-        !sees_members(watcher, &event->room, announcement->scope))
+    enum subject subject = announcement->subject;
+    if (pass->failed || !takes(watcher, subject) || announcement->clock <= watcher->watched_at ||
+        !selects(watcher, &announcement->room, announcement->scope) ||
+        (subject != DETAIL_TOPIC && !sees_members(watcher, announcement->scope)))
         return;
-    unsigned max = watcher->events & ROOM_WANTS_PRESENCE ? pass->events_max : MEMBER_EVENTS_MAX;
-    if (++watcher->events_queued > max || subscription_is_full(watcher)) {
-        leave_out_watcher(pass, watcher);
-        return;
-    }
-    if (announcement->delivery == NULL) announcement->delivery = delivery_new(event);
-    subscription_offer(watcher, announcement->delivery, 0);
+    unsigned max =
+        subject == DETAIL_PRESENCE || takes(watcher, PRESENCE) ? pass->presence_max : MEMBER_EVENTS_MAX;
+    if (++watcher->events_queued > max || subscription_is_full(watcher))
+        leave_out_watcher(pass, watcher, class_of(subject));
+    else if (announcement->delivery != NULL || create_delivery(pass, announcement))
+        subscription_offer(watcher, announcement->delivery, 0);
 }
 
-// Access check: only the members of a room may see its member list.
-static void announce(struct pass *pass, struct room_event event, uint64_t clock) {
+// Access check: only the members of a room may see its member list and its topic.
+static void announce(struct pass *pass, struct announcement announcement) {
+    if (pass->takers[announcement.subject] == 0) return;
     const struct room_feed *feed = pass->feed;
-    struct announcement announcement = {.event = event,
-                                        .scope =
-                                            seats_scope(&feed->seats, &(struct room_ref){.uuid = event.room}),
-                                        .clock = clock};
-    const struct room *room = seats_room(&feed->seats, &event.room);
+    const struct room *room = seats_room(&feed->seats, &announcement.room);
     struct room_subscription *watcher;
-    if (room_is_general(&event.room)) {
-        announcement.event.room_name = STR(GENERAL_ALIAS);
-        for (struct room_subscription **link = &pass->general; (watcher = *link) != NULL;) {
-            offer(pass, &announcement, watcher);
-            if (watcher->events_left_out)
-                *link = watcher->general_next;
-            else
-                link = &watcher->general_next;
-        }
+    announcement.scope = seats_scope(&feed->seats, &(struct room_ref){.uuid = announcement.room});
+    if (room_is_general(&announcement.room) && pass->general_is_on) {
+        announcement.room_name = STR(GENERAL_ALIAS);
+        DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) offer(pass, &announcement, watcher);
     } else if (room != NULL) {
-        announcement.event.room_name = str_of(room->name);
+        announcement.room_name = str_of(room->name);
         for (const struct seat *seat = room->seats; seat != NULL; seat = seat->next) {
-            if (seat->since > clock) continue;
+            if (seat->since > announcement.clock) continue;
             DL_FOREACH2(seat->person->subscriptions, watcher, same_next) offer(pass, &announcement, watcher);
         }
     }
     delivery_unref(announcement.delivery);
 }
 
-static void leave_out(struct pass *pass, unsigned events) {
-    struct room_subscription *watcher;
-    DL_FOREACH2(pass->feed->member_events.watchers, watcher, watch_next) {
-        if (watcher->events & events) leave_out_watcher(pass, watcher);
-    }
+// A user who has closed one subscription can still be online in the room through another.
+static void announce_presence(struct pass *pass, struct announcement announcement, bool with_details) {
+    if (user_presence_is_online(pass->feed->presence, &announcement.user, &announcement.room) !=
+        announcement.state)
+        return;
+    announcement.clock = UINT64_MAX;
+    announcement.subject = PRESENCE;
+    announce(pass, announcement);
+    announcement.subject = DETAIL_PRESENCE;
+    if (with_details) announce(pass, announcement);
+}
+
+// --- all rooms of a user -----------------------------------------------------------------------------------
+
+struct room_walk {
+    struct pass *pass;
+    struct announcement announcement; // If its room is not nil, the other rooms are skipped.
+};
+
+static bool visit_room(const struct room_walk *walk, const struct uuid *room, uint64_t members) {
+    struct announcement announcement = walk->announcement;
+    if (!uuid_is_nil(&announcement.room) && !uuid_equal(&announcement.room, room)) return true;
+    announcement.room = *room;
+    if (announcement.subject == PRESENCE)
+        announce_presence(walk->pass, announcement, members <= DETAILS_PRESENCE_MEMBERS_MAX);
+    else
+        announce(walk->pass, announcement);
+    return true;
+}
+
+static bool visit_group(const struct group *group, const struct membership *membership, void *context) {
+    (void)membership;
+    return visit_room(context, &group->uuid, group->members);
+}
+
+static bool visit_user_room(const struct user_room *room, const struct room_member *member, void *context) {
+    (void)member;
+    return visit_room(context, &room->uuid, room->members);
+}
+
+static void announce_in_rooms_of_user(struct pass *pass, struct announcement announcement) {
+    struct room_walk walk = {pass, announcement};
+    const struct uuid *user = &announcement.user;
+    (void)visit_room(&walk, &room_general, pass->accounts);
+    if (store_groups_of(pass->store, user, 0, ACCOUNT_GROUPS_MOST, visit_group, &walk, &pass->err) < 0 ||
+        store_user_rooms_of(pass->store, user, visit_user_room, &walk, &pass->err) < 0)
+        pass->failed = true;
 }
 
 // --- presence ----------------------------------------------------------------------------------------------
-
-// A user who has closed one subscription can still be online in the room through another.
-static void announce_presence(struct pass *pass, const struct uuid *account, const struct uuid *room,
-                              bool online) {
-    struct room_event event = {
-        .kind = ROOM_EVENT_PRESENCE, .room = *room, .author = *account, .state = online};
-    if (user_presence_is_online(pass->feed->presence, account, room) == online)
-        announce(pass, event, UINT64_MAX);
-}
-
-static void announce_change_in(struct pass *pass, const struct uuid *room) {
-    const struct presence_change *change = pass->change;
-    if (uuid_is_nil(&change->key.room) || uuid_equal(&change->key.room, room))
-        announce_presence(pass, &change->key.account, room, change->online);
-}
-
-static bool take_group(const struct group *group, const struct membership *membership, void *context) {
-    (void)membership;
-    announce_change_in(context, &group->uuid);
-    return true;
-}
-
-static bool take_user_room(const struct user_room *room, const struct room_member *member, void *context) {
-    (void)member;
-    announce_change_in(context, &room->uuid);
-    return true;
-}
 
 static void read_presence(struct pass *pass) {
     struct room_feed *feed = pass->feed;
@@ -142,25 +198,24 @@ static void read_presence(struct pass *pass) {
     if (!user_presence_changes(feed->presence, &feed->member_events.presence_serial, &copy))
         leave_out(pass, ROOM_WANTS_PRESENCE);
     const struct presence_change *changes = (const void *)copy.data;
-    for (size_t i = 0; i < copy.len / sizeof *changes && !pass->failed && pass->active_presence > 0; i++) {
-        pass->change = &changes[i];
-        announce_change_in(pass, &room_general);
-        pass->failed =
-            store_groups_of(pass->store, &changes[i].key.account, 0, ACCOUNT_GROUPS_MOST, take_group, pass,
-                            &pass->err) < 0 ||
-            store_user_rooms_of(pass->store, &changes[i].key.account, take_user_room, pass, &pass->err) < 0;
+    for (size_t i = 0; i < copy.len / sizeof *changes; i++) {
+        if (pass->failed || pass->takers[PRESENCE] + pass->takers[DETAIL_PRESENCE] == 0) break;
+        announce_in_rooms_of_user(pass, (struct announcement){.subject = PRESENCE,
+                                                              .room = changes[i].key.room,
+                                                              .user = changes[i].key.account,
+                                                              .state = changes[i].online});
     }
     buf_free(&copy);
 }
 
-// --- membership --------------------------------------------------------------------------------------------
+// --- the event `members` -----------------------------------------------------------------------------------
 
 static void announce_member(struct pass *pass, const struct uuid *account, const struct uuid *room,
                             bool joined, uint64_t clock) {
-    struct room_event event = {
-        .kind = ROOM_EVENT_MEMBERS, .room = *room, .author = *account, .state = joined};
-    announce(pass, event, clock);
-    if (joined) announce_presence(pass, account, room, true);
+    struct announcement announcement = {
+        .subject = MEMBERS, .room = *room, .user = *account, .state = joined, .clock = clock};
+    announce(pass, announcement);
+    if (joined) announce_presence(pass, announcement, false);
 }
 
 // The same kind of change also mutes a member or appoints a moderator, which keeps the revision of joining.
@@ -189,8 +244,7 @@ static void take_account(struct pass *pass, const struct logged *logged) {
         announce_member(pass, &logged->uuid, &room_general, !account.disabled, logged->clock);
 }
 
-static bool take_change(const struct logged *logged, void *context) {
-    struct pass *pass = context;
+static void report_membership(struct pass *pass, const struct logged *logged) {
     bool of_group = change_is_of_group(logged->kind) && !room_is_general(&logged->group);
     if (logged->kind == CHANGE_MEMBER_ADD && of_group) {
         take_addition(pass, logged);
@@ -202,11 +256,45 @@ static bool take_change(const struct logged *logged, void *context) {
                (logged->kind == CHANGE_MODIFY && (logged->sets & CHANGE_SETS_DISABLED))) {
         take_account(pass, logged);
     } else if (logged->kind == CHANGE_DELETE) {
-        // The database no longer knows the account's groups.
         announce_member(pass, &logged->uuid, &room_general, false, logged->clock);
-        leave_out(pass, ROOM_WANTS_MEMBERS | ROOM_WANTS_PRESENCE);
     }
-    return !pass->failed && pass->active > 0;
+}
+
+// --- the change log ----------------------------------------------------------------------------------------
+
+static void report_details(struct pass *pass, const struct logged *logged) {
+    const unsigned listed_fields = CHANGE_SETS_LOGIN | CHANGE_SETS_NAME | CHANGE_SETS_DISABLED;
+    enum change_family family = change_family(logged->kind);
+    struct announcement announcement = {.subject =
+                                            logged->kind == CHANGE_TOPIC_PUT ? DETAIL_TOPIC : DETAIL_MEMBER,
+                                        .room = logged->group,
+                                        .user = family == FAMILY_ACCOUNT ? logged->uuid : logged->member,
+                                        .clock = logged->clock};
+    if (family == FAMILY_MEMBERSHIP || family == FAMILY_ROOM_MEMBER || logged->kind == CHANGE_TOPIC_PUT)
+        announce(pass, announcement);
+    else if (logged->kind == CHANGE_CREATE || logged->kind == CHANGE_DELETE ||
+             (logged->kind == CHANGE_MODIFY && (logged->sets & listed_fields)) ||
+             (family == FAMILY_AVATAR && !uuid_is_nil(&logged->member)))
+        announce_in_rooms_of_user(pass, announcement);
+}
+
+// The database no longer knows a deleted account's rooms. Only the `details` of General say that it has left all.
+static void report_deletion(struct pass *pass) {
+    struct room_subscription *watcher;
+    DL_FOREACH2(pass->feed->member_events.watchers, watcher, watch_next) {
+        if (!wants_details(watcher) || !pass->general_is_on || !sees_members(watcher, ROOMS_NOT_DIRECT) ||
+            !selects(watcher, &room_general, ROOMS_NOT_DIRECT))
+            leave_out_watcher(pass, watcher, ROOM_WANTS_MEMBERS);
+    }
+}
+
+static bool take_change(const struct logged *logged, void *context) {
+    struct pass *pass = context;
+    const unsigned *takers = pass->takers;
+    if (takers[PRESENCE] + takers[MEMBERS] > 0) report_membership(pass, logged);
+    if (takers[DETAIL_MEMBER] > 0) report_details(pass, logged);
+    if (logged->kind == CHANGE_DELETE) report_deletion(pass);
+    return !pass->failed && takers[PRESENCE] + takers[MEMBERS] + takers[DETAIL_MEMBER] > 0;
 }
 
 static void read_members(struct pass *pass) {
@@ -220,7 +308,7 @@ static void read_members(struct pass *pass) {
     int rc = same_generation && count <= MEMBER_CHANGES_MAX
                  ? store_changes(pass->store, events->clock, (unsigned)count, take_change, pass, &pass->err)
                  : STORE_CHANGES_GONE;
-    if (rc == STORE_CHANGES_GONE) leave_out(pass, ROOM_WANTS_MEMBERS | ROOM_WANTS_PRESENCE);
+    if (rc == STORE_CHANGES_GONE) leave_out(pass, ROOM_WANTS_MEMBER_EVENTS);
     pass->failed |= rc == -1;
     events->generation = feed->seats.generation;
     events->clock = clock;
@@ -228,16 +316,26 @@ static void read_members(struct pass *pass) {
 
 // --- the worker's loop -------------------------------------------------------------------------------------
 
-// Sends `changed` to the watchers that were left out, or postpones it.
+static void report_left_out(struct room_subscription *watcher) {
+    struct room_event event = {.kind = wants_details(watcher) ? ROOM_EVENT_DETAILS : ROOM_EVENT_CHANGED,
+                               .annotations = watcher->left_out == ROOM_WANTS_PRESENCE
+                                                  ? STR("\"missed\":\"presence\"")
+                                                  : STR("\"missed\":\"all\"")};
+    struct delivery *delivery = delivery_new(&event);
+    subscription_offer(watcher, delivery, 0);
+    delivery_unref(delivery);
+}
+
+// Notifies the watchers that were left out, or postpones that.
 static void finish_read(struct member_events *events, uint64_t now_ms) {
     struct room_subscription *watcher;
     events->changed_ms = 0;
     DL_FOREACH2(events->watchers, watcher, watch_next) {
         watcher->events_queued = 0;
-        if (!watcher->events_left_out) continue;
+        if (watcher->left_out == 0) continue;
         if (now_ms >= watcher->changed_ms) {
-            subscription_notice(watcher, ROOM_EVENT_CHANGED);
-            watcher->events_left_out = false;
+            report_left_out(watcher);
+            watcher->left_out = 0;
             watcher->changed_ms = now_ms + MEMBER_CHANGED_INTERVAL_MS;
         } else if (events->changed_ms == 0 || watcher->changed_ms < events->changed_ms) {
             events->changed_ms = watcher->changed_ms;
@@ -248,16 +346,21 @@ static void finish_read(struct member_events *events, uint64_t now_ms) {
 static void read_snapshot(struct room_feed *feed) {
     struct pass pass = {.feed = feed,
                         .store = feed->seats.store,
-                        .events_max =
+                        .presence_max =
                             MEMBER_EVENTS_MAX * atomic_load(&feed->presence->pause_ms) / PRESENCE_PAUSE_MS};
     struct room_settings settings = {0};
-    pass.failed = store_room_settings(pass.store, &settings, &pass.err) != 0;
-    find_watchers(&pass, settings.general);
+    struct store_meta meta = {0};
+    struct room_subscription *watcher;
+    pass.failed = store_room_settings(pass.store, &settings, &pass.err) != 0 ||
+                  store_meta(pass.store, &meta, &pass.err) != 0;
+    pass.general_is_on = settings.general;
+    pass.accounts = meta.accounts;
+    DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) count_taker(&pass, watcher);
     if (!pass.failed) read_members(&pass);
     if (!pass.failed) read_presence(&pass);
     if (pass.failed) {
         log_error(L_MSG("cannot read room members for subscribers"), L_STR("why", pass.err.text));
-        leave_out(&pass, ROOM_WANTS_MEMBERS | ROOM_WANTS_PRESENCE);
+        leave_out(&pass, ROOM_WANTS_MEMBER_EVENTS);
     }
     finish_read(&feed->member_events, feed->listeners->now_ms);
 }

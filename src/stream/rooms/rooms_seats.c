@@ -197,14 +197,19 @@ static void note_room_changed(struct seats *seats, const struct logged *logged) 
         note_changed(seats, seat->person, logged->clock);
 }
 
+static void note_topic(struct seats *seats, const struct logged *logged) {
+    const struct room *room = room_find(seats, &logged->group);
+    if (room_is_general(&logged->group)) seats->changed = seats->topic_changed = logged->clock;
+    for (const struct seat *seat = room != NULL ? room->seats : NULL; seat != NULL; seat = seat->next)
+        seats->changed = seat->person->topic_changed = logged->clock;
+}
+
 // A topic concerns all members of its room. A level or a block concerns only the user who chose it.
 static void note_preference(struct seats *seats, const struct logged *logged) {
     if (logged->kind != CHANGE_TOPIC_PUT)
         note_changed(seats, seats_find(seats, &logged->member), logged->clock);
-    else if (room_is_general(&logged->group))
-        seats->changed = seats->all_changed = logged->clock;
     else
-        note_room_changed(seats, logged);
+        note_topic(seats, logged);
 }
 
 // Marks the cached memberships that an event may have changed. Missing one would leak a room's messages.

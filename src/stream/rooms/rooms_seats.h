@@ -36,7 +36,8 @@ struct person {
     struct uuid account;
     struct seat *seats; // none while it is disabled
     size_t count;
-    uint64_t changed; // The user's memberships or groups last changed at this database revision.
+    uint64_t changed;       // The user's memberships or groups last changed at this database revision.
+    uint64_t topic_changed; // the same for the topics of the user's rooms other than General
     struct room_subscription *subscriptions; // Without any, seats_sweep forgets the user.
     bool stale, idle;
     struct person *stale_next, *idle_next;
@@ -50,6 +51,7 @@ struct seats {             // zeroed, but for:
     bool failing;               // and the log says so
     // The revisions of the latest change that affected any user here, and of the latest that affected all users.
     uint64_t changed, all_changed;
+    uint64_t topic_changed; // The topic of General last changed at this revision.
     struct room *rooms;
     struct person *persons, *stale, *idle;
 };

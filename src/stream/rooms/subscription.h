@@ -17,9 +17,15 @@
 struct room_feed;
 struct room_subscription;
 
-// The events that a client gets only on request. member_events.h produces the first two.
-enum { ROOM_WANTS_PRESENCE = 1, ROOM_WANTS_MEMBERS = 2, ROOM_WANTS_UPDATED = 4, ROOM_WANTS_TYPING = 8 };
-#define ROOM_WANTS_MEMBER_EVENTS (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS)
+// The events that a client gets only on request. member_events.h produces ROOM_WANTS_MEMBER_EVENTS.
+enum {
+    ROOM_WANTS_PRESENCE = 1,
+    ROOM_WANTS_MEMBERS = 2,
+    ROOM_WANTS_UPDATED = 4,
+    ROOM_WANTS_TYPING = 8,
+    ROOM_WANTS_DETAILS = 16, // It is set together with the first two, and turns their events into `details`.
+};
+#define ROOM_WANTS_MEMBER_EVENTS (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS | ROOM_WANTS_DETAILS)
 
 struct room_selection {
     enum room_scope scope;

@@ -37,11 +37,11 @@ struct room_subscription {
     // For member_events.c:
     unsigned events; // the part of filter.events in ROOM_WANTS_MEMBER_EVENTS
     bool admin;
-    bool events_left_out;   // The subscription gets no such events until it has got `changed`.
+    unsigned left_out;      // The subscription gets none of these events until it has been told so.
     unsigned events_queued; // by the current read
     uint64_t watched_at;    // the database revision at which the subscription began
     uint64_t changed_ms;    // the earliest time of the next `changed`
-    struct room_subscription *watch_prev, *watch_next, *general_next;
+    struct room_subscription *watch_prev, *watch_next;
 };
 
 // Queues a delivery that the feed has read, if the subscription needs it. `row` is the ID of the delivery's row,

@@ -90,7 +90,7 @@ void subscription_start(struct room_subscription *subscription, struct subscribe
     uint64_t since_ms;
     if (start_after_message(subscription, ask->since, history)) {
         ask->since = (struct str){0}; // The public stream has no such IDs, and starts with new messages.
-        ask->last = 0;
+        if (!(subscription->events & ROOM_WANTS_DETAILS)) ask->last = 0; // Released clients expect no replay.
         return;
     }
     if (clock_parse_since(ask->since, clock_wall_ms(), &since_ms)) {

@@ -1,0 +1,34 @@
+// Looks up and describes one member of a room. See room_members.h.
+#include "store/messages/room_members.h"
+
+#include "store/messages/messages_private.h"
+
+int store_member_of(struct store *store, const struct room_view *room, const struct account *account,
+                    struct membership *membership, struct err *err) {
+    struct row row = row_begin(store, room->user_room ? STATEMENT_ROOM_MEMBER_JOINED : STATEMENT_MEMBER);
+    row_put_natural(&row, account->created);
+    row_put_number(&row, room->number);
+    int found = row_next(&row, err);
+    *membership = found == 1 ? membership_at(&row, 0) : (struct membership){0};
+    row_end(&row);
+    if (found < 0 || room->number != ROOM_GENERAL) return found;
+    // General has every enabled account, and keeps rows only for the flags.
+    membership->joined = membership->since = account->created;
+    return !account->disabled;
+}
+
+void member_write_flags(struct json_writer *json, const struct membership *membership) {
+    if (membership->muted) json_put_bool(json, "muted", true);
+    if (membership->moderator) json_put_bool(json, "moderator", true);
+}
+
+void member_write_fields(struct json_writer *json, const struct account *account,
+                         const struct membership *membership, enum member_fields fields) {
+    json_put_uuid(json, "uuid", &account->uuid);
+    json_put_text(json, "login", account->login);
+    json_put_text(json, "name", account->name);
+    if (account->avatar != 0) json_put_int(json, "avatar", (int64_t)account->avatar);
+    member_write_flags(json, membership);
+    if (fields != MEMBER_PLAIN && account->disabled) json_put_bool(json, "disabled", true);
+    if (fields == MEMBER_WITH_DETAILS) json_put_int(json, "position", (int64_t)membership->joined);
+}

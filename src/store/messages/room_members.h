@@ -1,0 +1,26 @@
+// Single members of General, of a group or of a user room. Their lists are in directory.h and user_rooms.h. Nothing
+// here checks a permission, so `room` can come from store_whole_room.
+#pragma once
+
+#include "store/directory/directory.h"
+#include "store/messages/rooms.h"
+#include "wire/json_writer.h"
+
+// Returns 1 if the account is in the room's member list, 0 if not, and -1 on error.
+int store_member_of(struct store *store, const struct room_view *room, const struct account *account,
+                    struct membership *membership, struct err *err);
+// Works like store_search, but finds only the room's members. Each other account that matches costs an index lookup.
+int store_search_members(struct store *store, const struct room_view *room, struct str begins, uint64_t after,
+                         unsigned limit, bool (*each)(const struct account *account, void *context),
+                         void *context, struct err *err);
+
+enum member_fields {
+    MEMBER_PLAIN,
+    MEMBER_WITH_STATUS,  // adds `disabled`
+    MEMBER_WITH_DETAILS, // also adds `position`, and the caller adds `online`
+};
+// Writes the fields of an entry of a member list into an open object.
+void member_write_fields(struct json_writer *json, const struct account *account,
+                         const struct membership *membership, enum member_fields fields);
+// Writes the fields `muted` and `moderator` if they are true.
+void member_write_flags(struct json_writer *json, const struct membership *membership);
