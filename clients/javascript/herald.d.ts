@@ -522,6 +522,48 @@ export type UploadOptions = {
     id?: string | undefined;
 };
 /**
+ * It has only the fields that belong to one change.
+ */
+export type DetailsEvent = {
+    /**
+     * The room's name.
+     */
+    to?: string | undefined;
+    /**
+     * The room's UUID.
+     */
+    group?: string | undefined;
+    topic?: string | undefined;
+    /**
+     * The number of members.
+     */
+    members?: number | undefined;
+    /**
+     * The UUID of the user whom the next three fields describe.
+     */
+    user?: string | undefined;
+    /**
+     * The entry in the member list.
+     */
+    member?: ({
+        uuid: string;
+        login: string;
+        name: string;
+    } & Record<string, any>) | null | undefined;
+    /**
+     * The account was deleted, and has left all rooms.
+     */
+    deleted?: true | undefined;
+    /**
+     * Only rooms of up to 200 members report it.
+     */
+    online?: boolean | undefined;
+    /**
+     * Such events were left out.
+     */
+    missed?: "presence" | "all" | undefined;
+};
+/**
  * The options and callbacks of a subscription.
  */
 export type Listener = {
@@ -589,6 +631,10 @@ export type Listener = {
         user: string;
         joined: boolean;
     }) => void) | undefined;
+    /**
+     * A member or a topic has changed. It replaces the previous two callbacks.
+     */
+    details?: ((event: DetailsEvent) => void) | undefined;
     /**
      * A message's reactions, pin or files have changed.
      */

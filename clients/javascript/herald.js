@@ -67,6 +67,18 @@
  * @property {string} [id] Continues an upload of the same bytes that an earlier page or process has left unfinished.
  */
 /**
+ * @typedef {object} DetailsEvent It has only the fields that belong to one change.
+ * @property {string} [to] The room's name.
+ * @property {string} [group] The room's UUID.
+ * @property {string} [topic]
+ * @property {number} [members] The number of members.
+ * @property {string} [user] The UUID of the user whom the next three fields describe.
+ * @property {({uuid: string, login: string, name: string} & Record<string, any>) | null} [member] The entry in the member list.
+ * @property {true} [deleted] The account was deleted, and has left all rooms.
+ * @property {boolean} [online] Only rooms of up to 200 members report it.
+ * @property {"presence" | "all"} [missed] Such events were left out.
+ */
+/**
  * @typedef {object} Listener The options and callbacks of a subscription.
  * @property {(message: Message) => void} [message] Receives public messages.
  * @property {(message: RoomMessage) => void} [room] Receives the user's room messages, which are requested only if this is set.
@@ -82,6 +94,7 @@
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
  * @property {(event: RoomOfEvent & {user: string, joined: boolean}) => void} [members] A user has joined or left a room.
+ * @property {(event: DetailsEvent) => void} [details] A member or a topic has changed. It replaces the previous two callbacks.
  * @property {(event: RoomOfEvent & {id: number, reactions: Reaction[], pinned: boolean, files?: StoredFile[]}) => void} [updated]
  *   A message's reactions, pin or files have changed.
  * @property {(event: RoomOfEvent & {author: string}) => void} [typing] A user is typing.
@@ -119,7 +132,7 @@ const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const LINEARIZABLE = { "Herald-Consistency": "linearizable" }; // A node first catches up with its cluster.
 // The events that a subscription must request, and the feature that the server needs for each.
-const OPTIONAL_EVENTS = { presence: "presence", members: "presence", updated: "rooms", typing: "rooms" };
+const OPTIONAL_EVENTS = { presence: "presence", members: "presence", updated: "rooms", typing: "rooms", details: "details" };
 
 // --- Errors ---
 
@@ -852,8 +865,11 @@ class Stream {
     if (this.#hasOneRoom && on.message && !on.room)
       warnings.push("A room's messages go to the callback `room`, not to `message`.");
     const resumes = this.#recent.message.size + this.#recent.room.size > 0;
+    // A message's ID is no position in the public stream. With `details`, the server replays the latest public messages instead.
+    const replays = !this.cursor || (on.details && /^(\d+|start)$/.test(this.cursor));
     const query = {
-      ...(this.cursor ? { since: this.cursor } : { last: on.last ?? (resumes ? RECENT_IDS : 50) }),
+      since: this.cursor || undefined,
+      last: replays ? (on.last ?? (resumes ? RECENT_IDS : 50)) : undefined,
       ...(this.#hasOneRoom ? { to: on.to, with: on.with } : rooms && { rooms: on.rooms || true }),
       events,
       heartbeat: on.heartbeat,
@@ -890,7 +906,7 @@ class Stream {
     const usable = wanted.filter(([, feature]) => features.includes(feature)).map(([name]) => name);
     const lacks = !features.includes("presence")
       ? "presence or members events, and cannot resume from a message's ID"
-      : usable.length < wanted.length && "updated or typing events";
+      : usable.length < wanted.length && (features.includes("rooms") ? "details events" : "updated or typing events");
     return {
       events: usable.join() || undefined,
       warnings: lacks ? [`Upgrade every node of the server. It sends no ${lacks}.`] : [],
@@ -947,6 +963,7 @@ class Stream {
       case "members":
       case "updated":
       case "typing":
+      case "details":
         return this.#call(on[event], data);
     }
   }

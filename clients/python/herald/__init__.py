@@ -58,7 +58,7 @@ GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"  # The UUID of the room "@gener
 Activity = dict[str, Any]  # The content of a message: any JSON object.
 Message = dict[str, Any]  # "activity", "at" and "name". A room message also has its room, "author" and, if it is stored, "id".
 Event = dict[str, Any]  # See Herald.subscribe().
-OptionalEvent = Literal["presence", "members", "updated", "typing"]
+OptionalEvent = Literal["presence", "members", "updated", "typing", "details"]
 Progress = Callable[[int, int], object]  # Gets the bytes that have arrived, and the size of the file.
 MessageRef = Mapping[str, Any] | int | list[Any]  # A message, its event, its receipt, its "id" or its "name".
 # A path, the contents, or a seekable file that is read from its position.
@@ -481,11 +481,13 @@ class _Feed:
 
     def path(self, features: Container[str]) -> str:
         """Returns the path of the next connection."""
-        events = [name for name in self.optional if ("rooms" if name in ("updated", "typing") else "presence") in features]
+        needs = {"updated": "rooms", "typing": "rooms", "details": "details"}
+        events = [name for name in self.optional if needs.get(name, "presence") in features]
         is_old = self.needs_features and "presence" not in features
         if (is_old or events != self.optional) and not self.warned:
             self.warned = True
-            lacks = "optional events, and cannot resume from a message's ID" if is_old else "updated or typing events"
+            lacks = ("optional events, and cannot resume from a message's ID" if is_old
+                     else "details events" if "rooms" in features else "updated or typing events")
             _log.warning("Upgrade every node of the server. It sends no %s.", lacks)
         return "/v1/activities" + _query(since=self.cursor, **self.query, events=",".join(events) or None)
 
@@ -1181,6 +1183,7 @@ class Herald(_Client):
             {"presence": {"user", "online", ...}}                a member came online or went offline (only if in `events`)
             {"members": {"user", "joined", ...}}                 a user joined or left a room (only if in `events`)
             {"updated": {"id", "reactions", "pinned", ...}}      a message's reactions, pin or files changed (only if in `events`)
+            {"details": {"topic" or "member" or "online", ...}}  one detail of a room changed (only if in `events`)
             {"typing": {"author", ...}}                          a user is typing (only if in `events`)
         """
         return Subscription(self, _Feed(self, cursor, events, heartbeat, rooms, last=last, to=to, with_=with_))
