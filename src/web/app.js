@@ -204,12 +204,11 @@ function watchVersion(left, isFresh) {
   const typed = ({ target, isTrusted }) =>
     (edited ||= isTrusted && !(/** @type {Element} */ (target).closest(".chat, [role=search]")));
   byId("page").addEventListener("input", typed, { signal: left });
-  // The subscription reports its first connection as a gap.
+  // The subscription's first connection also starts a recovery.
   let connecting = true;
-  /** @param {boolean} gap */
-  const recovered = (gap) => {
-    if (!connecting || (gap && !isFresh)) check();
-    connecting &&= !gap;
+  const recovered = () => {
+    if (!connecting || (herald.hasSubscribed && !isFresh)) check();
+    connecting &&= !herald.hasSubscribed;
   };
   herald.on("change", () => (connecting &&= !herald.offline), left);
   herald.on("recover", recovered, left);

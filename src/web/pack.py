@@ -31,10 +31,13 @@ UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest", "sw.js")
 # Each of these modules is joined with the modules that it imports, except for those that an earlier one already holds.
 APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"
-# The web UI's copy of the client leaves out these methods of Herald, and the declarations that only they need.
+# The web UI's copy of the client leaves out these methods of Herald, and the declarations that only they or WebSockets need.
 UNUSED_METHODS = (b"publish|reply|say|hear|takeBack|history|messages|search|edit|delete|purge|rooms|markRead|react|unreact|pin|"
-                  b"unpin|typing|setNotify|setAvatar|removeAvatar|members|setMember")
-UNUSED_DECLARATIONS = b"class Pending|function nameOf|function keptByEdit|function attachmentOf"
+                  b"unpin|typing|setNotify|setAvatar|removeAvatar|members|roomMembers|setMember")
+UNUSED_DECLARATIONS = (b"class Pending|function nameOf|function keptByEdit|function attachmentOf|"
+                       b"class Uplink|function eventOf|async function webSocketEvents")
+# The web UI queues its messages itself, so the client's outbox stays empty and its methods have nothing to do.
+OUTBOX = re.compile(rb"^class Outbox \{$.*?^\}$", re.M | re.S)
 
 COMMENT = re.compile(rb"^ *(//.*|/\*\*([^*]|\*(?!/))*\*/)$", re.M)
 TRAILING_COMMENT = re.compile(rb'(?<=[;,{]) // [^"`\n]*$', re.M)  # Without a closing quote, it cannot be part of a string.
@@ -60,9 +63,14 @@ def has_long_literal(code: bytes) -> bool:
     return any(line.count(b"`") % 2 for line in code.splitlines())
 
 
+def empty_outbox(outbox: re.Match[bytes]) -> bytes:
+    methods = b"".join(b"%s() {} " % name for name in re.findall(rb"(?m)^  (\w+)\(", outbox[0]))
+    return b"class Outbox { streams = new Set(); %s}" % methods + b"\n" * outbox[0].count(b"\n")
+
+
 def without_unused_code(client: bytes, sources: Files) -> bytes:
     unused = rb"^  (async )?\*?(%s)\([^\n]*\{$.*?^  \}$|^(%s)\b.*?^\}$" % (UNUSED_METHODS, UNUSED_DECLARATIONS)
-    lean = re.sub(unused, lambda found: b"\n" * found[0].count(b"\n"), client, flags=re.M | re.S)
+    lean = re.sub(unused, lambda found: b"\n" * found[0].count(b"\n"), OUTBOX.sub(empty_outbox, client), flags=re.M | re.S)
     for name, source in (sources | {"herald.js": COMMENT.sub(b"", lean)}).items():
         receivers = b"herald|super|this" if re.search(rb"(class|extends) Herald\b", source) else b"herald"
         if call := re.search(rb"(?:%s)\s*\??\.(%s)\(" % (receivers, UNUSED_METHODS), source):

@@ -34,6 +34,8 @@ export class SessionClient extends Herald {
   state = "none";
   // Whether the subscription is interrupted.
   offline = false;
+  // Whether the chat's subscription has connected at least once.
+  hasSubscribed = false;
   // Whether the user chose "Keep me signed in".
   kept = false;
   fullName = "";

@@ -62,6 +62,7 @@ class UnreliableProxy:
     def __init__(self, upstream_port, stall_seconds=None):
         """After `stall_seconds`, the proxy closes a stalled connection, as a real proxy's timeout does."""
         self.upstream_port, self.stall_seconds, self.rule = upstream_port, stall_seconds, lambda request: "pass"
+        self.port_for = lambda request: self.upstream_port
         self.log = []  # (request, fault)
         self.body_max = None  # A request with a larger body gets status 413.
         self._exchanges = set()
@@ -127,7 +128,8 @@ class UnreliableProxy:
             exchange.respond(301, f"Location: http://127.0.0.1:{self.upstream_port}{exchange.request.split()[1]}\r\n")
             return exchange.drain()
         with socket.socket() as exchange.server:
-            if fault.isdecimal() or fault == "portal" or exchange.server.connect_ex(("127.0.0.1", self.upstream_port)):
+            upstream = "127.0.0.1", self.port_for(exchange.request)
+            if fault.isdecimal() or fault == "portal" or exchange.server.connect_ex(upstream):
                 exchange.respond(int(fault) if fault.isdecimal() else 200 if fault == "portal" else 502)
                 return exchange.drain()
             if not re.search(rb"(?im)^upgrade:", head):

@@ -9,7 +9,9 @@ import { watchAttention } from "./chat_attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { messageExcerpt } from "./chat_format.js";
 import { RoomHeader } from "./chat_header.js";
-import { MemberList } from "./chat_members.js";
+import { MemberList } from "./chat_member_list.js";
+import { Members } from "./chat_members.js";
+import { Mentions } from "./chat_mentions.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
@@ -68,7 +70,7 @@ function whyUnavailable({ key, isPublic, isDirect }) {
 
 /** @implements {ChatActions} */
 class ChatView {
-  /** @type {{room: Room, available: boolean, timeline: Timeline, members: MemberList, composer: Composer | null} | undefined} */
+  /** @type {{room: Room, available: boolean, timeline: Timeline, members: Members, list: MemberList, composer: Composer | null} | undefined} */
   #open;
   /** @type {URLSearchParams | undefined} The address to open once the room list has loaded. */
   #requested;
@@ -127,7 +129,7 @@ class ChatView {
       added: (room, message, isNews) => {
         const timeline = room === this.#open?.room ? this.#open.timeline : null;
         if (isNews) this.#notifier.notify(room, message);
-        if (isNews && timeline) this.#open?.members.noticeActive(message.author);
+        if (isNews && timeline) this.#open?.members.noticeAuthor(message.author);
         timeline?.add(message, isNews);
       },
       edited: (message) => {
@@ -143,10 +145,13 @@ class ChatView {
       seen: (key) => this.#notifier.withdraw(key),
       recover: (gap) => {
         if (this.#open?.available) this.#open.timeline.recover(gap);
-        this.#open?.members.retry();
+        if (this.#open?.members.problem) this.#open.members.invalidate();
       },
-      membershipsChanged: () => this.#open?.members.reload(),
-      memberChanged: (change) => this.#open?.members.apply(change),
+      membershipsChanged: () => {
+        const members = this.#open?.members;
+        if (members?.problem || !members?.hasDetails) members?.invalidate();
+      },
+      details: (details) => this.#open?.members.apply(details),
       refused: ({ room, error, state }) => {
         const title = name(this.#state.room(room).title);
         if (state === "cancelled")
@@ -275,10 +280,10 @@ class ChatView {
     last.set(room.key);
     this.#showDrawer(false);
     if (room !== this.#open?.room) this.#openRoom(room);
-    else if (me?.admin) {
+    else if (me?.admin && !this.#open.members.hasDetails) {
       // An older node does not report other users' memberships, which the admin may just have changed on another page.
       state.refresh();
-      this.#open.members.load();
+      this.#open.members.invalidate();
     }
     const result = this.#search?.returnedFrom;
     if (result || !wide.matches) this.#showPanel(result ? "search" : "");
@@ -296,21 +301,17 @@ class ChatView {
     if (this.#open?.room.isPublic || room.isPublic) this.#searchField.value = "";
     this.#closeRoom();
     const timeline = new Timeline(state, room, this, this.#changed),
-      members = new MemberList(state, room, this, this.#changed);
+      members = new Members(state, room, this.#changed);
     const composer =
       !state.herald.me || room.key === NO_ROOM
         ? null
         : new Composer(state, room, {
             maxBytes: this.#page.about.max_message,
-            candidates: () =>
-              members.members.length > 0
-                ? members.members
-                : state.people.all.filter(({ uuid }) => !room.isDirect || uuid === room.uuid),
-            members: () => members.all,
+            mentions: new Mentions(state, room, members),
             lastOwn: () => timeline.lastOwn,
             sent: () => timeline.jumpToLatest(),
           });
-    this.#open = { room, available, timeline, members, composer };
+    this.#open = { room, available, timeline, members, list: new MemberList(state, room, members, this), composer };
     const [heading, reason] = whyUnavailable(room);
     const unavailable = make("div", "chat-unavailable delayed", make("h2", {}, heading), make("p", "soft", reason));
     fill(
@@ -326,7 +327,6 @@ class ChatView {
         ),
     );
     composer?.render();
-    members.load();
     if (!available && UUID.test(room.uuid) && !room.isDirect) this.#offerToJoin(room, unavailable, wasMember);
     if (this.#panel !== "search" || room.isPublic) this.#showPanel(this.#defaultPanel());
   }
@@ -367,7 +367,6 @@ class ChatView {
   #toggleMembers() {
     const show = this.#panel !== "members";
     if (wide.matches) localStorage.setItem("members", show ? "open" : "closed");
-    if (show) this.#open?.members.load();
     this.#showPanel(show ? "members" : "", true);
   }
 
@@ -421,8 +420,7 @@ class ChatView {
     fill(
       this.#aside,
       make("div", "chat-header", make("h2", "grow", title), close),
-      panel &&
-        make("div", "chat-panel-content", (panel === "search" ? this.#search : (this.#pins ?? this.#open?.members))?.element),
+      panel && make("div", "chat-panel-content", (panel === "search" ? this.#search : (this.#pins ?? this.#open?.list))?.element),
     );
     if (moveFocus) (panel ? close : this.#membersButton).focus();
     this.#changed();
@@ -466,7 +464,7 @@ class ChatView {
     // The user may click again, or change the room, while the dialog loads.
     const isWanted = () => open === this.#open && !document.querySelector("dialog[open]");
     import("./chat_profile.js").catch(explainImport).then(
-      ({ showProfile }) => open && isWanted() && showProfile(this.#state, open.room, open.members, user),
+      ({ showProfile }) => open && showProfile(this.#state, open.room, open.members, user, isWanted),
       (why) => toast(why.message),
     );
   }
@@ -544,19 +542,33 @@ class ChatView {
     }
     const open = this.#open;
     if (open && !this.#root.hidden) {
-      this.#header.render(open.room, open.members.presence(open.room.uuid));
+      this.#header.render(open.room, open.members.presence(open.members.rows.get(open.room.uuid)));
       this.#renderTools(open.room, open.timeline.paused);
       this.#main.classList.toggle("covered", this.#panel !== "" && !wide.matches);
       if (!open.available && !open.room.isDirect) this.#returnRefused(open.room);
       open.composer?.render();
       open.timeline.render();
-      if (this.#panel === "members") open.members.render();
+      if (this.#panel === "members") open.list.render();
       this.#pins?.render();
       this.#sidebar.render(open.room);
+      this.#loadShown(open);
     }
     state.attachments?.render();
     this.#renderCounts();
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));
+  }
+
+  // Requests the members and names that the screen lacks. They wait for the subscription, which does not replay their changes.
+  /** @param {{room: Room, members: Members, list: MemberList}} open */
+  #loadShown({ room, members, list }) {
+    const state = this.#state,
+      { herald, directory } = state;
+    if (document.hidden || !(herald.hasSubscribed || herald.offline)) return;
+    if (room.isOutdated) state.lookUp(room);
+    if (room.isDirect && directory) members.update(() => [room.uuid]);
+    else if (this.#panel === "members") members.update(() => list.onScreen());
+    const source = directory ?? (room.info?.group && room);
+    if (source && !members.isBusy) state.people.lookUpWanted(source.path);
   }
 
   // A room that was deleted or left shows no messages, so the text of its refused messages returns to the composer.

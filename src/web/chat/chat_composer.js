@@ -1,6 +1,6 @@
 // The message field of one room, with its draft, files, replies, edits and the completion of @mentions.
 import { avatarOf } from "../avatar.js";
-import { EVERYONE, mentionedLogins, messageExcerpt, WORD_START } from "./chat_format.js";
+import { EVERYONE, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
 import { fill, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
@@ -10,8 +10,6 @@ import { tabStorage } from "../session.js";
 const SUGGESTIONS_MAX = 8;
 // The bytes that the server adds to an activity, at most, before it checks max_message.
 const ENVELOPE_BYTES = 300;
-// After a message is sent, at most this many unknown names in it are looked up.
-const LOOKUPS_MAX = 10;
 const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]([^\\s@＠]{0,64})$`, "u");
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 
@@ -129,6 +127,8 @@ export class Composer {
   #version = 0;
   /** @type {Promise<unknown> | null} It is set while added files wait for the code that uploads them. */
   #adding = null;
+  /** @type {Promise<unknown> | null} It is set while the suggestions wait for the server. */
+  #searching = null;
   #state;
   #room;
   #storage;
@@ -167,7 +167,7 @@ export class Composer {
 
   /**
    * @param {ChatState} state @param {Room} room
-   * @param {{maxBytes: number, candidates: () => ChatUser[], members: () => ChatUser[], lastOwn: () => ChatMessage | undefined,
+   * @param {{maxBytes: number, mentions: import("./chat_mentions.js").Mentions, lastOwn: () => ChatMessage | undefined,
    *   sent: () => void}} host
    */
   constructor(state, room, host) {
@@ -322,16 +322,22 @@ export class Composer {
       end = field.selectionStart;
     const typed =
       field === document.activeElement ? TYPED_MENTION.exec(field.value.slice(Math.max(0, end - 70), end))?.[1] : undefined;
-    if (typed === undefined) return this.#suggestions.show([]);
+    const { mentions } = this.#host,
+      searching = (this.#searching = typed === undefined ? null : mentions.search(typed));
+    searching?.then(() => this.#searching === searching && this.#suggest());
+    if (typed === undefined) {
+      mentions.reset();
+      return this.#suggestions.show([]);
+    }
     const { herald, people } = this.#state,
       { isPublic, isDirect } = this.#room;
     /** @param {string} login @param {Content} content */
     const choice = (login, content) => ({ content, choose: () => this.#replace(end - typed.length, end, `${login} `) });
     // A complete username comes first even if it is not a member's, so that Enter never turns it into another user's name.
     const exact = people.named(typed);
-    const others = this.#host
-      .candidates()
-      .filter((user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed));
+    const others = mentions.candidates.filter(
+      (user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed),
+    );
     const choices = [...(exact ? [exact] : []), ...others]
       .slice(0, SUGGESTIONS_MAX)
       .map((user) => choice(user.login, userChoice(user)));
@@ -353,7 +359,15 @@ export class Composer {
     const { key, shiftKey, altKey } = event,
       field = this.#field,
       command = event.ctrlKey || event.metaKey;
-    if (isComposing(event) || altKey || this.#suggestions.handle(event)) return;
+    if (isComposing(event) || altKey) return;
+    // Results that arrive later must not replace a list in which the user has moved, or open one that the user has closed.
+    if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
+    if (this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command) {
+      const version = this.#version;
+      this.#searching.then(() => version === this.#version && field === document.activeElement && this.#pressed(event));
+      return event.preventDefault();
+    }
+    if (this.#suggestions.handle(event)) return;
     const suggesting = !this.#suggestions.element.hidden,
       lastOwn = key === "ArrowUp" && !field.value ? this.#host.lastOwn() : undefined;
     const inCodeBlock = field.value.slice(0, field.selectionStart).split("```").length % 2 === 0;
@@ -386,24 +400,8 @@ export class Composer {
   // Tells the sender which of the mentioned users are not in the room.
   /** @param {string} text */
   async #reportUnreached(text) {
-    const { herald, people } = this.#state,
-      { info, isDirect, isGeneral, uuid } = this.#room;
-    const members = new Set([herald.me?.uuid, ...(isDirect ? [uuid] : this.#host.members().map((user) => user.uuid))]);
     this.#unreached.textContent = "";
-    // Every user can read General and the public stream. An incomplete member list proves nothing.
-    if (!info || isGeneral || members.size < (info.members ?? 0)) return;
-    const known = (/** @type {string} */ login) => login === EVERYONE || people.named(login);
-    /** @type {Set<string>} */
-    const unknown = new Set();
-    mentionedLogins(text, (login) => known(login) || (/[\p{L}\p{N}]$/u.test(login) && void unknown.add(login)));
-    for (const login of [...unknown].slice(0, LOOKUPS_MAX))
-      await herald.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`).then(
-        (user) => people.learn(user),
-        () => {},
-      );
-    const absent = [...mentionedLogins(text, known)]
-      .flatMap((login) => (login === EVERYONE ? [] : (people.named(login) ?? [])))
-      .filter((user) => !members.has(user.uuid));
+    const absent = await this.#host.mentions.unreached(text);
     if (absent.length === 0) return;
     const names = new Intl.ListFormat("en").format(absent.map(displayName));
     this.#unreached.textContent =

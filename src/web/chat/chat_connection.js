@@ -35,6 +35,11 @@ export class SharedConnection {
   /** @type {boolean | null} Null until the first attempt to connect has ended. */
   #connected = null;
   #greeted = false;
+  // A tab that has won the election leads only after start().
+  #isStarted = false;
+  #isElected = false;
+  /** @type {number | undefined} The message ID after which the first subscription starts. */
+  #since;
   /** @type {Map<string, WireMessage>} */
   #backlog = new Map();
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -48,7 +53,8 @@ export class SharedConnection {
   constructor(herald, deliver) {
     this.#herald = herald;
     this.#deliver = deliver;
-    this.#channel = new BroadcastChannel(`chat ${herald.address} ${herald.me?.uuid}`);
+    // The tabs of release 0.2.0 need other events, so they have a channel and a leader of their own.
+    this.#channel = new BroadcastChannel(`chat details ${herald.address} ${herald.me?.uuid}`);
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const { signal } = this.#closed;
     addEventListener("pagehide", () => this.#resign(), { signal });
@@ -60,6 +66,14 @@ export class SharedConnection {
 
   get leads() {
     return this.#subscription !== null;
+  }
+
+  // Allows this tab to subscribe. Only the first call counts.
+  /** @param {number} [since] The ID of the newest message that the page has loaded, or 0 if there is none. */
+  start(since) {
+    if (this.#isStarted) return;
+    [this.#isStarted, this.#since] = [true, this.#connected ? undefined : since];
+    if (this.#isElected) this.#lead();
   }
 
   // Replaces a connection that may have died unnoticed. The new connection resumes where the old one stopped.
@@ -144,8 +158,10 @@ export class SharedConnection {
       this.#greeted = true;
       this.#apply({ type: "backlog", messages: backlog });
     }
+    // A new tab has received the leader's events since before it requested any history.
+    const since = this.#connected === null ? 0 : undefined;
     if (connected !== null && connected !== this.#connected)
-      this.#apply(connected ? { type: "connected", resumed: false } : { type: "disconnected" });
+      this.#apply(connected ? { type: "connected", resumed: false, since } : { type: "disconnected" });
     this.#schedule(PING_INTERVAL_MS, () => this.#ping(ANSWER_MS));
   }
 
@@ -160,6 +176,8 @@ export class SharedConnection {
   }
 
   #lead() {
+    this.#isElected = true;
+    if (!this.#isStarted) return;
     this.#highestRank = this.#rank = Math.floor(this.#highestRank) + 1 + Math.random();
     this.#announce(false);
     /** @param {ChatEvent} event */
@@ -173,12 +191,12 @@ export class SharedConnection {
       typing: (/** @type {RoomFields & {author: string}} */ notice) => emit({ type: "typing", notice }),
       read: (/** @type {RoomFields & {read: number}} */ marker) => emit({ type: "read", marker }),
       changed: () => emit({ type: "changed" }),
-      members: (/** @type {MemberEvent} */ change) => emit({ type: "member", change }),
-      presence: (/** @type {MemberEvent} */ change) => emit({ type: "member", change }),
+      details: (/** @type {DetailsEvent} */ details) => emit({ type: "details", details }),
       missedRooms: () => emit({ type: "missedRooms" }),
     };
     this.#awaitConnection();
-    this.#subscription = this.#herald.subscribe({
+    /** @type {import("../herald.js").Listener} */
+    const listener = {
       ...rooms,
       message: (message) => emit({ type: "message", message }),
       deleted: (name) => emit({ type: "deleted", key: name.join("/") }),
@@ -190,16 +208,18 @@ export class SharedConnection {
       disconnected: () => this.#interrupted(),
       connected: (session) => {
         clearTimeout(this.#timer);
-        emit({ type: "connected", resumed, session });
+        emit({ type: "connected", resumed, since: this.#since, session });
         resumed = true;
       },
-    });
+    };
+    this.#subscription = this.#herald.subscribe(listener, this.#since === 0 ? "start" : this.#since);
   }
 
   #stop() {
     clearTimeout(this.#timer);
     this.#subscription?.();
     this.#subscription = null;
+    this.#isElected = false;
   }
 
   #resign() {
@@ -210,6 +230,7 @@ export class SharedConnection {
   /** @param {ChatEvent} event */
   #apply(event) {
     if (event.type === "connected" || event.type === "disconnected") this.#connected = event.type === "connected";
+    if (event.type === "connected") this.#since = undefined;
     if (event.type === "deleted") this.#backlog.delete(event.key);
     for (const message of event.type === "backlog" ? event.messages : event.type === "message" ? [event.message] : []) {
       if (!message.id) this.#backlog.set(message.name.join("/"), message);

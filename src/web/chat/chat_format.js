@@ -205,7 +205,7 @@ export function mentions({ text, mentioning, author, activity }, login, people) 
 /** @param {string} text @param {People} people */
 export function excerpt(text, people, length = 160) {
   const blocks = format(text.slice(0, length * 4), (login) => {
-    const user = people.named(login);
+    const user = people.mentioned(login);
     return user ? new Text(`@${user.name || login}`) : null;
   });
   const letters = Array.from(

@@ -1,265 +1,222 @@
-// A room's member list with presence.
-import { avatarOf, called } from "../avatar.js";
-import { displayName, memberPage } from "./chat_people.js";
-import { GENERAL } from "./chat_room.js";
-import { button, fill, make, name, pause } from "../dom.js";
+// The members of the open room, as far as the page shows them. Nothing is loaded before it is shown, and a `details` event
+// changes one row.
+//
+//   a small room     all members; events report their presence
+//   a large room     one page at a time, or the results of a search; the rows on the screen are polled for their presence
+//   a conversation   the other user's row of General, because presence is visible only within a room
+import { memberPage, usersQuery } from "./chat_people.js";
+import { GENERAL, SMALL_ROOM_MAX } from "./chat_room.js";
 
-// An older node sends no presence events, so presence is polled while the list is visible, until the first event arrives.
-const POLL_MS = 10_000;
-// The least interval between two reloads of the list, because an import can add hundreds of members.
-const RELOAD_MS = 2000;
-const MEMBERS_MAX = 5000;
-const SHOWN_STEP = 100;
-// No group has this UUID. As a room's `speakers`, it lets only moderators post.
-const NO_GROUP = "00000000-0000-0000-0000-000000000001";
-const byName = new Intl.Collator(undefined, { numeric: true }).compare;
+const POLL_MS = 30_000;
+const PAGE = 40;
+// The server's limits for a page and for the parameter `users`.
+const PAGE_MAX = 1000;
+const USERS_MAX = 100;
 
-/** @param {Herald} herald @param {string} path @param {string} filter @returns {Promise<ChatMember[]>} */
-async function fetchMembers(herald, path, filter) {
-  const members = [];
-  for (let after = ""; members.length < MEMBERS_MAX;) {
-    const page = await memberPage(herald, path, `${filter}${after}`);
-    members.push(...page.members);
-    if (!page.next) break;
-    after = `&after=${encodeURIComponent(page.next)}`;
-  }
-  return members;
-}
-
-// Returns the value of `online` whose list agrees with the presence events. An older node knows only `true`.
-/** @param {Herald} herald */
-async function onlineFilter(herald) {
-  const { features } = await herald.request("GET", "/v1/features").catch((why) => {
-    if (why.status !== 404) throw why;
-    return { features: [] };
-  });
-  return features.includes("presence") ? "here" : "true";
-}
-
-export class MemberList {
-  /** @type {ChatMember[]} The members who can take part. */
-  members = [];
-  /** @type {ChatMember[]} */
-  #disabled = [];
-  /** @type {number | undefined} The room's number of members when the list was loaded. */
-  #count;
-  /** @type {Set<string>} The users who are listed, or for whom the list has already been reloaded. */
-  #known = new Set();
-  /** @type {Map<string, boolean>} The presence events since the latest request for presence, which are newer than its response. */
-  #presenceEvents = new Map();
-  #getsEvents = false;
-  #missedEvents = false;
-  #reloading = false;
-  #reloadAgain = false;
-  #closed = false;
-  /** @type {Set<string> | null} The UUIDs of the members who are online, or null if that is unknown. */
-  #online = null;
-  #shown = SHOWN_STEP;
-  #problem = "";
-  #look = "";
+export class Members {
+  /** @type {Map<string, ChatMember>} The loaded members by UUID. */
+  rows = new Map();
+  /** @type {string | null} The cursor of the next page. */
+  next = null;
+  problem = "";
+  // The text of the search, or an empty string.
+  text = "";
+  // The value of #mode when the rows were loaded. It is empty if they may be out of date.
+  #loadedAs = "";
+  // The loaded pages cover the positions up to this one.
+  #end = 0;
+  // The number of rows of a large room that the user has asked for.
+  #limit = PAGE;
+  #pollIsDue = false;
+  /** @type {Set<DetailsEvent[]>} For each running request, the events that may be newer than its response. */
+  #requests = new Set();
+  /** @type {Set<string>} */
+  #noticed = new Set();
   #timer;
   #state;
-  #room;
-  #actions;
+  #source;
+  #peer;
   #changed;
-  element = make("div", "member-list");
 
-  /** @param {ChatState} state @param {Room} room @param {ChatActions} actions @param {() => void} changed Asks for a call of render(). */
-  constructor(state, room, actions, changed) {
+  /** @param {ChatState} state @param {Room} room @param {() => void} changed Asks for a call of update(). */
+  constructor(state, room, changed) {
     this.#state = state;
-    this.#room = room;
-    this.#actions = actions;
+    this.#source = room.isDirect ? state.room(`room=${GENERAL}`) : room;
+    this.#peer = room.isDirect ? room.uuid : "";
     this.#changed = changed;
-    this.#timer = setInterval(() => document.hidden || this.#poll(), POLL_MS);
-  }
-
-  // The members, including the disabled ones.
-  get all() {
-    return [...this.members, ...this.#disabled];
+    this.#timer = setInterval(() => {
+      this.#pollIsDue = true;
+      changed();
+    }, POLL_MS);
   }
 
   close() {
-    this.#closed = true;
     clearInterval(this.#timer);
   }
 
-  #poll() {
-    const { info, isDirect } = this.#room;
-    const visible = this.element.offsetParent || isDirect;
-    if (info?.members !== this.#count || (visible && this.#missedEvents && !this.#problem)) this.reload();
-    else if (visible && !this.#getsEvents) this.loadPresence();
+  // While a cluster has an older node, there are no events and no search, and the list ends after one page.
+  get hasDetails() {
+    return this.#state.features.has("details");
   }
 
-  // Calls during a reload, or shortly after it, are merged into one further reload.
-  async reload() {
-    this.#reloadAgain = true;
-    if (this.#reloading) return;
-    this.#reloading = true;
-    while (this.#reloadAgain && !this.#closed) {
-      this.#reloadAgain = false;
-      await this.load();
-      await pause(RELOAD_MS);
-    }
-    this.#reloading = false;
+  get isBusy() {
+    return this.#requests.size > 0;
   }
 
-  // Applies a `members` or `presence` event of any room.
-  /** @param {MemberEvent} event */
-  apply({ group, user, online }) {
-    const { isDirect, uuid } = this.#room;
-    if (group !== (isDirect ? GENERAL : uuid)) return;
-    if (online === undefined) return void (isDirect || this.reload());
-    this.#getsEvents = true;
-    this.#presenceEvents.set(user, online);
-    if (online) {
-      this.#online?.add(user);
-      this.noticeActive(user);
-    } else if (user !== this.#state.herald.me?.uuid) this.#online?.delete(user);
-    this.#changed();
+  // Whether the rows are all of the room's members.
+  get isComplete() {
+    return this.#loadedAs !== "" && this.#end === Infinity && !this.#filter && !this.problem;
   }
 
-  // Reloads the list if it lacks a user who has just posted or come online. An older node reports a new member in no other way.
-  /** @param {string} user */
-  noticeActive(user) {
-    if (!user || this.#room.isDirect || this.#problem || this.#count === undefined || this.#known.has(user)) return;
-    this.#known.add(user);
-    this.reload();
+  get #filter() {
+    return this.#peer ? usersQuery([this.#peer]) : this.text && `&begins=${encodeURIComponent(this.text)}`;
   }
 
-  async load() {
-    const { herald, people } = this.#state,
-      room = this.#room;
-    if (!room.info) return;
-    if (room.isDirect) this.#count = room.info.members;
-    else {
-      try {
-        const all = (await fetchMembers(herald, room.path, "")).sort((a, b) => byName(displayName(a), displayName(b)));
-        for (const member of all) people.learn(member);
-        this.members = all.filter(({ disabled }) => !disabled);
-        this.#disabled = all.filter(({ disabled }) => disabled);
-        for (const { uuid } of this.#disabled) this.#known.delete(uuid);
-        for (const { uuid } of this.members) this.#known.add(uuid);
-        this.#problem = "";
-        this.#changed();
-        // The header shows the number from the room's description.
-        if (all.length !== room.info?.members) await this.#state.lookUp(room).catch(() => {});
-      } catch (why) {
-        this.#problem =
-          /** @type {Refused} */ (why).status === 403
-            ? "Only admins can list all users on this server."
-            : /** @type {Error} */ (why).message;
-      }
-      this.#count = room.info?.members;
-      this.#changed();
-    }
-    await this.loadPresence();
-  }
-
-  // Call this after a reconnect. Events are not replayed, so the next poll catches up, and a failed list is loaded at once.
-  retry() {
-    this.#missedEvents = true;
-    if (this.#problem) this.load();
-  }
-
-  // Presence is visible only within a room, so a direct conversation takes it from General.
-  async loadPresence() {
-    const { herald, general } = this.#state,
-      { info, isDirect, path } = this.#room;
-    if (!info || this.#problem || (isDirect && !general)) return;
-    this.#presenceEvents.clear();
-    this.#missedEvents = false;
-    const online = await onlineFilter(herald)
-      .then((filter) => fetchMembers(herald, isDirect ? `/v1/groups/${GENERAL}` : path, `&online=${filter}`))
-      .catch(() => null);
-    this.#missedEvents ||= !online;
-    const states = new Map([...(online ?? []).map(({ uuid }) => /** @type {const} */ ([uuid, true])), ...this.#presenceEvents]);
-    this.#online = online && new Set([herald.me?.uuid ?? "", ...[...states.keys()].filter((user) => states.get(user))]);
-    for (const member of online ?? []) this.noticeActive(member.uuid);
-    this.#changed();
+  get #mode() {
+    return `${this.#source.isLarge} ${this.hasDetails} ${this.#filter}`;
   }
 
   // Returns "Online", "Offline", or an empty string if that is unknown.
-  /** @param {string} uuid */
-  presence(uuid) {
-    const known = this.#room.isDirect || this.members.some((member) => member.uuid === uuid);
-    return !this.#online || !known ? "" : this.#online.has(uuid) ? "Online" : "Offline";
+  /** @param {ChatMember | undefined} member */
+  presence(member) {
+    return !member ? "" : member.online || member.uuid === this.#state.herald.me?.uuid ? "Online" : "Offline";
   }
 
-  render() {
-    const { people, herald } = this.#state,
-      room = this.#room,
-      online = this.#online;
-    const senders = () =>
-      [...new Set(room.recent.map(({ login }) => login))].sort(byName).map((login) => people.authorOf({ author: "", login }));
-    /** @type {[string, ChatMember[]][]} */
-    const sections = room.isPublic
-      ? [["Recent senders", senders()]]
-      : !online
-        ? [["All members", this.members]]
-        : [
-            ["Online", this.members.filter(({ uuid }) => online.has(uuid))],
-            ["Offline", this.members.filter(({ uuid }) => !online.has(uuid))],
-          ];
-    sections.push(["Disabled", this.#disabled]);
-    const look = JSON.stringify([
-      sections.map(([title, users]) => [title, users.length, users.slice(0, this.#shown)]),
-      this.#problem,
-      room.info?.speakers,
-    ]);
-    if (look === this.#look) return;
-    this.#look = look;
-    const focused = /** @type {HTMLElement | null} */ (this.element.querySelector(":focus"))?.dataset.control;
-    const more = () => ((this.#shown += SHOWN_STEP), this.render());
-    fill(
-      this.element,
-      this.#problem && make("p", "soft", this.#problem),
-      ...sections
-        .filter(([, users]) => users.length > 0)
-        .flatMap(([title, users]) => [
-          make("h3", {}, `${title} · ${users.length.toLocaleString()}`),
-          make("ul", {}, ...users.slice(0, this.#shown).map((user) => this.#row(user, title))),
-          users.length > this.#shown && make("button", { className: "bare", "data-control": title, onclick: more }, "Show more"),
-        ]),
-      herald.me?.admin && room.info && this.#adminTools(),
-    );
-    if (focused)
-      /** @type {HTMLElement | null} */ (this.element.querySelector(`[data-control="${CSS.escape(focused)}"]`))?.focus();
+  // --- loading ---
+
+  /**
+   * Loads what is missing or out of date. Call it at each render that shows members.
+   * @param {() => string[]} onScreen Returns the UUIDs of the visible rows.
+   */
+  update(onScreen) {
+    const { info, isLarge } = this.#source;
+    if (!info || this.isBusy) return;
+    if (this.#loadedAs !== this.#mode || (this.#pollIsDue && !this.hasDetails)) this.#load("");
+    else if (this.#pollIsDue && isLarge && !this.problem) {
+      this.#pollIsDue = false;
+      this.fetch(onScreen().slice(0, USERS_MAX)).catch(() => {});
+    }
   }
 
-  /** @param {ChatMember} user @param {string} section */
-  #row(user, section) {
-    return make(
-      "li",
-      {},
-      make(
-        "button",
-        { className: "member", "data-control": `user ${user.login}`, onclick: () => this.#actions.showProfile(user) },
-        make("span", section === "Online" ? "presence online" : "presence", avatarOf(user)),
-        make("span", "cut-short", called(displayName(user))),
-        this.#state.people.hasNamesake(user) && make("span", "soft small cut-short", name(`@${user.login}`)),
-        user.moderator && make("span", "role", "Moderator"),
-        user.muted && make("span", "role", "Muted"),
-      ),
-    );
+  // Makes update() load the rows again.
+  invalidate() {
+    this.#loadedAs = "";
+    this.#changed();
   }
 
-  #adminTools() {
-    const { herald } = this.#state,
-      { uuid, isGeneral, info } = this.#room;
-    const toggle = async () => {
-      if (!info?.speakers) await herald.request("PUT", `/v1/groups/${uuid}/members/${herald.me?.uuid}`, { moderator: true });
-      await herald.request("PATCH", `/v1/groups/${uuid}`, { speakers: info?.speakers ? null : NO_GROUP });
-      this.#state.refresh();
-    };
-    return make(
-      "div",
-      "member-tools",
-      // The button could not restore a rule that names a group, so only the room's settings change such a rule.
-      !isGeneral &&
-        !info?.user_room &&
-        [undefined, NO_GROUP].includes(info?.speakers) &&
-        button(info?.speakers ? "Allow everyone to post" : "Make read-only", toggle, { "data-control": "speakers" }),
-      make("a", { href: `#${info?.user_room ? "rooms" : "groups"}?open=${uuid}` }, "Room settings"),
-    );
+  /** @param {string} text */
+  search(text) {
+    [this.text, this.next, this.#limit] = [text, null, PAGE];
+    this.invalidate();
+  }
+
+  loadMore() {
+    if (!this.next || this.isBusy) return;
+    this.#limit = Math.min(PAGE_MAX, this.#limit + PAGE);
+    this.#load(`&after=${encodeURIComponent(this.next)}`);
+  }
+
+  // Resolves to the current rows of some users, and updates those that are loaded.
+  /** @param {string[]} users UUIDs. */
+  async fetch(users) {
+    if (users.length === 0 || !this.#source.info) return [];
+    const { members } = await this.#request(usersQuery(users), (page) => {
+      for (const user of users)
+        this.#put(
+          user,
+          page.members.find(({ uuid }) => uuid === user),
+        );
+    });
+    return members.filter(({ uuid }) => users.includes(uuid));
+  }
+
+  /** @param {string} after The parameter for a further page, or an empty string to replace all rows. */
+  async #load(after) {
+    const room = this.#source,
+      limit = after ? PAGE : room.isLarge ? this.#limit : SMALL_ROOM_MAX + 1;
+    if (!after) {
+      this.#loadedAs = this.#mode;
+      this.#pollIsDue = false;
+    }
+    try {
+      await this.#request(this.#peer ? this.#filter : `&limit=${limit}${this.#filter}${after}`, ({ members, next }) => {
+        if (!after) this.rows.clear();
+        for (const member of members) this.rows.set(member.uuid, member);
+        [this.next, this.#end, this.problem] = [next, next ? (members.at(-1)?.position ?? 0) : Infinity, ""];
+      });
+      room.isOutdated ||= !this.hasDetails;
+    } catch (why) {
+      const { status, message } = /** @type {Refused} */ (why);
+      this.problem = status === 403 ? "Only admins can list all users on this server." : message;
+    }
+  }
+
+  /** @param {string} query @param {(page: MemberPage) => void} take */
+  async #request(query, take) {
+    const { herald, people } = this.#state;
+    /** @type {DetailsEvent[]} */
+    const events = [];
+    this.#requests.add(events);
+    try {
+      /** @type {MemberPage} */
+      const page = await (this.hasDetails
+        ? herald.attempt("GET", `${this.#source.path}/members?details=true${query}`)
+        : this.#fromOlderNode());
+      for (const member of page.members) people.learn(member);
+      take(page);
+      for (const event of events) {
+        people.apply(event);
+        this.#applyToRows(event);
+      }
+      return page;
+    } finally {
+      this.#requests.delete(events);
+      this.#changed();
+    }
+  }
+
+  async #fromOlderNode() {
+    const { herald, features } = this.#state,
+      queries = ["", `&online=${features.has("presence") ? "here" : "true"}`];
+    /** @type {MemberPage[]} */
+    const [all, online] = await Promise.all(queries.map((one) => memberPage(herald, this.#source.path, one, SMALL_ROOM_MAX + 1)));
+    for (const member of all.members) member.online = online.members.some(({ uuid }) => uuid === member.uuid);
+    return all;
+  }
+
+  // --- events ---
+
+  /** @param {DetailsEvent} event An event of any room. */
+  apply(event) {
+    if (event.missed === "all" || (event.missed && !this.#source.isLarge)) this.invalidate();
+    if (event.group !== this.#source.uuid && !event.deleted) return;
+    // A hidden list must not miss that the room was too large for presence events meanwhile.
+    if (this.#loadedAs !== this.#mode) this.invalidate();
+    for (const events of this.#requests) events.push(event);
+    this.#applyToRows(event);
+    this.#changed();
+  }
+
+  /** @param {DetailsEvent} event */
+  #applyToRows({ user = "", member, online }) {
+    const row = this.rows.get(user);
+    if (member !== undefined) this.#put(user, member);
+    else if (row) this.rows.set(user, { ...row, online });
+  }
+
+  /** @param {string} user @param {ChatMember | null | undefined} member */
+  #put(user, member) {
+    if (!member) return void this.rows.delete(user);
+    const isInList = this.#filter ? user === this.#peer || this.rows.has(user) : (member.position ?? 0) <= this.#end;
+    if (isInList) this.rows.set(user, member);
+    else this.rows.delete(user);
+  }
+
+  // Without events, a message is the first sign of a new member.
+  /** @param {string} author */
+  noticeAuthor(author) {
+    if (this.hasDetails || !this.isComplete || this.rows.has(author) || this.#noticed.has(author)) return;
+    this.#noticed.add(author);
+    this.invalidate();
   }
 }

@@ -51,7 +51,7 @@ function body(message, { state, room, actions, expanded }) {
   const mention = (login) => {
     if (mentioning !== null && !mentioning.includes(`@${login}`)) return null;
     if (login.toLowerCase() === EVERYONE && !room.isPublic) return make("span", "mention own", `@${login}`);
-    const user = state.people.named(login),
+    const user = state.people.mentioned(login),
       own = login.toLowerCase() === state.herald.me?.login.toLowerCase();
     return user
       ? make(
@@ -163,7 +163,7 @@ function toolbar(message, { state, room, actions }) {
 
 // Returns the avatar and the heading that start a run of messages from one user.
 /** @param {ChatUser} user @param {MessageContext} context @param {Content} details */
-function sender(user, { state, actions }, ...details) {
+function sender(user, { state, room, actions }, ...details) {
   const onclick = () => actions.showProfile(user);
   return [
     make("span", { className: "message-avatar", onclick }, avatarOf(user)),
@@ -172,7 +172,8 @@ function sender(user, { state, actions }, ...details) {
       "message-heading",
       make("button", { className: "message-author", title: `@${user.login}`, onclick }, called(displayName(user))),
       user.bot && make("span", "role", "Bot"),
-      state.people.hasNamesake(user) && make("span", {}, name(`@${user.login}`)),
+      // The page knows too few members of a large room to rule out a namesake.
+      ((room.isLarge && user.name) || state.people.hasNamesake(user)) && make("span", {}, name(`@${user.login}`)),
       ...details,
     ),
   ];

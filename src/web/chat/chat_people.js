@@ -2,6 +2,11 @@
 
 // Lookups beyond this many at a time are dropped, so that a flood from many senders causes no flood of requests.
 const LOOKUPS_MAX = 50;
+// The limits of one request for several names. Proxies refuse a long address.
+const BATCH_MAX = 100;
+const BATCH_LENGTH = 4000;
+// At most this many names wait for such a request, and at most ten times as many are remembered as already requested.
+const WANTED_MAX = 500;
 
 // Groups of characters, and the text that each of them is compared as. src/store/messages/message_search.c has the same rules.
 const EQUIVALENTS = new Map(
@@ -42,30 +47,45 @@ export const fold = (text) =>
 /** @param {ChatUser} user */
 export const displayName = ({ name, login }) => name || login;
 
+const collator = new Intl.Collator(undefined, { numeric: true });
+/** @param {ChatUser} a @param {ChatUser} b */
+export const byDisplayName = (a, b) => collator.compare(displayName(a), displayName(b)) || collator.compare(a.login, b.login);
+
 // Returns whether the username, the full name or one of its words starts with `text`.
 /** @param {ChatUser} user @param {string} text */
 export const matchesUser = ({ login, name }, text) =>
-  [login, name, ...name.split(/\s+/)].some((word) => fold(word).startsWith(fold(text)));
+  [login, name, ...name.split(/\s+/), ...name.split(/\p{P}/u)].some((word) => fold(word).startsWith(fold(text)));
 
-// Returns up to 1,000 members, with the disabled ones marked. An older node refuses the parameter for that.
+// Returns a page of members, with the disabled ones marked. An older node refuses the parameter for that.
 /**
  * @param {Herald} herald @param {string} room The address of a group or a user room in the API.
  * @param {string} query Further parameters, each after an ampersand.
  */
-export function memberPage(herald, room, query) {
-  const path = `${room}/members?limit=1000${query}`;
+export function memberPage(herald, room, query, limit = 1000) {
+  const path = `${room}/members?limit=${limit}${query}`;
   return herald.request("GET", `${path}&status=true`).catch((why) => {
     if (why.status !== 400) throw why;
     return herald.request("GET", path);
   });
 }
 
+/** @param {string[]} users Usernames or UUIDs. */
+export const usersQuery = (users) => `&users=${users.map(encodeURIComponent).join("+")}`;
+
+// Returns the members that `begins` or `users` selects. An older node lacks both, so its first page of all members is returned.
+/** @param {Herald} herald @param {string} room @param {string} query @returns {Promise<MemberPage>} */
+export const selectMembers = (herald, room, query) =>
+  herald.request("GET", `${room}/members?status=true${query}`).catch((why) => {
+    if (why.status !== 400) throw why;
+    return memberPage(herald, room, "");
+  });
+
 // Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
 /** @param {Herald} herald @param {string} room @param {string} user */
 export async function isMember(herald, room, user) {
   for (let after = ""; ;) {
-    /** @type {{members: Person[], next: string | null}} */
-    const { members, next } = await memberPage(herald, room, after);
+    /** @type {MemberPage} */
+    const { members, next } = await (after ? memberPage(herald, room, after) : selectMembers(herald, room, usersQuery([user])));
     if (members.some(({ uuid }) => uuid === user)) return true;
     if (!next) return false;
     after = `&after=${encodeURIComponent(next)}`;
@@ -83,6 +103,13 @@ export class People {
   #lookedUp = new Set();
   /** @type {string[]} The lookups that got no response. */
   #failed = [];
+  /** @type {Set<string>} The UUIDs of the users whose changes may have been missed. */
+  #doubted = new Set();
+  /** @type {Set<string>} The usernames and UUIDs that the page shows, and that wait for lookUpWanted(). */
+  #wanted = new Set();
+  /** @type {Set<string>} Each is the address of a room, followed by a name that was requested from its member list. */
+  #requested = new Set();
+  #isRequesting = false;
   // This promise resolves when the lookups so far have ended.
   lookups = Promise.resolve();
   #waiting = 0;
@@ -91,7 +118,7 @@ export class People {
   #herald;
   #changed;
 
-  /** @param {Herald} herald @param {() => void} changed */
+  /** @param {SessionClient} herald @param {() => void} changed */
   constructor(herald, changed) {
     this.#herald = herald;
     this.#changed = changed;
@@ -102,16 +129,38 @@ export class People {
   learn({ uuid, login, name = "", bot, avatar }) {
     const before = this.#byUuid.get(uuid),
       user = { uuid, login, name, avatar, bot: bot ?? before?.bot };
+    this.#doubted.delete(uuid);
     if (before?.login === login && before.name === name && before.bot === user.bot && before.avatar === avatar) return;
-    if (before) {
-      this.#byLogin.delete(before.login.toLowerCase());
-      this.#byName.get(fold(before.name))?.delete(uuid);
-    }
+    this.#forget(uuid);
     this.#byUuid.set(uuid, user);
     this.#byLogin.set(login.toLowerCase(), user);
     if (name) this.#byName.set(fold(name), (this.#byName.get(fold(name)) ?? new Set()).add(uuid));
     this.version++;
     this.#changed();
+  }
+
+  /** @param {string} uuid */
+  #forget(uuid) {
+    const user = this.#byUuid.get(uuid);
+    if (!user) return;
+    this.#byUuid.delete(uuid);
+    if (this.named(user.login) === user) this.#byLogin.delete(user.login.toLowerCase());
+    this.#byName.get(fold(user.name))?.delete(uuid);
+    this.version++;
+    this.#changed();
+  }
+
+  /** @param {DetailsEvent} event */
+  apply({ user = "", member, deleted, missed }) {
+    if (member) this.learn(member);
+    if (deleted) {
+      this.#forget(user);
+      this.#lookedUp.add(`/${user}`);
+    }
+    if (missed !== "all") return;
+    this.#doubted = new Set(this.#byUuid.keys());
+    this.#requested.clear();
+    this.version++;
   }
 
   get all() {
@@ -128,6 +177,54 @@ export class People {
     return this.#byLogin.get(login.toLowerCase());
   }
 
+  // Works like named(), for a word after an @ sign on the screen. An unknown word is looked up.
+  /** @param {string} word */
+  mentioned(word) {
+    const user = this.named(word);
+    if (user) this.#want(user.uuid);
+    else if (word !== "all" && !/[.,;:!?'’")\]]$|\p{Cs}/u.test(word)) this.#want(word.toLowerCase());
+    return user;
+  }
+
+  /** @param {string} key A username or a UUID. */
+  #isCurrent(key) {
+    return this.#byLogin.has(key) || (this.#byUuid.has(key) && !this.#doubted.has(key));
+  }
+
+  /** @param {string} key */
+  #want(key) {
+    if (this.#isCurrent(key) || this.#wanted.has(key) || this.#wanted.size >= WANTED_MAX) return;
+    this.#wanted.add(key);
+    this.#changed();
+  }
+
+  // Requests the names that the page has asked for, many at a time.
+  /** @param {string} room The address of the room among whose members they are looked up. */
+  async lookUpWanted(room) {
+    if (this.#isRequesting) return;
+    if (this.#requested.size > 10 * WANTED_MAX) this.#requested.clear();
+    /** @type {string[]} */
+    const keys = [];
+    for (const key of this.#wanted) {
+      if (keys.length === BATCH_MAX || usersQuery(keys).length > BATCH_LENGTH) break;
+      this.#wanted.delete(key);
+      if (!this.#isCurrent(key) && !this.#requested.has(room + key)) keys.push(key);
+      this.#requested.add(room + key);
+    }
+    if (keys.length === 0) return;
+    this.#isRequesting = true;
+    const page = await this.#herald.persist(() => selectMembers(this.#herald, room, usersQuery(keys))).catch(() => null);
+    for (const member of page?.members ?? []) this.learn(member);
+    // A known user who is not in the list may have been deleted.
+    for (const uuid of keys) {
+      if (!this.#doubted.delete(uuid) || !page || page.next) continue;
+      this.#lookedUp.delete(`/${uuid}`);
+      this.#lookUp(`/${uuid}`);
+    }
+    this.#isRequesting = false;
+    this.#changed();
+  }
+
   // Returns whether another known user has the same full name, in which case the username must be shown too.
   /** @param {ChatUser} user */
   hasNamesake({ name }) {
@@ -142,6 +239,7 @@ export class People {
     const isIncomplete = !known || (activity?.webhook && !known.bot);
     if (isIncomplete && login && login !== "anonymous")
       this.#lookUp(author ? `/${author}` : `?login=${encodeURIComponent(login)}`);
+    if (known) this.#want(known.uuid);
     return known ?? { uuid: author, login, name: "" };
   }
 
@@ -163,7 +261,7 @@ export class People {
       .then(() => this.#herald.request("GET", `/v1/identities${selector}`))
       .then(
         (user) => this.learn(user),
-        (why) => void (why.status < 500 || this.#failed.push(selector)),
+        (why) => void (why.status === 404 ? this.#forget(selector.slice(1)) : why.status < 500 || this.#failed.push(selector)),
       )
       .finally(() => this.#waiting--);
   }

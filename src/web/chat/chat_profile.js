@@ -2,11 +2,17 @@
 import { avatarOf, called } from "../avatar.js";
 import { displayName, isMember } from "./chat_people.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
-import { box, button, closer, focusedCloser, inRow, make, name, toast } from "../dom.js";
+import { box, button, closer, focusedCloser, inRow, make, name, pause, toast } from "../dom.js";
 
-/** @typedef {{state: ChatState, room: Room, members: import("./chat_members.js").MemberList, user: ChatUser, close: () => void}} Profile */
+// The dialog waits this long for the user's role and presence.
+const LOOKUP_MS = 2000;
 
-/** @param {Profile} profile @param {ChatMember | undefined} member @returns {Content} */
+/** @typedef {{state: ChatState, room: Room, members: Members, user: ChatUser, close: () => void}} Profile */
+
+/**
+ * @param {Profile} profile @param {ChatMember | null | undefined} member Null stands for a user who is not a member.
+ * @returns {Content}
+ */
 function moderation({ state: { herald }, room, members, user, close }, member) {
   if (!room.isModerator) return [];
   const { path } = room,
@@ -15,7 +21,7 @@ function moderation({ state: { herald }, room, members, user, close }, member) {
   const report = (result) => {
     close();
     toast(make("span", {}, name(displayName(user)), ` ${result}`));
-    return members.load();
+    return members.fetch([user.uuid]).catch(() => {});
   };
   /** @param {string} text @param {Record<string, boolean>} flags @param {string} result */
   const change = (text, flags, result) =>
@@ -32,7 +38,7 @@ function moderation({ state: { herald }, room, members, user, close }, member) {
   };
   const removal = isUserRoom && button("Remove from room…", remove);
   // A private directory hides the member list of a user room, whose moderators can then only remove users.
-  if (!member && !room.isGeneral) return [members.all.length === 0 && removal];
+  if (!member && !room.isGeneral) return [member === undefined && removal];
   // Without access to General's member list, a moderator cannot see who is muted, so both actions are offered.
   return [
     !member?.muted && change("Mute", { muted: true }, "is muted in this room."),
@@ -79,15 +85,23 @@ function blockButton({ state, user, close }) {
   return block;
 }
 
-/** @param {ChatState} state @param {Room} room @param {Profile["members"]} members @param {ChatUser} user */
-export function showProfile(state, room, members, user) {
+/** @param {ChatState} state @param {Room} room @param {Members} members @param {ChatUser} user @param {() => boolean} isWanted */
+export async function showProfile(state, room, members, user, isWanted) {
+  const lookup = members.fetch(user.uuid ? [user.uuid] : []).then(
+    ([row]) => row ?? null,
+    () => undefined,
+  );
+  const row = members.rows.get(user.uuid) ?? (await Promise.race([lookup, pause(LOOKUP_MS).then(() => undefined)]));
+  if (!isWanted()) return;
   const { me } = state.herald,
     isOther = me && user.uuid && user.uuid !== me.uuid,
     profile = { state, room, members, user, close: () => dialog.close() };
-  const member = members.all.find(({ uuid }) => uuid === user.uuid),
+  // The row of a direct conversation belongs to General, whose roles do not apply.
+  const member = room.isDirect ? undefined : row,
     status = make("span");
-  const drawStatus = () => {
-    const presence = member?.disabled ? "Account disabled" : members.presence(user.uuid);
+  /** @param {ChatMember | null | undefined} current */
+  const drawStatus = (current) => {
+    const presence = current?.disabled ? "Account disabled" : members.presence(current ?? undefined);
     Object.assign(status, {
       textContent: presence,
       hidden: !presence,
@@ -115,6 +129,6 @@ export function showProfile(state, room, members, user) {
   );
   dialog.classList.add("profile");
   dialog.setAttribute("closedby", "any");
-  drawStatus();
-  members.loadPresence().then(drawStatus);
+  drawStatus(row);
+  lookup.then((current) => current && drawStatus(current));
 }

@@ -8,6 +8,8 @@ export const PUBLIC = "room=public";
 export const NO_ROOM = "room=none";
 // The server stops counting unread messages here.
 export const UNREAD_MAX = 100;
+// The server sends presence events only for rooms with at most this many members.
+export const SMALL_ROOM_MAX = 200;
 // The number of live messages that a room keeps. For the public stream and live-only rooms, they are the only history.
 const RECENT_MAX = 400;
 
@@ -61,6 +63,10 @@ export class Room {
   knownName = "";
   // Whether one of the user's groups has the same name as this user room.
   resemblesGroup = false;
+  // Whether `info` must be loaded again when the room is shown.
+  isOutdated = false;
+  /** @type {Map<string, {value: unknown, at: number}>} The fields of `info` that events have set, with the time of each event. */
+  #patches = new Map();
   #me;
 
   /** @param {string} key @param {Me | null} me */
@@ -74,6 +80,25 @@ export class Room {
     this.isDirect = kind === "with";
     this.isGeneral = uuid === GENERAL;
     this.#me = me;
+  }
+
+  // Takes a description, except for the fields that events have set since it was requested.
+  /** @param {RoomInfo} info @param {number} requestedAt */
+  describe(info, requestedAt) {
+    this.info = info;
+    this.read = Math.max(this.read, info.read);
+    for (const [field, { value, at }] of this.#patches) if (at >= requestedAt) Object.assign(info, { [field]: value });
+  }
+
+  /** @param {"topic" | "members"} field @param {unknown} value Undefined changes nothing. */
+  patch(field, value) {
+    if (value === undefined) return;
+    this.#patches.set(field, { value, at: performance.now() });
+    this.info &&= { ...this.info, [field]: value };
+  }
+
+  get isLarge() {
+    return (this.info?.members ?? 0) > SMALL_ROOM_MAX;
   }
 
   get title() {

@@ -1,7 +1,7 @@
 // The dialogs that show and change one room. The room menu and the admin page for user rooms share them.
 // Each takes the room as it was last read, and a function to call after a change. Requests name the room by its UUID.
 import { avatarOf, called } from "../avatar.js";
-import { displayName, matchesUser } from "./chat_people.js";
+import { displayName, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
 import { box, closer, form, inRow, make, name, toast } from "../dom.js";
 import { list, rowButton, search } from "../list.js";
 import { confirmAction } from "../panel.js";
@@ -127,9 +127,16 @@ async function findUsers(herald, text) {
 
 /** @type {RoomDialog} */
 export async function addPeople(herald, room, changed) {
-  // Without the list, members are offered too, and adding them changes nothing.
-  const members = new Set((await herald.roomMembers(room.uuid).catch(() => [])).map(({ uuid }) => uuid)),
+  const members = new Set(),
     rows = make("ul", "choices");
+  const find = async () => {
+    const found = (await findUsers(herald, field.input.value.trim().replace(/^@/, ""))).slice(0, 100),
+      query = usersQuery(found.map(({ uuid }) => uuid));
+    // Without the list, members are offered too, and adding them changes nothing.
+    const page = found[0] && (await selectMembers(herald, `/v1/rooms/${room.uuid}`, query).catch(() => null));
+    for (const { uuid } of page?.members ?? []) members.add(uuid);
+    return { rows: found, next: null };
+  };
   /** @param {ChatUser} user */
   const row = (user) => {
     const add = async () => {
@@ -149,12 +156,7 @@ export async function addPeople(herald, room, changed) {
     );
     return item;
   };
-  const users = list(
-    rows,
-    async () => ({ rows: await findUsers(herald, field.input.value.trim().replace(/^@/, "")), next: null }),
-    row,
-    (count) => [!count && "No matching users."],
-  );
+  const users = list(rows, find, row, (count) => [!count && "No matching users."]);
   const field = search("Search users", "Name…", rows, users.load);
   box(
     `Add people to ${room.name}`,

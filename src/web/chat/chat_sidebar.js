@@ -3,7 +3,7 @@ import { avatarOf } from "../avatar.js";
 import { draftOf, Suggestions, userChoice } from "./chat_composer.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
-import { fold, matchesUser } from "./chat_people.js";
+import { fold, matchesUser, selectMembers } from "./chat_people.js";
 import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_timeline.js";
@@ -11,6 +11,7 @@ import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 
 // Older direct conversations without unread messages are reached through the dialog.
 const DIRECT_LISTED_MAX = 30;
+const SEARCHED_GROUPS_MAX = 10;
 const CHOICES_MAX = 8;
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
@@ -193,6 +194,22 @@ export class Sidebar {
   }
 }
 
+// If the directory is private, the members of the user's first groups are searched instead.
+/** @param {ChatState} state @param {string} text @returns {Promise<ChatMember[]>} */
+async function searchUsers({ herald, rooms }, text) {
+  const query = `limit=20${text && `&begins=${encodeURIComponent(text)}`}`;
+  try {
+    return (await herald.request("GET", `/v1/identities?${query}`)).identities;
+  } catch (why) {
+    if (/** @type {Refused} */ (why).status !== 403) return [];
+    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
+    const pages = groups
+      .slice(0, SEARCHED_GROUPS_MAX)
+      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => null));
+    return (await Promise.all(pages)).flatMap((page) => page?.members ?? []);
+  }
+}
+
 // Opens the dialog that goes to a room or starts a direct conversation.
 /** @param {ChatState} state @param {boolean} usersOnly */
 export function findConversation(state, usersOnly) {
@@ -239,14 +256,10 @@ export function findConversation(state, usersOnly) {
     suggestions.show([...rooms, ...users].sort((a, b) => Number(b.exact) - Number(a.exact)).slice(0, CHOICES_MAX));
     none.textContent = suggestions.element.hidden ? (text ? "Nothing matches this name." : "Type a name.") : "";
   };
-  // If the directory is private, the request fails, and only the users from the user's rooms are offered.
   const search = async () => {
     const text = field.value.trim().replace(/^@/, ""),
       before = people.version;
-    const found = await herald
-      .request("GET", `/v1/identities?limit=20${text && `&begins=${encodeURIComponent(text)}`}`)
-      .catch(() => null);
-    for (const user of found?.identities ?? []) if (!user.disabled) people.learn(user);
+    for (const user of await searchUsers(state, text)) if (!user.disabled) people.learn(user);
     if (people.version !== before) draw();
   };
   field.oninput = () => (draw(), search());

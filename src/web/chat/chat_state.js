@@ -5,7 +5,7 @@ import { EVERYONE, mentions } from "./chat_format.js";
 import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
 import { fold, People } from "./chat_people.js";
-import { merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
+import { GENERAL, merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
 import { tabStorage } from "../session.js";
@@ -18,6 +18,15 @@ const REFRESH_MS = 300;
 const PREFETCHED = 50;
 // The timeline waits this long for the code that shows files.
 const ATTACHMENTS_MS = 5000;
+// The subscription waits this long for the room list, whose newest message tells it where to start.
+const START_MS = 2000;
+// All pages miss events at the same moment, so each waits for a random part of a period that grows with the number of users.
+const SPREAD_MS_PER_USER = 1.5;
+const SPREAD_MAX_MS = 30_000;
+// This number of users is assumed if the directory is private.
+const ASSUMED_USERS = 5000;
+// Among this many unread messages, one search for "@" is cheaper than a search for each name.
+const FEW_UNREAD = 20;
 
 /**
  * @typedef {object} Observer
@@ -27,8 +36,8 @@ const ATTACHMENTS_MS = 5000;
  * @property {(key: string) => void} deleted
  * @property {(key: string) => void} seen A tab has shown this message to the user.
  * @property {(gap: boolean) => void} recover Loads again what has failed, and after a gap also the loaded history.
- * @property {() => void} membershipsChanged The members of any room may have changed.
- * @property {(change: MemberEvent) => void} memberChanged
+ * @property {() => void} membershipsChanged The user's rooms or permissions have changed.
+ * @property {(details: DetailsEvent) => void} details
  * @property {(pending: PendingMessage) => void} refused
  */
 
@@ -86,6 +95,9 @@ export class ChatState {
   #refreshing = false;
   #refreshAgain = false;
   #savingMarkers = false;
+  #wasOffline = false;
+  /** @type {Set<string>} The kinds of missed events that wait for their random delay. */
+  #missed = new Set();
   #closed = new AbortController();
   #observer;
 
@@ -120,6 +132,8 @@ export class ChatState {
     this.loaded = !herald.me;
     this.refresh();
     this.#loadFeatures();
+    this.#subscribeIfReady();
+    setTimeout(() => this.connection.start(), START_MS);
     if (tabStorage(herald, "uploads").get()) this.loadAttachments();
   }
 
@@ -148,6 +162,7 @@ export class ChatState {
   close() {
     this.#closed.abort();
     this.connection.close();
+    this.herald.hasSubscribed = false;
   }
 
   // Repeats a task at each recovery until it succeeds, the server refuses it, or the chat is closed.
@@ -162,6 +177,12 @@ export class ChatState {
     const room = this.rooms.get(key) ?? new Room(key, this.herald.me);
     this.rooms.set(key, room);
     return room;
+  }
+
+  // General, if the user may list its members.
+  get directory() {
+    const general = this.rooms.get(`room=${GENERAL}`);
+    return general?.info?.members ? general : undefined;
   }
 
   // A room without history counts as used, because nothing shows whether it is.
@@ -223,10 +244,17 @@ export class ChatState {
   #setFeatures(features) {
     const hasGrown = this.features.size > 0 && features.length > this.features.size;
     this.features = new Set(features);
+    this.#subscribeIfReady();
     if (!hasGrown) return;
     // The subscription has not asked for the events of the new features.
     if (this.connection.leads) this.connection.renew();
     this.herald.recover(true);
+  }
+
+  // Without the feature, a subscription that starts after a message ID would lack the recent public messages.
+  #subscribeIfReady() {
+    if (this.loaded && (this.features.size > 0 || !this.herald.me))
+      this.connection.start(this.features.has("details") ? this.#lastAtStart : undefined);
   }
 
   // --- the room list ---
@@ -249,9 +277,12 @@ export class ChatState {
     // The reconnect will load the list.
     if (this.loaded && this.herald.offline) return;
     const searched = this.#searched; // If a gap replaces the set meanwhile, this list is too old to count for the new set.
+    for (const room of this.rooms.values()) room.isOutdated = false;
+    const requestedAt = performance.now(),
+      { hasSubscribed } = this.herald;
     /** @type {{rooms: RoomInfo[], general: boolean, direct: string, public_stream?: boolean}} */
     const { rooms, general, direct, public_stream: publicStream = true } = await this.herald.loadRooms();
-    const listed = new Set(rooms.map((info) => this.#describe(info)));
+    const listed = new Set(rooms.map((info) => this.#describe(info, requestedAt)));
     // The list omits direct conversations without messages, such as one that the user has just opened. A block can change those too.
     for (const room of this.rooms.values()) {
       if (listed.has(room)) continue;
@@ -264,16 +295,19 @@ export class ChatState {
     [this.general, this.direct, this.publicStream] = [general, direct, publicStream];
     if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
     const memberships = JSON.stringify(
-      rooms.filter(({ group }) => group).map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0 })),
+      rooms.filter(({ group }) => group).map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0, topic: undefined })),
     );
     if (this.loaded && memberships !== this.#memberships) this.#accountChanged();
     this.#memberships = memberships;
     this.loaded = true;
+    this.#subscribeIfReady();
     for (const event of this.#early.splice(0)) this.#apply(event);
     this.#observer.changed();
     for (const room of searched) if (!listed.has(room)) searched.delete(room);
     for (const room of listed) {
-      if (!searched.has(room)) await this.#findMentions(room);
+      // A list from before the subscription does not prove that a room has no unread mentions.
+      if (searched.has(room) || (!hasSubscribed && !room.unread)) continue;
+      await this.#findMentions(room);
       searched.add(room);
     }
     for (const pending of this.outbox.doubtful) await this.#findCancelled(pending);
@@ -305,18 +339,19 @@ export class ChatState {
   // Loads the description of a room that is not listed, such as a new direct conversation.
   /** @param {Room} room */
   lookUp(room) {
+    room.isOutdated = false;
     return this.#persist(async () => {
+      const requestedAt = performance.now();
       const { rooms } = await this.herald.attempt("GET", `/v1/read?${room.query}`);
-      for (const info of rooms) this.#describe(info);
+      for (const info of rooms) this.#describe(info, requestedAt);
       this.#observer.changed();
     });
   }
 
-  /** @param {RoomInfo} info */
-  #describe(info) {
+  /** @param {RoomInfo} info @param {number} requestedAt */
+  #describe(info, requestedAt) {
     const room = this.room(roomKey(info));
-    room.info = info;
-    room.read = Math.max(room.read, info.read);
+    room.describe(info, requestedAt);
     if (info.peer && info.with && info.name)
       this.people.learn({
         uuid: info.peer,
@@ -332,7 +367,7 @@ export class ChatState {
   async #findMentions(room) {
     if (room.isDirect || !room.info?.unread || room.read >= room.info.last) return;
     const found = [];
-    for (const login of [this.herald.me?.login, EVERYONE]) {
+    for (const login of room.info.unread <= FEW_UNREAD ? [""] : [this.herald.me?.login, EVERYONE]) {
       const { messages } = await this.request(
         `${room.query}&after=${room.read}&limit=${UNREAD_MAX}&q=${encodeURIComponent(`@${login}`)}`,
       );
@@ -372,7 +407,8 @@ export class ChatState {
     const newest = room.unread < PREFETCHED && (await this.#prefetched?.get(room.key)?.catch(() => null));
     // Only the two simultaneous requests that open the first room may use them, because no event keeps them current.
     this.#prefetched = null;
-    if (!newest) return null;
+    // The subscription starts after the room list, so older messages would leave a hole.
+    if (!newest || (newest.messages[0]?.message.id ?? 0) < (room.info?.last ?? 0)) return null;
     const older = newest.messages.filter(({ message }) => message.order < order),
       newer = newest.messages.filter(({ message }) => message.order > order);
     if (older.length === 0 && newest.next !== null) return null;
@@ -446,6 +482,7 @@ export class ChatState {
   #receive(event) {
     const { herald } = this;
     if (event.type === "connected" || event.type === "disconnected") herald.setOffline(event.type === "disconnected");
+    this.#wasOffline ||= herald.offline;
     if (event.type === "connected" && !this.loaded) herald.recover();
     if (event.type === "features") this.#setFeatures(event.features);
     if (event.type === "cancelled") this.outbox.cancel(event.id);
@@ -484,6 +521,7 @@ export class ChatState {
         break;
       case "missedRooms":
         this.herald.recover(true);
+        this.#catchUp("all", false);
         break;
       case "missedPublic":
         this.publicGap = `${event.count || "Some"} public ${event.count === 1 ? "message was" : "messages were"} missed.`;
@@ -491,32 +529,68 @@ export class ChatState {
       case "connected":
         this.#connect(event);
         break;
-      case "member":
-        return this.#observer.memberChanged(event.change);
+      case "details":
+        return event.details.missed ? this.#catchUp(event.details.missed, true) : this.#applyDetails(event.details);
       case "changed":
         this.refresh();
         // The chat says who can read a room, which changes when the server becomes private or open.
         this.herald.loadAbout().catch(() => {});
         // An admin may have turned uploads on or off.
         if (this.connection.leads) this.#loadFeatures();
-        // The server sends this event instead of `members` when many members change at once.
         this.#observer.membershipsChanged();
     }
     this.#observer.changed();
   }
 
-  // All browsers resume at once after a restart, so each sends only one request. The room list has the changes that a subscription
-  // does not replay: read markers and memberships.
-  /** @param {{resumed: boolean, session?: Me}} event */
-  #connect({ resumed, session }) {
-    const { me } = this.herald;
-    if (resumed) this.refresh();
-    this.herald.recover(!resumed);
-    if (!resumed || session?.login !== me?.login || session?.admin !== me?.admin) this.#accountChanged();
+  /** @param {DetailsEvent} details */
+  #applyDetails(details) {
+    const { group, user, member, members, topic, deleted } = details,
+      conversation = this.rooms.get(`with=${user}`);
+    if (group) {
+      this.room(roomKey(details)).patch("members", members);
+      this.room(roomKey(details)).patch("topic", topic);
+    }
+    // The event does not say from which other rooms a deleted user is gone.
+    if (deleted) for (const room of this.rooms.values()) room.isOutdated ||= !room.isGeneral && Boolean(room.info?.group);
+    if (member !== undefined && (group === GENERAL || !this.directory)) {
+      if (conversation?.info) this.lookUp(conversation);
+      if (user === this.herald.me?.uuid) this.herald.check();
+    }
+    this.people.apply(details);
+    this.#observer.details(details);
+    // Most events are about presence in rooms that are not open.
+    if (details.online === undefined) this.#observer.changed();
+  }
+
+  // Reloads the members and names on the screen after a random delay.
+  /** @param {"presence" | "all"} missed @param {boolean} withRooms Whether "all" includes the room list. */
+  async #catchUp(missed, withRooms) {
+    const kind = `${missed} ${withRooms}`,
+      users = this.directory?.info?.members ?? ASSUMED_USERS;
+    if (!remember(this.#missed, kind)) return;
+    await pause(Math.random() * Math.min(SPREAD_MAX_MS, users * SPREAD_MS_PER_USER));
+    this.#missed.delete(kind);
+    if (missed === "all" && withRooms) this.refresh();
+    this.#applyDetails({ missed });
+  }
+
+  // The room list has the changes that a subscription does not replay: read markers, memberships and topics. All browsers resume at
+  // once after a restart, so everything else waits.
+  /** @param {ChatEvent & {type: "connected"}} event */
+  #connect({ resumed, since = Infinity, session }) {
+    const { herald } = this,
+      isFirst = !herald.hasSubscribed,
+      gap = !resumed && !(isFirst && since <= this.#lastAtStart);
+    herald.hasSubscribed = true;
+    if (!gap) this.refresh();
+    herald.recover(gap);
+    if (!isFirst || this.#wasOffline) this.#catchUp("all", false);
+    if (gap || (session && (session.login !== herald.me?.login || session.admin !== herald.me?.admin))) this.#accountChanged();
   }
 
   /** @param {boolean} gap */
   #recover(gap) {
+    this.connection.start(); // A request has failed, so the room list may be much newer than the history.
     if (gap) {
       // The edits and deletions of the stored messages that arrived live may have been missed.
       for (const room of this.rooms.values()) {
@@ -586,7 +660,8 @@ export class ChatState {
       room.recent = room.recent.filter((message) => message.key !== key);
       room.mentions.delete(id);
       // The event does not name the room, so any count of the server may have included the message, even one that is still loading.
-      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || room.info?.unread)) this.refresh();
+      const mayCount = room.info?.unread && (!id || (id > room.read && id <= room.info.last));
+      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount)) this.refresh();
     }
     this.#observer.deleted(key);
   }

@@ -175,11 +175,13 @@ export class Timeline {
     this.#replayEnd = performance.now() + REPLAY_MS;
     if (gap) this.#gaps++;
     for (const [id, original] of this.#originals) if (gap || original === undefined) this.#originals.delete(id);
-    if (this.#reloadIsQueued || (this.#ready && !this.#error && this.#gaps === this.#gapsAtLoad)) return;
+    const isCurrent = () => this.#ready && !this.#error && this.#gaps === this.#gapsAtLoad;
+    if (this.#reloadIsQueued || isCurrent()) return;
     this.#reloadIsQueued = true;
     this.#load(async () => {
       const gaps = this.#gaps;
       this.#reloadIsQueued = false;
+      if (isCurrent()) return;
       if (!this.#ready || this.#messages.length === 0) return void this.open(this.#target);
       const { messages, more } = await this.#state.page(this.#room, "after", this.#messages[0].order - 1, WINDOW);
       const known = new Map(this.#messages.map((message) => [message.key, message]));
@@ -433,7 +435,7 @@ export class Timeline {
           user.name,
           user.bot,
           user.avatar,
-          people.hasNamesake(user),
+          this.#room.isLarge || people.hasNamesake(user),
           names,
           info?.can_post,
           info?.moderator,

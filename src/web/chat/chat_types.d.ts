@@ -12,12 +12,14 @@ interface ChatMember extends ChatUser {
   muted?: boolean;
   moderator?: boolean;
   disabled?: boolean;
-}
-// A `presence` event, which has `online`, or a `members` event.
-interface MemberEvent extends RoomFields {
-  user: string;
   online?: boolean;
+  position?: number;
 }
+interface MemberPage {
+  members: ChatMember[];
+  next: string | null;
+}
+type DetailsEvent = import("../herald.js").DetailsEvent;
 
 // The fields with which the API names a room: `group` for General and groups, and `peer` for direct messages.
 interface RoomFields {
@@ -120,11 +122,12 @@ type ChatEvent =
   // The server has accepted a change of the user's reaction.
   | { type: "reacted"; id: number; emoji: string; added: boolean; failed: boolean }
   | { type: "features"; features: string[] }
-  | { type: "member"; change: MemberEvent }
+  | { type: "details"; details: DetailsEvent }
   | { type: "changed" | "missedRooms" | "disconnected" }
   | { type: "missedPublic"; count: number }
-  // `resumed` is false for a new subscription, before which events may have been missed.
-  | { type: "connected"; resumed: boolean; session?: Me }
+  // `resumed` is false for a new subscription, before which events may have been missed. With `since`, the tab has missed no
+  // event of a stored message after that ID.
+  | { type: "connected"; resumed: boolean; since?: number; session?: Me }
   // The recent messages that the server does not store, for a tab that has just opened.
   | { type: "backlog"; messages: WireMessage[] }
   // Another tab shows this message to the user, so it needs no notification.
@@ -171,6 +174,7 @@ interface ShownFile extends StoredFile {
 
 type Room = import("./chat_room.js").Room;
 type ChatState = import("./chat_state.js").ChatState;
+type Members = import("./chat_members.js").Members;
 type People = import("./chat_people.js").People;
 type Outbox = import("./chat_outbox.js").Outbox;
 type Attachments = import("./chat_attachments.js").Attachments;

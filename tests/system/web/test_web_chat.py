@@ -327,22 +327,9 @@ def test_the_chat_reports_a_rollback_of_the_server_and_keeps_sending(team, brows
 
 @pytest.mark.long
 def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, browse):
-    # Connecting starts a search for mentions, which the page would repeat after the restart if it were unfinished. The
-    # subscription is held back until the page has loaded, so that this is the only search.
-    ann = browse(team)
-    ann.go(f"{team.address}#stream?{team.key('7b')}")
-    ann.find("[name=password]")
-    ann.run("""const real = fetch, held = new Promise((resolve) => (window.subscribe = resolve));
-        window.fetch = async (address, how) => {
-            if (address.includes("/v1/activities")) await held;
-            const response = await real(address, how);
-            if (address.endsWith("q=%40all")) window.searched = await response.clone().text();
-            return response;
-        };""")
-    ann.sign_in("ann")
-    team.post("bob", "10a", "before the subscription, @ann")
-    ann.run("subscribe()")
-    ann.wait("window.searched")
+    # The page would repeat an unfinished search for mentions after the restart. The badge shows that the search has ended.
+    team.post("bob", "10a", "before the visit, @ann")
+    ann = browse(team).visit("ann", "7b")
     ann.find(".sidebar .urgent")
     ann.reads("Offline")
     ann.click("[aria-label='Close members']")  # An open list is loaded again after a reconnect.
@@ -361,8 +348,7 @@ def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, brow
     team.post("bob", "7b", "live")
     ann.receives("live")
     assert ann.run("return requests") == [
-        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=presence%2Cmembers%2Cupdated%2Ctyping",
-        "GET /read"]
+        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails", "GET /read"]
 
     team.server.kill()
     ann.reads("Reconnecting…")
@@ -370,7 +356,9 @@ def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, brow
     team.restart()
     team.ask("PUT", f"/v1/groups/{team.groups['7b']}/members/{team['ann'].uuid}", {"moderator": True})
     ann.run("window.fetch = online")
-    ann.wait("requests.some((one) => one.includes('/members?'))")
+    ann.hide(False)
+    ann.click("[title=Members]")
+    ann.find("[data-control='user ann'] .role")
 
 
 def test_tabs_share_one_connection_on_plain_http_and_leave_nothing_to_the_next_user(team, browse):

@@ -11,7 +11,7 @@ SECTIONS = """Object.fromEntries(Array.from(document.querySelectorAll('.member-l
     [one.textContent.split(' ')[0], one.nextElementSibling.innerText]))"""
 NO_POLLING = """
     const repeat = setInterval;
-    window.setInterval = (action, ms) => repeat(ms === 10_000 ? () => {} : action, ms);"""
+    window.setInterval = (action, ms) => repeat(ms === 30_000 ? () => {} : action, ms);"""
 # Makes the server look like an older node, which has no member events and refuses the parameter `status`.
 OLDER_NODE = """
     const real = fetch;

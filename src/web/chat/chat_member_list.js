@@ -1,0 +1,140 @@
+// Draws a room's member list. A row stays as it is until its member changes.
+import { avatarOf, called } from "../avatar.js";
+import { byDisplayName, displayName } from "./chat_people.js";
+import { arrange } from "./chat_timeline.js";
+import { button, make, name } from "../dom.js";
+
+// No group has this UUID. As a room's `speakers`, it lets only moderators post.
+const NO_GROUP = "00000000-0000-0000-0000-000000000001";
+
+export class MemberList {
+  /** @type {Map<string, HTMLElement>} The drawn elements, by the JSON of what they show. */
+  #drawn = new Map();
+  #state;
+  #room;
+  #members;
+  #actions;
+  #field = make("input", { type: "search", placeholder: "Find a member", "aria-label": "Find a member", maxLength: 120 });
+  #status = make("p", { className: "soft", role: "status" });
+  #more = make("button", { className: "bare", onclick: () => this.#members.loadMore() }, "Show more");
+  element = make("div", "member-list");
+
+  /** @param {ChatState} state @param {Room} room @param {Members} members @param {ChatActions} actions */
+  constructor(state, room, members, actions) {
+    this.#state = state;
+    this.#room = room;
+    this.#members = members;
+    this.#actions = actions;
+    this.#field.oninput = () => members.search(this.#field.value.trim().replace(/^@/, ""));
+  }
+
+  // Returns the UUIDs of the members whose rows are within the window.
+  onScreen() {
+    return [...this.element.querySelectorAll("li")].flatMap((row) => {
+      const { top, bottom } = row.getBoundingClientRect();
+      return bottom > 0 && top < innerHeight ? (row.dataset.user ?? []) : [];
+    });
+  }
+
+  /** @returns {[string, ChatMember[]][]} */
+  #sections() {
+    const { isPublic, isLarge, recent } = this.#room,
+      members = this.#members,
+      rows = [...members.rows.values()];
+    if (isPublic) {
+      const logins = [...new Set(recent.map(({ login }) => login))];
+      return [["Recent senders", logins.map((login) => this.#state.people.authorOf({ author: "", login })).sort(byDisplayName)]];
+    }
+    // A part of the members in alphabetical order would look complete.
+    if (isLarge && members.text) return [["Matching members", rows]];
+    if (isLarge) return [["In order of joining", rows.sort((a, b) => (a.position ?? 0) - (b.position ?? 0))]];
+    rows.sort(byDisplayName);
+    return ["Online", "Offline", "Disabled"].map((title) => [
+      title,
+      rows.filter((row) => title === (row.disabled ? "Disabled" : members.presence(row))),
+    ]);
+  }
+
+  render() {
+    const { people, herald } = this.#state,
+      { info, isLarge, isPublic } = this.#room,
+      members = this.#members,
+      previous = this.#drawn;
+    const focused = /** @type {HTMLElement | null} */ (this.element.querySelector(":focus"))?.dataset.control;
+    this.#drawn = new Map();
+    /** @param {unknown} look @param {() => HTMLElement} create */
+    const keep = (look, create) => {
+      const key = JSON.stringify(look),
+        element = previous.get(key) ?? create();
+      this.#drawn.set(key, element);
+      return element;
+    };
+    /** @param {ChatMember} user */
+    const row = (user) => {
+      const online = !isPublic && members.presence(user) === "Online",
+        hasNamesake = people.hasNamesake(user);
+      return keep([{ ...user, online }, hasNamesake, isLarge], () => this.#row(user, online, hasNamesake));
+    };
+    const sections = this.#sections().flatMap(([title, users]) => {
+      const heading = isLarge ? title : `${title} · ${users.length}`,
+        list = keep([title], () => make("ul"));
+      arrange(list, users.map(row));
+      return users.length > 0 ? [keep(heading, () => make("h3", {}, heading)), list] : [];
+    });
+    const status = members.problem || (members.text && !members.isBusy && !sections[0] ? "No member has this name." : "");
+    if (this.#status.textContent !== status) this.#status.textContent = status;
+    const parts = [
+      members.hasDetails && (isLarge || members.text) && this.#field,
+      this.#status,
+      ...sections,
+      members.hasDetails && members.next && this.#more,
+      herald.me?.admin && info && keep({ speakers: info.speakers }, () => this.#adminTools()),
+    ];
+    arrange(
+      this.element,
+      parts.flatMap((part) => part || []),
+    );
+    if (focused && !this.element.matches(":focus-within"))
+      /** @type {HTMLElement | null} */ (this.element.querySelector(`[data-control="${CSS.escape(focused)}"]`))?.focus();
+  }
+
+  /** @param {ChatMember} user @param {boolean} online @param {boolean} hasNamesake */
+  #row(user, online, hasNamesake) {
+    const { isLarge } = this.#room; // A small room has headings for these states.
+    return make(
+      "li",
+      { "data-user": user.uuid },
+      make(
+        "button",
+        { className: "member", "data-control": `user ${user.login}`, onclick: () => this.#actions.showProfile(user) },
+        make("span", online ? "presence online" : "presence", avatarOf(user)),
+        make("span", "cut-short", called(displayName(user))),
+        hasNamesake && make("span", "soft small cut-short", name(`@${user.login}`)),
+        isLarge && online && make("span", "unseen", "Online"),
+        isLarge && user.disabled && make("span", "role", "Disabled"),
+        user.moderator && make("span", "role", "Moderator"),
+        user.muted && make("span", "role", "Muted"),
+      ),
+    );
+  }
+
+  #adminTools() {
+    const { herald } = this.#state,
+      { uuid, isGeneral, info } = this.#room;
+    const toggle = async () => {
+      if (!info?.speakers) await herald.request("PUT", `/v1/groups/${uuid}/members/${herald.me?.uuid}`, { moderator: true });
+      await herald.request("PATCH", `/v1/groups/${uuid}`, { speakers: info?.speakers ? null : NO_GROUP });
+      this.#state.refresh();
+    };
+    return make(
+      "div",
+      "member-tools",
+      // The button could not restore a rule that names a group, so only the room's settings change such a rule.
+      !isGeneral &&
+        !info?.user_room &&
+        [undefined, NO_GROUP].includes(info?.speakers) &&
+        button(info?.speakers ? "Allow everyone to post" : "Make read-only", toggle, { "data-control": "speakers" }),
+      make("a", { href: `#${info?.user_room ? "rooms" : "groups"}?open=${uuid}` }, "Room settings"),
+    );
+  }
+}

@@ -1,0 +1,109 @@
+// Finds the users whom a message can mention, and the mentioned users who cannot read it.
+import { EVERYONE, mentionedLogins } from "./chat_format.js";
+import { byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
+import { pause } from "../dom.js";
+
+const FOUND_MAX = 12;
+// A key that completes a mention waits this long for the server's results.
+const SEARCH_MS = 1500;
+// After a message is sent, at most this many unknown names in it are looked up, and at most this many users are checked.
+const LOOKUPS_MAX = 10;
+const CHECKED_MAX = 100;
+
+export class Mentions {
+  /** @type {Map<string, boolean>} The texts that were searched, and whether all of their matches were found. */
+  #searched = new Map();
+  /** @type {Map<string, ChatMember>} */
+  #found = new Map();
+  /** @type {Promise<unknown> | null} */
+  #searching = null;
+  #hasFailed = false;
+  #state;
+  #room;
+  #members;
+
+  /** @param {ChatState} state @param {Room} room @param {Members} members */
+  constructor(state, room, members) {
+    this.#state = state;
+    this.#room = room;
+    this.#members = members;
+  }
+
+  // The users to choose from. In a large General, the known users come first, because they are the recent correspondents.
+  /** @returns {ChatUser[]} */
+  get candidates() {
+    const { isDirect, isPublic, isGeneral, isLarge, uuid } = this.#room,
+      { isComplete, rows } = this.#members;
+    if (isDirect || isPublic || (isGeneral && isLarge) || (this.#hasFailed && !isComplete))
+      return this.#state.people.all.filter((user) => !isDirect || user.uuid === uuid);
+    return [...(isComplete ? rows : this.#found).values()].filter(({ disabled }) => !disabled).sort(byDisplayName);
+  }
+
+  // Returns null if the candidates cover a typed text. Otherwise, call it again when the returned promise has resolved.
+  /** @param {string} text */
+  search(text) {
+    const room = this.#room.isPublic ? this.#state.directory : this.#room;
+    const isCovered = [...this.#searched].some(([start, complete]) => (complete ? text.startsWith(start) : text === start));
+    if (!room?.info || room.isDirect || this.#members.isComplete || isCovered) return null;
+    return (this.#searching ??= Promise.race([this.#request(room, text), pause(SEARCH_MS)]).then((complete) => {
+      this.#searched.set(text, Boolean(complete));
+      this.#searching = null;
+    }));
+  }
+
+  // Forgets the results, because no event keeps them current.
+  reset() {
+    this.#searched.clear();
+    this.#found.clear();
+    this.#hasFailed = false;
+  }
+
+  // Resolves to whether a longer text needs no further request.
+  /** @param {Room} room @param {string} text */
+  async #request({ path }, text) {
+    const { herald, people } = this.#state;
+    /** @param {string} query */
+    const find = async (query) => {
+      const { members, next } = await selectMembers(herald, path, query);
+      for (const member of members) {
+        people.learn(member);
+        this.#found.set(member.uuid, member);
+      }
+      return !next;
+    };
+    try {
+      const complete = await find(`&limit=${FOUND_MAX}${text && `&begins=${encodeURIComponent(text)}`}`);
+      // The user with exactly this username may be beyond the first results.
+      if (!complete && text && !people.named(text)) await find(usersQuery([text]));
+      return complete;
+    } catch {
+      return (this.#hasFailed = true);
+    }
+  }
+
+  // Resolves to the users whom a text mentions, but who are not in the room.
+  /** @param {string} text */
+  async unreached(text) {
+    const { herald, people } = this.#state,
+      { info, isDirect, isGeneral, uuid, path } = this.#room;
+    // Every user can read General and the public stream.
+    if (!info || isGeneral) return [];
+    const known = (/** @type {string} */ login) => login === EVERYONE || people.named(login);
+    /** @type {Set<string>} */
+    const unknown = new Set();
+    mentionedLogins(text, (login) => known(login) || (/[\p{L}\p{N}]$/u.test(login) && void unknown.add(login)));
+    for (const login of [...unknown].slice(0, LOOKUPS_MAX))
+      await herald.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`).then(
+        (user) => people.learn(user),
+        () => {},
+      );
+    const doubtful = [...mentionedLogins(text, known)]
+      .flatMap((login) => (login === EVERYONE ? [] : (people.named(login) ?? [])))
+      .filter((user) => user.uuid !== herald.me?.uuid && user.uuid !== uuid && !this.#members.rows.has(user.uuid))
+      .slice(0, CHECKED_MAX);
+    if (isDirect || doubtful.length === 0) return doubtful;
+    const page = await selectMembers(herald, path, usersQuery(doubtful.map((user) => user.uuid))).catch(() => null);
+    // An incomplete member list proves nothing.
+    return !page || page.next ? [] : doubtful.filter((user) => !page.members.some((member) => member.uuid === user.uuid));
+  }
+}

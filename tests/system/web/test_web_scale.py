@@ -1,0 +1,326 @@
+"""The chat in a large organization: a page fetches what it shows, and an event changes one row."""
+
+import random
+import re
+from collections import Counter
+from contextlib import closing
+
+import pytest
+from herald_harness import eventually
+from herald_harness.admin_page import load, look, user
+from herald_harness.browser import Driver
+from herald_harness.chat_page import FIELD, Chat, Team
+from herald_harness.earlier import LEVEL_12, earlier
+from herald_harness.http import basic
+from herald_harness.rooms import Person
+from herald_harness.sse import Reader
+from herald_harness.unreliable_proxy import UnreliableProxy
+
+# Records the API requests with their bytes, and counts the work that is under way. Random delays are short, the timeouts that a
+# busy machine could reach never expire, and poll() stands for the passing of 30 seconds.
+OBSERVE = """{
+    const real = fetch, set = setTimeout, clear = clearTimeout, repeat = setInterval, random = Math.random;
+    Object.assign(window, { requests: [], busy: new Set(), streamed: 0 });
+    Math.random = () => random() / 100;
+    window.setInterval = (action, ms) => (ms === 30_000 ? void (window.poll = action) : repeat(action, ms));
+    window.setTimeout = (action, ms) => {
+        if ([1500, 2000, 3000].includes(ms)) return 0;
+        const timer = set(() => (busy.delete(timer), action()), ms);
+        if (ms < 1000) busy.add(timer);
+        return timer;
+    };
+    window.clearTimeout = (timer) => (busy.delete(timer), clear(timer));
+    const count = async (body) => { for await (const piece of body) streamed += piece.length; };
+    window.fetch = async (address, how) => {
+        const entry = [`${how.method ?? "GET"} ${address.replace(/^.*?\\/v1/, "")}`, 0];
+        busy.add(entry);
+        requests.push(entry);
+        try {
+            const response = await real(address, how);
+            if (entry[0].startsWith("GET /activities")) count(response.clone().body).catch(() => {});
+            else entry[1] = (await response.clone().arrayBuffer()).byteLength;
+            return response;
+        } finally {
+            set(() => busy.delete(entry), 20);
+        }
+    };
+}"""
+ROWS = "document.querySelectorAll('.member').length"
+SCREEN = """return Object.fromEntries(['.chat-title', '.member-list :is(h3, li)', '.room-name', '.message-author', '.message-text']
+    .map((part) => [part, Array.from(document.querySelectorAll(part), (one) => one.textContent)]))"""
+
+
+@pytest.fixture(scope="module")
+def driver():
+    with Driver() as one:
+        yield one
+
+
+@pytest.fixture
+def team(start):
+    team = Team(start())
+    with closing(UnreliableProxy(team.server.http_port)) as team.proxy:
+        team.address = team.proxy.address + "/"
+        yield team
+
+
+@pytest.fixture
+def chat(driver, team):
+    with closing(driver.open("about:blank")) as window:
+        window.tell("Page.addScriptToEvaluateOnNewDocument", source=OBSERVE)
+        yield Chat(window, team)
+        assert not [line for line in window.log() if "Uncaught" in line]
+
+
+def add_pupils(team, numbers, group=""):
+    load(team.server, "login,name,groups\n" + "".join(f"p{n},Pupil No{n},{group}\n" for n in numbers))
+
+
+def adopt(team, login):
+    team.people[login] = Person(login, "", user(team.server, login)["uuid"])
+
+
+def traffic(chat):
+    """Waits until the page is idle. Returns its requests since the last call, and the bytes of their responses and of events."""
+    requests, streamed = chat.wait("busy.size === 0 && [requests.splice(0), [streamed, (streamed = 0)][0]]")
+    return [request for request, _ in requests], streamed + sum(size for _, size in requests)
+
+
+def routes(requests):
+    return Counter(re.sub(r"/[0-9a-f-]{36}|\?.*", "", request) for request in requests)
+
+
+def set_topic(team, chat, room, topic):
+    """Events arrive in order, so the page has applied all earlier changes afterwards."""
+    team.ask("PUT", f"/v1/topic?{team.query(room)}", {"topic": topic})
+    chat.reads(topic)
+
+
+def costs(team, chat, size):
+    """Returns the traffic of each ordinary event."""
+    found = {}
+    team.await_subscriptions(0)
+    chat.go(f"{team.address}#stream?{team.key('General')}")
+    chat.find(".member")
+    chat.receives("Hello @Pupil No200 and @Pupil No201")
+    chat.find(".sidebar .urgent")
+    found["load"] = traffic(chat)
+
+    chat.write(f"@no{size - 1}")
+    chat.wait("document.querySelector('.suggestions').innerText.includes(a[0])", f"@p{size - 1}")
+    chat.keys("Control+a", "Backspace")
+    found["mention"] = traffic(chat)
+
+    chat.run("window.before = [...document.querySelectorAll('.member')]")
+    path = "/v1/identities/" + team.ask("POST", "/v1/identities", {"login": f"new{size}"})["uuid"]
+    team.ask("PATCH", path, {"disabled": True})
+    team.ask("DELETE", path)
+    team.change("p3", name=f"Renamed at {size}")
+    set_topic(team, chat, "General", f"Topic at {size}")
+    found["changes"] = traffic(chat)
+    assert f"Renamed at {size}" in chat.text() and chat.run("return before.filter((row) => !row.isConnected).length") == 1
+
+    chat.run("poll()")
+    found["poll"] = traffic(chat)
+    team.proxy.cut_streams()
+    chat.wait("requests.some(([one]) => one.includes('users='))")
+    found["reconnect"] = traffic(chat)
+    chat.enter("7b")
+    chat.reads("Offline · 3")
+    found["switch"] = traffic(chat)
+    chat.go("about:blank")
+    return found
+
+
+def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
+    add_pupils(team, range(250))
+    adopt(team, "p3")
+    greeting = team.post("bob", "General", "Hello @p200 and @p201")
+    team.request("ann", "PUT", f"/v1/read?{team.query('General')}", {"id": greeting["id"]})
+    team.post("bob", "10a", "Unread, @ann")
+    chat.visit("ann", "General").go("about:blank")
+    small = costs(team, chat, 250)
+    add_pupils(team, range(250, 1250))
+    large = costs(team, chat, 1250)
+    # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
+    allowed = {
+        "load": {"GET /about": 1, "GET /features": 2, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
+                 "GET /read": 2, "GET /activities": 1, "GET /messages": 2, "GET /groups/members": 2},
+        "mention": {"GET /groups/members": 1, "POST /typing": 1},
+        "changes": {},
+        "poll": {"GET /groups/members": 1},
+        "reconnect": {"GET /features": 1, "GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2,
+                      "GET /": 1},
+        "switch": {"GET /messages": 1, "GET /groups/members": 1},
+    }
+    for event, limits in allowed.items():
+        (few, few_bytes), (many, many_bytes) = small[event], large[event]
+        assert routes(few) == routes(many) == limits, (event, few, many)
+        # The allowance covers the user's own presence events, which can fall into any step.
+        assert many_bytes <= min(1.1 * few_bytes + 1500, 15_000), event
+    assert 10 < large["poll"][0][0].count("+") < 30, "Only the rows on the screen are polled."
+
+
+class Churn:
+    """Makes random changes to the users around ann, who has one room open."""
+
+    def __init__(self, team, room, seed, logins):
+        self.team, self.room, self.random, self.logins, self.number = team, room, random.Random(seed), logins, 0
+
+    def step(self):
+        team, login = self.team, self.random.choice(self.logins)
+        self.number += 1
+        action = self.random.choice(["add", "join", "join", "leave", "rename", "rename", "relogin", "disable", "enable", "delete"])
+        if action == "add" or len(self.logins) < 4:
+            self.logins.append(team.ask("POST", "/v1/identities", {"login": f"new{self.number}"})["login"])
+            adopt(team, self.logins[-1])
+        elif action == "join":
+            team.put(login, self.random.choice([self.room, "7b"]), muted=self.random.random() < 0.5)
+        elif action == "leave":
+            team.put(login, "7b")
+            team.take_out(login, "7b")
+        elif action == "delete":
+            self.logins.remove(login)
+            team.ask("DELETE", f"/v1/identities/{team[login].uuid}")
+        else:
+            team.change(login, **{"rename": {"name": f"Name {self.number}"}, "relogin": {"login": f"login{self.number}"},
+                                  "disable": {"disabled": True}, "enable": {"disabled": False}}[action])
+
+
+@pytest.mark.parametrize("room, pupils, seed", [
+    ("7b", 6, 1),
+    *(pytest.param(*case, marks=pytest.mark.long) for case in [("General", 6, 2), ("General", 300, 3), ("7b", 300, 4),
+                                                               ("7b", 197, 5), ("General", 196, 6)])])
+def test_a_page_that_applied_events_agrees_with_a_fresh_page(team, chat, room, pupils, seed):
+    add_pupils(team, range(pupils), "7b")
+    logins = ["p0", "p1", "p2", "p3", f"p{pupils - 1}"]
+    for login in logins:
+        adopt(team, login)
+    for author in "bob", "mara":
+        team.post(author, room, "Hello @root")
+        team.post(author, "ann", "Hello")
+    churn = Churn(team, room, seed, [*logins, "bob", "mara"])
+    chat.visit("ann", room).find(".member")
+
+    def screen():
+        traffic(chat)
+        # A large room does not fill the gap that a removed row leaves on its first page.
+        return {part: texts[:30] for part, texts in chat.run(SCREEN).items()}
+
+    for phase in "connected", "disconnected", "connected":
+        if phase == "disconnected":
+            team.proxy.rule = lambda request: "502"
+            team.proxy.cut_streams()
+        for _ in range(12):
+            churn.step()
+        team.change("root", name=f"Rita {churn.number}")
+        team.proxy.rule = lambda request: "pass"
+        set_topic(team, chat, room, f"After step {churn.number}")
+        applied = screen()
+        chat.reload()
+        chat.ready().find(".member")
+        assert applied == screen(), phase
+
+
+@pytest.mark.long
+def test_a_large_list_is_paged_searched_and_polled_only_while_it_is_open(start, team, chat):
+    add_pupils(team, range(5100))
+    team.post("bob", "General", "Hello")
+    chat.visit("ann", "General").wait(f"{ROWS} === 40")
+    assert "@bob" in chat.run("return document.querySelector('.message-heading').innerText")
+    start.keep(Reader(team.server, "?rooms=all", Authorization=basic(team["bob"].user))).begun()
+    chat.run("poll()")
+    chat.find("[data-control='user bob'] .online")
+    look(chat, "members-large")
+    assert chat.barriers() == []
+    chat.press("Show more")
+    chat.wait(f"{ROWS} === 80")
+    chat.type(".member-list input", "no5099")
+    chat.wait(f"{ROWS} === 1 && document.querySelector(a[0])", "[data-control='user p5099']")
+    chat.keys("x")
+    chat.reads("No member has this name.")
+    chat.click("[aria-label='Close members']")
+    traffic(chat)
+    chat.run("poll()")
+    assert traffic(chat)[0] == []
+
+    chat.look(360, 740, dark=True)
+    chat.run("localStorage.removeItem('members')")
+    chat.reload()
+    chat.ready().wait("streamed > 0")
+    assert "GET /groups/members" not in routes(traffic(chat)[0])
+    chat.click(".message-author")
+    chat.wait("/Online/.test(document.querySelector('.profile').innerText)")
+    chat.press("Close")
+    chat.click("[title=Members]")
+    chat.wait(f"{ROWS} === 40")
+    look(chat, "members-large-phone")
+    assert (chat.beyond(), chat.barriers()) == ([], [])
+    chat.go(f"{team.address}#stream?{team.key('bob')}")
+    chat.reads("@bob · Online")
+
+
+@pytest.mark.long
+def test_enter_waits_for_the_search_and_prefers_the_exact_username(team, chat):
+    add_pupils(team, [*range(1000, 1300), 1], "7b")
+    team.ask("POST", "/v1/identities", {"login": "outsider"})
+    chat.visit("ann", "7b").find(".member")
+    chat.run("""const real = fetch, held = new Promise((resolve) => (window.respond = resolve));
+        window.fetch = async (address, how) => (address.includes("/members") && await held, real(address, how));""")
+    chat.write("@outsider, ask @p1")
+    chat.keys("Enter")
+    chat.run("respond()")
+    chat.wait("document.querySelector(a[0]).value === '@outsider, ask @p1 '", FIELD)
+    chat.keys("Enter")
+    chat.reads("outsider is not in this conversation")
+
+
+@pytest.mark.long
+def test_a_phone_finds_classmates_although_the_directory_is_private(start, chat):
+    chat.team = Team(start("--directory", "admin"))
+    chat.look(360)
+    chat.visit("ann", "General").keys("Control+k", "kell")
+    chat.reads("Mara Keller")
+
+
+@pytest.mark.long
+def test_nothing_is_lost_between_the_history_and_the_subscription(team, chat):
+    deleted = team.post("bob", "7b", "kept", "deleted")
+    team.post("bob", "public", "public")
+    chat.tell("Page.addScriptToEvaluateOnNewDocument", source="""{
+        const real = fetch, held = new Promise((resolve) => (window.subscribe = resolve));
+        window.fetch = async (address, how) => (address.includes("/activities") && await held, real(address, how)); }""")
+    chat.visit("ann", "7b").shows("kept", "deleted")
+    team.request("bob", "DELETE", f"/v1/activities/log.rooms/{deleted['id']}")
+    team.post("bob", "7b", "new")
+    team.post("bob", "10a", "@ann", *map(str, range(60)))
+    team.add_group("choir", "ann")
+    chat.run("subscribe()")
+    chat.shows("kept", "new")
+    chat.reads("choir")
+    chat.find(".sidebar .urgent")
+    assert len([one for one in traffic(chat)[0] if one.startswith("GET /messages") and "&q=" not in one]) == 1
+    chat.enter("public")
+    chat.receives("public")
+
+
+@pytest.mark.long
+def test_a_page_of_0_2_0_keeps_working_also_beside_a_new_tab(start, driver, team, monkeypatch):
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+    older = start()
+    team.proxy.port_for = lambda request: (team.server if " /v1/" in request else older).http_port
+    with closing(driver.open("about:blank")) as window:
+        chat = Chat(window, team).visit("ann", "7b")
+        chat.reads("Offline")
+        eventually(lambda: any("events=presence" in request for request, _ in team.proxy.log), "the old page has subscribed")
+        team.proxy.port_for = lambda request: team.server.http_port
+        chat.run("const real = fetch; window.fetch = (address, how) => address === '/' ? new Promise(() => {}) : real(address, how)")
+        tabs = chat.ask("GET", "/window"), chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
+        chat.reads("Offline")
+        team.take_out("mara", "7b")
+        for number, tab in enumerate(tabs):
+            chat.switch(tab)
+            set_topic(team, chat, "7b", f"Topic {number}")
+            chat.reads("Offline · 2")
+            team.post("bob", "7b", f"Message {number}")
+            chat.receives(f"Message {number}")
