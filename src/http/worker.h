@@ -53,9 +53,10 @@ struct http_worker {
     struct buf body, header; // the response that is being built
     struct buf text;         // decoded parameters; later, the headers common to all responses
     char date[HTTP_DATE_SIZE];
-    int64_t date_s;      // the Unix time that `date` represents
-    struct call *parked; // requests that wait for a database revision
-    struct follow *followers;
+    int64_t date_s;               // the Unix time that `date` represents
+    struct call *parked;          // requests that wait for a database revision
+    struct follow *followers;     // Those of the change log come first.
+    bool has_paused_followers;    // Some follower has awaits_revocation.
     struct provider *provider;    // the caches of the OpenID Connect provider
     struct extension *extensions; // the extensions of sessions that are being written
     uint64_t extends_from_ms;     // the monotonic time before which no further extension starts

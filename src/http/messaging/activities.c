@@ -91,7 +91,7 @@ static void hear_more(struct conn *conn, size_t most) {
     // The notification that closes this subscription may arrive after the next message.
     if (conn->follow->asker == ASKER_NOBODY && proposer_is_private(worker->proposer)) return;
     if (conn->follow->asker != ASKER_NOBODY && worker->told < proposer_ended(worker->proposer)) {
-        conn->follow->awaits_revocation = true;
+        conn->follow->awaits_revocation = worker->has_paused_followers = true;
         return;
     }
     switch (subscriber_more(conn->follow->listen, &worker->body, most)) {

@@ -46,7 +46,10 @@ struct follow *follow_begin(struct call *call) {
                               .admin = call_is_admins(call),
                               .principal = call->principal,
                               .looked_ms = loop_now(call->worker->loop)};
-    DL_APPEND(call->worker->followers, follow);
+    if (is_log(follow))
+        DL_PREPEND(call->worker->followers, follow);
+    else
+        DL_APPEND(call->worker->followers, follow);
     call->conn->follow = follow;
     if (is_log(follow)) atomic_fetch_add_explicit(&call->worker->metrics.followers, 1, memory_order_relaxed);
     return follow;
@@ -129,7 +132,7 @@ static bool is_revoked(struct follow *follow, uint64_t now) {
     if (!polls || now - follow->looked_ms < PRINCIPAL_POLL_MS) return false;
     follow->looked_ms = now;
     int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
-    if (valid == 1) extension_note_stream(follow->conn, &follow->principal);
+    if (valid == 1) extension_note_stream(follow->conn, &follow->principal, &follow->extends_ms);
     return valid == 0 || (valid == 1 && follow->admin && !account.admin);
 }
 
@@ -166,7 +169,11 @@ void follow_tick(struct http_worker *worker) {
 void follow_told(struct http_worker *worker, const struct ended *ended) {
     uint64_t epoch = proposer_epoch(worker->proposer);
     struct follow *follow, *next;
+    // This runs after every commit, and most commits concern only the followers of the change log.
+    bool concerns_all = ended != NULL || worker->has_paused_followers;
+    worker->has_paused_followers = false;
     DL_FOREACH_SAFE(worker->followers, follow, next) {
+        if (!concerns_all && !is_log(follow)) break;
         struct conn *conn = follow->conn;
         bool paused = follow->awaits_revocation;
         follow->awaits_revocation = false;

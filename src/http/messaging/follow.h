@@ -26,6 +26,7 @@ struct follow {
     bool awaits_revocation; // Delivery is paused until follow_told learns whom a revocation concerns.
     struct principal principal;
     uint64_t looked_ms; // The principal was last checked at this time.
+    int64_t extends_ms; // See extension_note_stream.
     uint64_t probed_ms; // The socket was last checked for a dead peer at this time.
     struct follow *prev, *next;
 };

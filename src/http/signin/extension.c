@@ -61,10 +61,13 @@ int64_t extension_note_use(const struct conn *conn, const struct stored_session 
     return now_ms + EXTENSION_RETRY_MS;
 }
 
-void extension_note_stream(const struct conn *conn, const struct principal *principal) {
+void extension_note_stream(const struct conn *conn, const struct principal *principal, int64_t *next_ms) {
     struct stored_session session;
     struct account account;
-    if (principal->method == PRINCIPAL_SESSION &&
-        store_find_session(worker_store(conn->worker), &principal->session, &session, &account, NULL) == 1)
-        (void)extension_note_use(conn, &session);
+    int64_t now_ms = clock_wall_ms(), latest_ms = now_ms + EXTENSION_STREAM_MS;
+    if (principal->method != PRINCIPAL_SESSION || (now_ms < *next_ms && *next_ms <= latest_ms) ||
+        store_find_session(worker_store(conn->worker), &principal->session, &session, &account, NULL) != 1)
+        return;
+    int64_t due_ms = extension_note_use(conn, &session);
+    *next_ms = due_ms < latest_ms ? due_ms : latest_ms;
 }
