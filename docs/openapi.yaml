@@ -6592,7 +6592,7 @@ components:
               position: {type: integer, format: int64, description: It ascends in the order of joining.}
               muted: {const: true}
               moderator: {const: true}
-              disabled: {const: true, description: Only with `status=true`.}
+              disabled: {const: true, description: Only with `status` or `details`.}
         next: {type: [string, 'null']}
     Setting:
       type: object

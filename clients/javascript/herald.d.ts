@@ -632,7 +632,8 @@ export type Listener = {
         joined: boolean;
     }) => void) | undefined;
     /**
-     * A member or a topic has changed. It replaces the previous two callbacks.
+     * A member or a topic has changed. The previous two callbacks are then used
+     * only with a server that lacks this event, and `last` also applies to public messages if the cursor is a message's ID.
      */
     details?: ((event: DetailsEvent) => void) | undefined;
     /**

@@ -94,7 +94,8 @@
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
  * @property {(event: RoomOfEvent & {user: string, joined: boolean}) => void} [members] A user has joined or left a room.
- * @property {(event: DetailsEvent) => void} [details] A member or a topic has changed. It replaces the previous two callbacks.
+ * @property {(event: DetailsEvent) => void} [details] A member or a topic has changed. The previous two callbacks are then used
+ *   only with a server that lacks this event, and `last` also applies to public messages if the cursor is a message's ID.
  * @property {(event: RoomOfEvent & {id: number, reactions: Reaction[], pinned: boolean, files?: StoredFile[]}) => void} [updated]
  *   A message's reactions, pin or files have changed.
  * @property {(event: RoomOfEvent & {author: string}) => void} [typing] A user is typing.
@@ -908,7 +909,7 @@ class Stream {
       ? "presence or members events, and cannot resume from a message's ID"
       : usable.length < wanted.length && (features.includes("rooms") ? "details events" : "updated or typing events");
     return {
-      events: usable.join() || undefined,
+      events: usable.filter((name) => !usable.includes("details") || !["presence", "members"].includes(name)).join() || undefined,
       warnings: lacks ? [`Upgrade every node of the server. It sends no ${lacks}.`] : [],
     };
   }

@@ -312,7 +312,7 @@ const char *const core_schemas[] = {
     "joining.}",
     "              muted: {const: true}",
     "              moderator: {const: true}",
-    "              disabled: {const: true, description: Only with `status=true`.}",
+    "              disabled: {const: true, description: Only with `status` or `details`.}",
     "        next: {type: [string, 'null']}",
     "    Setting:",
     "      type: object",

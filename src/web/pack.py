@@ -33,9 +33,10 @@ APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"
 # The web UI's copy of the client leaves out these methods of Herald, and the declarations that only they or WebSockets need.
 UNUSED_METHODS = (b"publish|reply|say|hear|takeBack|history|messages|search|edit|delete|purge|rooms|markRead|react|unreact|pin|"
-                  b"unpin|typing|setNotify|setAvatar|removeAvatar|members|roomMembers|setMember")
+                  b"unpin|typing|setNotify|setAvatar|removeAvatar|members|roomMembers|setMember|webSocket")
 UNUSED_DECLARATIONS = (b"class Pending|function nameOf|function keptByEdit|function attachmentOf|"
                        b"class Uplink|function eventOf|async function webSocketEvents")
+WEBSOCKET_CODE = rb"^    if \(on\.websocket && .*?^    \}$|^  async #openWebSocket\(.*?^  \}$"
 # The web UI queues its messages itself, so the client's outbox stays empty and its methods have nothing to do.
 OUTBOX = re.compile(rb"^class Outbox \{$.*?^\}$", re.M | re.S)
 
@@ -70,7 +71,8 @@ def empty_outbox(outbox: re.Match[bytes]) -> bytes:
 
 def without_unused_code(client: bytes, sources: Files) -> bytes:
     unused = rb"^  (async )?\*?(%s)\([^\n]*\{$.*?^  \}$|^(%s)\b.*?^\}$" % (UNUSED_METHODS, UNUSED_DECLARATIONS)
-    lean = re.sub(unused, lambda found: b"\n" * found[0].count(b"\n"), OUTBOX.sub(empty_outbox, client), flags=re.M | re.S)
+    lean = re.sub(unused + b"|" + WEBSOCKET_CODE, lambda found: b"\n" * found[0].count(b"\n"), OUTBOX.sub(empty_outbox, client),
+                  flags=re.M | re.S)
     for name, source in (sources | {"herald.js": COMMENT.sub(b"", lean)}).items():
         receivers = b"herald|super|this" if re.search(rb"(class|extends) Herald\b", source) else b"herald"
         if call := re.search(rb"(?:%s)\s*\??\.(%s)\(" % (receivers, UNUSED_METHODS), source):

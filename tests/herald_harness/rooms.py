@@ -62,6 +62,11 @@ class School:
         self.clock = answer.header("herald-clock") or self.clock
         return json.loads(answer.body) if answer.body else None
 
+    def import_users(self, text: str) -> None:
+        after: str | None = ""
+        while after is not None:
+            after = self.ask("POST", f"/v1/import{after and f'?after={after}'}", text.encode())["next"]
+
     def add_group(self, name: str, *members: str) -> None:
         self.groups[name] = self.ask("POST", "/v1/groups", {"name": name})["uuid"]
         for login in members:
@@ -77,7 +82,7 @@ class School:
         """Stores a replicated setting."""
         self.ask("PUT", f"/v1/settings/{key}", value.encode())
 
-    def change(self, login: str, **members: Any) -> None:
+    def change(self, login: str, /, **members: Any) -> None:
         self.ask("PATCH", f"/v1/identities/{self[login].uuid}", members)
 
     def change_group(self, group: str, **members: Any) -> None:

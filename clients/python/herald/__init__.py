@@ -489,6 +489,8 @@ class _Feed:
             lacks = ("optional events, and cannot resume from a message's ID" if is_old
                      else "details events" if "rooms" in features else "updated or typing events")
             _log.warning("Upgrade every node of the server. It sends no %s.", lacks)
+        if "details" in events:
+            events = [name for name in events if name not in ("presence", "members")]
         return "/v1/activities" + _query(since=self.cursor, **self.query, events=",".join(events) or None)
 
     def connected(self, content_type: str) -> None:

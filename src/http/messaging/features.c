@@ -17,7 +17,7 @@ static const struct {
                 {"files", BATCH_FILES},
                 {"session_lifetimes", BATCH_LIFETIMES},
                 {"site_passwords", BATCH_SITE_PASSWORDS},
-                {"details", BATCH_SITE_PASSWORDS}};
+                {"details", BATCH_FEWER_UPDATES}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;

@@ -39,6 +39,10 @@
     X(SEARCH_MEMBERS, true,                                                                                  \
       "SELECT " ACCOUNT_ROW "WHERE created IN (SELECT rowid FROM found WHERE found MATCH ?1 AND rowid > ?2 " \
       "AND " IS_LISTED("found.rowid") "ORDER BY rowid LIMIT ?3) ORDER BY created")                           \
+    X(MEMBER_ACCOUNTS, true,                                                                                 \
+      "SELECT " ACCOUNT_ROW                                                                                  \
+      "WHERE +created > ?2 AND created IN (SELECT account FROM membership WHERE grp = ?1 "                   \
+      "UNION ALL SELECT account FROM user_room_members WHERE room = ?1 AND joined > 0) ORDER BY created")    \
     X(MEMBER, true,                                                                                          \
       "SELECT joined, muted, moderator, restarted FROM membership WHERE account = ?1 AND grp = ?2")          \
     X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1 AND grp > 0")                  \

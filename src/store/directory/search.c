@@ -21,6 +21,8 @@
 // New accounts are indexed once every this many database revisions, so a search scans fewer unindexed
 // accounts than this.
 #define SEARCH_LATE 512u
+// The members of a room up to this size are scanned, because the index may find many more accounts.
+#define SCANNED_MEMBERS_MAX 200u
 
 static uint64_t found_until(uint64_t clock) {
     return clock - clock % SEARCH_LATE;
@@ -362,16 +364,27 @@ static int find(struct store *store, struct question *question, struct str match
     return question->rc != 0 ? err_set(err, ERR_MEMORY, "out of memory") : old + (int)(left - question->left);
 }
 
+static int scan_members(struct store *store, struct question *question, struct err *err) {
+    unsigned left = question->left;
+    struct row row = row_begin(store, STATEMENT_MEMBER_ACCOUNTS);
+    row_put_number(&row, question->room->number);
+    row_put_natural(&row, question->last);
+    if (give_accounts(&row, give_fitting, question, err) < 0 || question->failed) return -1;
+    return question->rc != 0 ? err_set(err, ERR_MEMORY, "out of memory") : (int)(left - question->left);
+}
+
 static int search(struct store *store, struct question *question, struct str begins, bool with_email,
                   struct err *err) {
     struct buf match = {0};
+    const struct room_view *room = question->room;
+    bool scans = room != NULL && room->number != ROOM_GENERAL && room->members <= SCANNED_MEMBERS_MAX;
     int count = 0;
     if (!text_is_utf8(begins)) return 0;
     if (question_read(question, begins) != 0 || question_write(question, &match) != 0 ||
         (with_email && question_read_email(question, begins) != 0))
         count = err_set(err, ERR_MEMORY, "out of memory");
     else if (question->count > 0 && question->left > 0)
-        count = find(store, question, buf_str(&match), err);
+        count = scans ? scan_members(store, question, err) : find(store, question, buf_str(&match), err);
     buf_free(&question->plain);
     buf_free(&question->email);
     buf_free(&match);

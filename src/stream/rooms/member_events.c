@@ -8,14 +8,17 @@
 #include <utlist.h>
 
 // What an event is about. The first two subjects have events of their own, and the others share the event `details`.
-enum subject { PRESENCE, MEMBERS, DETAIL_PRESENCE, DETAIL_MEMBER, DETAIL_TOPIC, SUBJECTS };
+enum subject { PRESENCE, MEMBERS, DETAIL_PRESENCE, DETAIL_MEMBER, DETAIL_TOPIC, DETAIL_DELETION, SUBJECTS };
 
 // The state of one read.
 struct pass {
     struct room_feed *feed;
     struct store *store;
-    unsigned presence_max;     // events for one watcher
-    unsigned takers[SUBJECTS]; // the number of watchers that still take each subject
+    unsigned presence_max; // events for one watcher
+    // The number of watchers that still take each subject: in any room, and in General.
+    int takers[SUBJECTS], general_takers[SUBJECTS];
+    struct buf details;        // struct announcement: the `details` from the change log, without repetitions
+    unsigned changed_accounts; // among those
     bool general_is_on;
     uint64_t accounts; // the size of General
     bool failed;
@@ -49,27 +52,31 @@ static bool takes(const struct room_subscription *watcher, enum subject subject)
            (watcher->events & ~watcher->left_out & class_of(subject));
 }
 
-static bool selects(const struct room_subscription *watcher, const struct uuid *room, enum room_scope scope) {
-    return room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = *room}, scope);
-}
-
 // Access check: the member lists of General and of user rooms are as private as the directory.
-static bool sees_members(const struct room_subscription *watcher, enum room_scope scope) {
-    return scope == ROOMS_GROUPS || watcher->admin || !watcher->feed->settings->private_directory;
+static bool sees(const struct room_subscription *watcher, enum subject subject, const struct uuid *room,
+                 enum room_scope scope) {
+    // The database no longer knows a deleted account's rooms, so every watcher gets its UUID, and nothing else.
+    if (subject == DETAIL_DELETION) return true;
+    return (subject == DETAIL_TOPIC || scope == ROOMS_GROUPS || watcher->admin ||
+            !watcher->feed->settings->private_directory) &&
+           room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = *room}, scope);
 }
 
-static void count_taker(struct pass *pass, const struct room_subscription *watcher) {
-    for (enum subject subject = 0; subject < SUBJECTS; subject++)
-        pass->takers[subject] += takes(watcher, subject);
+static void count_taker(struct pass *pass, const struct room_subscription *watcher, int step) {
+    for (enum subject subject = 0; subject < SUBJECTS; subject++) {
+        if (!takes(watcher, subject)) continue;
+        pass->takers[subject] += step;
+        if (pass->general_is_on && sees(watcher, subject, &room_general, ROOMS_NOT_DIRECT))
+            pass->general_takers[subject] += step;
+    }
 }
 
 // Makes the watcher reload what it shows. Only a watcher of `details` can miss presence and nothing else.
 static void leave_out_watcher(struct pass *pass, struct room_subscription *watcher, unsigned classes) {
-    for (enum subject subject = 0; subject < SUBJECTS; subject++)
-        pass->takers[subject] -= takes(watcher, subject);
+    count_taker(pass, watcher, -1);
     watcher->left_out |=
         wants_details(watcher) && classes == ROOM_WANTS_PRESENCE ? classes : ROOM_WANTS_MEMBER_EVENTS;
-    count_taker(pass, watcher);
+    count_taker(pass, watcher, 1);
 }
 
 static void leave_out(struct pass *pass, unsigned classes) {
@@ -81,7 +88,9 @@ static void leave_out(struct pass *pass, unsigned classes) {
 
 static int write_details(struct pass *pass, const struct announcement *announcement, struct buf *out) {
     if (announcement->subject == DETAIL_PRESENCE)
-        return room_details_of_presence(out, &announcement->user, announcement->state, &pass->err);
+        return room_details_of_user(out, &announcement->user, "online", announcement->state, &pass->err);
+    if (announcement->subject == DETAIL_DELETION)
+        return room_details_of_user(out, &announcement->user, "deleted", true, &pass->err);
     if (announcement->subject == DETAIL_TOPIC)
         return room_details_of_topic(out, pass->store, &announcement->room, &pass->err);
     return room_details_of_member(out, pass->store, pass->feed->presence, &announcement->room,
@@ -110,11 +119,13 @@ static bool create_delivery(struct pass *pass, struct announcement *announcement
 static void offer(struct pass *pass, struct announcement *announcement, struct room_subscription *watcher) {
     enum subject subject = announcement->subject;
     if (pass->failed || !takes(watcher, subject) || announcement->clock <= watcher->watched_at ||
-        !selects(watcher, &announcement->room, announcement->scope) ||
-        (subject != DETAIL_TOPIC && !sees_members(watcher, announcement->scope)))
+        !sees(watcher, subject, &announcement->room, announcement->scope))
         return;
     unsigned max =
         subject == DETAIL_PRESENCE || takes(watcher, PRESENCE) ? pass->presence_max : MEMBER_EVENTS_MAX;
+    // During an import, the events up to the limit would be wasted, because the watcher must reload anyway.
+    if (subject == DETAIL_MEMBER && pass->changed_accounts > max && room_is_general(&announcement->room))
+        max = 0;
     if (++watcher->events_queued > max || subscription_is_full(watcher))
         leave_out_watcher(pass, watcher, class_of(subject));
     else if (announcement->delivery != NULL || create_delivery(pass, announcement))
@@ -123,12 +134,13 @@ static void offer(struct pass *pass, struct announcement *announcement, struct r
 
 // Access check: only the members of a room may see its member list and its topic.
 static void announce(struct pass *pass, struct announcement announcement) {
-    if (pass->takers[announcement.subject] == 0) return;
+    bool in_general = room_is_general(&announcement.room);
+    if ((in_general ? pass->general_takers : pass->takers)[announcement.subject] == 0) return;
     const struct room_feed *feed = pass->feed;
     const struct room *room = seats_room(&feed->seats, &announcement.room);
     struct room_subscription *watcher;
     announcement.scope = seats_scope(&feed->seats, &(struct room_ref){.uuid = announcement.room});
-    if (room_is_general(&announcement.room) && pass->general_is_on) {
+    if (in_general || announcement.subject == DETAIL_DELETION) {
         announcement.room_name = STR(GENERAL_ALIAS);
         DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) offer(pass, &announcement, watcher);
     } else if (room != NULL) {
@@ -256,44 +268,67 @@ static void report_membership(struct pass *pass, const struct logged *logged) {
                (logged->kind == CHANGE_MODIFY && (logged->sets & CHANGE_SETS_DISABLED))) {
         take_account(pass, logged);
     } else if (logged->kind == CHANGE_DELETE) {
+        // The database no longer knows the account's groups.
+        struct room_subscription *watcher;
         announce_member(pass, &logged->uuid, &room_general, false, logged->clock);
+        DL_FOREACH2(pass->feed->member_events.watchers, watcher, watch_next) {
+            if (!wants_details(watcher)) leave_out_watcher(pass, watcher, ROOM_WANTS_MEMBERS);
+        }
     }
 }
 
 // --- the change log ----------------------------------------------------------------------------------------
 
-static void report_details(struct pass *pass, const struct logged *logged) {
-    const unsigned listed_fields = CHANGE_SETS_LOGIN | CHANGE_SETS_NAME | CHANGE_SETS_DISABLED;
-    enum change_family family = change_family(logged->kind);
-    struct announcement announcement = {.subject =
-                                            logged->kind == CHANGE_TOPIC_PUT ? DETAIL_TOPIC : DETAIL_MEMBER,
-                                        .room = logged->group,
-                                        .user = family == FAMILY_ACCOUNT ? logged->uuid : logged->member,
-                                        .clock = logged->clock};
-    if (family == FAMILY_MEMBERSHIP || family == FAMILY_ROOM_MEMBER || logged->kind == CHANGE_TOPIC_PUT)
-        announce(pass, announcement);
-    else if (logged->kind == CHANGE_CREATE || logged->kind == CHANGE_DELETE ||
-             (logged->kind == CHANGE_MODIFY && (logged->sets & listed_fields)) ||
-             (family == FAMILY_AVATAR && !uuid_is_nil(&logged->member)))
-        announce_in_rooms_of_user(pass, announcement);
+// An event describes the snapshot, so one event covers several changes of the same entry. A nil room stands for all
+// of the user's rooms.
+static void add_detail(struct pass *pass, enum subject subject, const struct logged *logged,
+                       struct uuid user) {
+    struct announcement added = {
+        .subject = subject, .room = logged->group, .user = user, .clock = logged->clock};
+    struct announcement *all = (void *)pass->details.data;
+    for (size_t i = 0; i < pass->details.len / sizeof *all; i++) {
+        if (all[i].subject != subject || !uuid_equal(&all[i].user, &user) ||
+            !uuid_equal(&all[i].room, &added.room))
+            continue;
+        all[i] = added;
+        return;
+    }
+    pass->changed_accounts += uuid_is_nil(&added.room);
+    if (buf_append(&pass->details, &added, sizeof added) == 0) return;
+    err_set(&pass->err, ERR_MEMORY, "out of memory");
+    pass->failed = true;
 }
 
-// The database no longer knows a deleted account's rooms. Only the `details` of General say that it has left all.
-static void report_deletion(struct pass *pass) {
-    struct room_subscription *watcher;
-    DL_FOREACH2(pass->feed->member_events.watchers, watcher, watch_next) {
-        if (!wants_details(watcher) || !pass->general_is_on || !sees_members(watcher, ROOMS_NOT_DIRECT) ||
-            !selects(watcher, &room_general, ROOMS_NOT_DIRECT))
-            leave_out_watcher(pass, watcher, ROOM_WANTS_MEMBERS);
+static void collect_details(struct pass *pass, const struct logged *logged) {
+    const unsigned listed_fields = CHANGE_SETS_LOGIN | CHANGE_SETS_NAME | CHANGE_SETS_DISABLED;
+    enum change_kind kind = logged->kind;
+    enum change_family family = change_family(kind);
+    if (family == FAMILY_MEMBERSHIP || family == FAMILY_ROOM_MEMBER ||
+        (family == FAMILY_AVATAR && !uuid_is_nil(&logged->member)))
+        add_detail(pass, DETAIL_MEMBER, logged, logged->member);
+    if (kind == CHANGE_CREATE || kind == CHANGE_DELETE ||
+        (kind == CHANGE_MODIFY && (logged->sets & listed_fields)))
+        add_detail(pass, DETAIL_MEMBER, logged, logged->uuid);
+    if (kind == CHANGE_DELETE) add_detail(pass, DETAIL_DELETION, logged, logged->uuid);
+    if (kind == CHANGE_TOPIC_PUT) add_detail(pass, DETAIL_TOPIC, logged, (struct uuid){0});
+}
+
+static void announce_details(struct pass *pass) {
+    const struct announcement *all = (const void *)pass->details.data;
+    for (size_t i = 0; i < pass->details.len / sizeof *all && pass->takers[DETAIL_MEMBER] > 0; i++) {
+        if (all[i].subject == DETAIL_MEMBER && uuid_is_nil(&all[i].room))
+            announce_in_rooms_of_user(pass, all[i]);
+        else
+            announce(pass, all[i]);
     }
+    buf_free(&pass->details);
 }
 
 static bool take_change(const struct logged *logged, void *context) {
     struct pass *pass = context;
-    const unsigned *takers = pass->takers;
+    const int *takers = pass->takers;
     if (takers[PRESENCE] + takers[MEMBERS] > 0) report_membership(pass, logged);
-    if (takers[DETAIL_MEMBER] > 0) report_details(pass, logged);
-    if (logged->kind == CHANGE_DELETE) report_deletion(pass);
+    if (takers[DETAIL_MEMBER] > 0) collect_details(pass, logged);
     return !pass->failed && takers[PRESENCE] + takers[MEMBERS] + takers[DETAIL_MEMBER] > 0;
 }
 
@@ -310,6 +345,7 @@ static void read_members(struct pass *pass) {
                  : STORE_CHANGES_GONE;
     if (rc == STORE_CHANGES_GONE) leave_out(pass, ROOM_WANTS_MEMBER_EVENTS);
     pass->failed |= rc == -1;
+    announce_details(pass);
     events->generation = feed->seats.generation;
     events->clock = clock;
 }
@@ -355,7 +391,7 @@ static void read_snapshot(struct room_feed *feed) {
                   store_meta(pass.store, &meta, &pass.err) != 0;
     pass.general_is_on = settings.general;
     pass.accounts = meta.accounts;
-    DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) count_taker(&pass, watcher);
+    DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) count_taker(&pass, watcher, 1);
     if (!pass.failed) read_members(&pass);
     if (!pass.failed) read_presence(&pass);
     if (pass.failed) {

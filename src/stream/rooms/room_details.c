@@ -29,14 +29,14 @@ int room_details_of_member(struct buf *out, struct store *store, struct user_pre
     } else {
         json_put_text(&json, "member", NULL);
     }
-    if (exists == 0) json_put_bool(&json, "deleted", true);
     return finish(&json, err);
 }
 
-int room_details_of_presence(struct buf *out, const struct uuid *user, bool online, struct err *err) {
+int room_details_of_user(struct buf *out, const struct uuid *user, const char *field, bool value,
+                         struct err *err) {
     struct json_writer json = json_begin(out);
     json_put_uuid(&json, "user", user);
-    json_put_bool(&json, "online", online);
+    json_put_bool(&json, field, value);
     return finish(&json, err);
 }
 

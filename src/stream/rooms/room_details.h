@@ -10,5 +10,7 @@
 // Writes the room's number of members, and the user's entry in its member list or null.
 int room_details_of_member(struct buf *out, struct store *store, struct user_presence *presence,
                            const struct uuid *room, const struct uuid *user, struct err *err);
-int room_details_of_presence(struct buf *out, const struct uuid *user, bool online, struct err *err);
+// `field` is "online" or "deleted".
+int room_details_of_user(struct buf *out, const struct uuid *user, const char *field, bool value,
+                         struct err *err);
 int room_details_of_topic(struct buf *out, struct store *store, const struct uuid *room, struct err *err);

@@ -3,6 +3,8 @@ import { explainImport, make, toast } from "../dom.js";
 import { avatarOf, called } from "../avatar.js";
 import { mayEditProfile } from "./signin.js";
 
+let hasRooms = Promise.resolve(false);
+
 const loadDialogs = () => import("./account_dialogs.js").catch(explainImport);
 
 function appearance() {
@@ -50,7 +52,8 @@ export function account(page) {
     (await import("./blocked_users.js").catch(explainImport)).showBlockedUsers(page),
   );
   blocked.hidden = true;
-  page.herald.supports("rooms").then((yes) => (blocked.hidden = !yes));
+  // The menu is drawn again for each change of the name or the avatar, and a server never loses this feature.
+  (hasRooms = hasRooms.then((yes) => yes || page.herald.supports("rooms"))).then((yes) => (blocked.hidden = !yes));
   const menu = make(
     "div",
     { id: "account", popover: "auto", role: "group", "aria-label": "Your account" },

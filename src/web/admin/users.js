@@ -121,12 +121,13 @@ export const open = (root, page) => {
   const here = (/** @type {Partial<typeof at>} */ change = {}) => address("people", { ...at, ...change });
   const ours = () => groups.find(({ uuid }) => uuid === at.group);
 
-  // The members endpoint has no search, so filter here. Groups are expected to be small.
   /** @type {Person | null} */
   let first = null;
   const ask = async (/** @type {string} */ after) => {
     if (at.group) {
-      const { members, next } = await memberPage(herald, `/v1/groups/${at.group}`, after);
+      // An older node cannot search members, so they are also filtered here.
+      const search = at.begins.trim() && (await herald.supports("details")) ? `&begins=${encodeURIComponent(at.begins)}` : "";
+      const { members, next } = await memberPage(herald, `/v1/groups/${at.group}`, search + after);
       return { rows: members.filter((/** @type {Person} */ one) => begins(at.begins, one)).sort(byLogin), next };
     }
     const looked = at.begins.trim() && `&begins=${encodeURIComponent(at.begins)}`;

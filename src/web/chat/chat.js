@@ -11,7 +11,6 @@ import { messageExcerpt } from "./chat_format.js";
 import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
-import { Mentions } from "./chat_mentions.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
@@ -307,7 +306,7 @@ class ChatView {
         ? null
         : new Composer(state, room, {
             maxBytes: this.#page.about.max_message,
-            mentions: new Mentions(state, room, members),
+            members,
             lastOwn: () => timeline.lastOwn,
             sent: () => timeline.jumpToLatest(),
           });
@@ -547,6 +546,8 @@ class ChatView {
       this.#main.classList.toggle("covered", this.#panel !== "" && !wide.matches);
       if (!open.available && !open.room.isDirect) this.#returnRefused(open.room);
       open.composer?.render();
+      const knowsMembers = !open.room.isLarge && (this.#panel === "members" || open.members.rows.size > 0);
+      open.room.showsUsernames = Boolean(open.room.info?.group) && !knowsMembers;
       open.timeline.render();
       if (this.#panel === "members") open.list.render();
       this.#pins?.render();
@@ -564,11 +565,10 @@ class ChatView {
     const state = this.#state,
       { herald, directory } = state;
     if (document.hidden || !(herald.hasSubscribed || herald.offline)) return;
-    if (room.isOutdated) state.lookUp(room);
     if (room.isDirect && directory) members.update(() => [room.uuid]);
     else if (this.#panel === "members") members.update(() => list.onScreen());
     const source = directory ?? (room.info?.group && room);
-    if (source && !members.isBusy) state.people.lookUpWanted(source.path);
+    if (source && !members.isBusy && (members.hasDetails || !source.isLarge)) state.people.lookUpWanted(source.path);
   }
 
   // A room that was deleted or left shows no messages, so the text of its refused messages returns to the composer.

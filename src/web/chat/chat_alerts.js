@@ -130,11 +130,12 @@ export class Notifier {
    */
   notify(room, message) {
     const state = this.#state;
-    if (state.notifies(room, message) && state.connection.leads && isEnabled())
-      this.#due.set(
-        message.key,
-        setTimeout(() => this.#show(room, message), message.id && pushWorks(state.herald) ? PUSH_MS : SEEN_MS),
-      );
+    if (!state.notifies(room, message) || !state.connection.leads || !isEnabled()) return;
+    state.people.authorOf(message); // This looks up an unknown author's name meanwhile.
+    this.#due.set(
+      message.key,
+      setTimeout(() => this.#show(room, message), message.id && pushWorks(state.herald) ? PUSH_MS : SEEN_MS),
+    );
   }
 
   // Withdraws the notification of a message that was seen or deleted.

@@ -16,6 +16,9 @@ const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
 export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
 
+// If this module cannot be loaded, the page offers only the users whom it knows.
+export const loadUserSearch = () => import("./chat_user_search.js").catch(() => null);
+
 /**
  * @typedef {object} Draft
  * @property {string} text
@@ -129,6 +132,10 @@ export class Composer {
   #adding = null;
   /** @type {Promise<unknown> | null} It is set while the suggestions wait for the server. */
   #searching = null;
+  /** @type {KeyboardEvent | null} Enter or Tab, which waits for the search or else for the next key. */
+  #waitingKey = null;
+  /** @type {import("./chat_user_search.js").Mentions | null | undefined} It is undefined until the first mention. */
+  #mentions;
   #state;
   #room;
   #storage;
@@ -167,7 +174,7 @@ export class Composer {
 
   /**
    * @param {ChatState} state @param {Room} room
-   * @param {{maxBytes: number, mentions: import("./chat_mentions.js").Mentions, lastOwn: () => ChatMessage | undefined,
+   * @param {{maxBytes: number, members: Members, lastOwn: () => ChatMessage | undefined,
    *   sent: () => void}} host
    */
   constructor(state, room, host) {
@@ -302,6 +309,7 @@ export class Composer {
 
   #typed() {
     this.#version++;
+    this.#waitingKey = null;
     if (!this.#editing) this.#draft.text = this.#field.value;
     this.#draft.edit = this.#editing ? { message: this.#editing, text: this.#field.value } : undefined;
     this.#storage.set(this.#draft.text || this.#draft.reply || this.#draft.edit ? this.#draft : null);
@@ -317,16 +325,25 @@ export class Composer {
     this.#field.style.height = `${this.#field.scrollHeight}px`;
   }
 
+  async #loadMentions() {
+    const module = await loadUserSearch();
+    return (this.#mentions ??= module && new module.Mentions(this.#state, this.#room, this.#host.members));
+  }
+
   #suggest() {
     const field = this.#field,
       end = field.selectionStart;
     const typed =
       field === document.activeElement ? TYPED_MENTION.exec(field.value.slice(Math.max(0, end - 70), end))?.[1] : undefined;
-    const { mentions } = this.#host,
-      searching = (this.#searching = typed === undefined ? null : mentions.search(typed));
-    searching?.then(() => this.#searching === searching && this.#suggest());
+    const mentions = this.#mentions,
+      searching = typed === undefined || mentions === null ? null : mentions ? mentions.search(typed) : this.#loadMentions();
+    this.#searching = searching;
+    searching?.then(() => {
+      if (this.#searching === searching) this.#suggest();
+      if (!this.#searching) this.#useWaitingKey();
+    });
     if (typed === undefined) {
-      mentions.reset();
+      mentions?.reset();
       return this.#suggestions.show([]);
     }
     const { herald, people } = this.#state,
@@ -335,9 +352,9 @@ export class Composer {
     const choice = (login, content) => ({ content, choose: () => this.#replace(end - typed.length, end, `${login} `) });
     // A complete username comes first even if it is not a member's, so that Enter never turns it into another user's name.
     const exact = people.named(typed);
-    const others = mentions.candidates.filter(
-      (user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed),
-    );
+    const others = (
+      mentions?.candidates(typed) ?? (mentions === null ? people.all : [...this.#host.members.rows.values()])
+    ).filter((user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed));
     const choices = [...(exact ? [exact] : []), ...others]
       .slice(0, SUGGESTIONS_MAX)
       .map((user) => choice(user.login, userChoice(user)));
@@ -354,17 +371,26 @@ export class Composer {
     this.#suggestions.show(choices, preselect);
   }
 
+  #useWaitingKey() {
+    const event = this.#waitingKey;
+    if (!event) return;
+    // Without the results, Enter must not send a message whose mention is unfinished.
+    const isDecided = !this.#searching || !this.#suggestions.element.hidden;
+    this.#waitingKey = this.#searching = null;
+    if (isDecided && this.#field === document.activeElement) this.#pressed(event);
+  }
+
   /** @param {KeyboardEvent} event */
   #pressed(event) {
     const { key, shiftKey, altKey } = event,
       field = this.#field,
       command = event.ctrlKey || event.metaKey;
+    this.#useWaitingKey();
     if (isComposing(event) || altKey) return;
     // Results that arrive later must not replace a list in which the user has moved, or open one that the user has closed.
     if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
     if (this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command) {
-      const version = this.#version;
-      this.#searching.then(() => version === this.#version && field === document.activeElement && this.#pressed(event));
+      this.#waitingKey = event;
       return event.preventDefault();
     }
     if (this.#suggestions.handle(event)) return;
@@ -401,7 +427,8 @@ export class Composer {
   /** @param {string} text */
   async #reportUnreached(text) {
     this.#unreached.textContent = "";
-    const absent = await this.#host.mentions.unreached(text);
+    if (!/[@＠]/.test(text)) return;
+    const absent = (await (await this.#loadMentions())?.unreached(text)) ?? [];
     if (absent.length === 0) return;
     const names = new Intl.ListFormat("en").format(absent.map(displayName));
     this.#unreached.textContent =

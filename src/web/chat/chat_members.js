@@ -44,7 +44,10 @@ export class Members {
     this.#source = room.isDirect ? state.room(`room=${GENERAL}`) : room;
     this.#peer = room.isDirect ? room.uuid : "";
     this.#changed = changed;
+    if (room.isOutdated) state.lookUp(room);
     this.#timer = setInterval(() => {
+      if (room.isOutdated && !document.hidden) state.lookUp(room);
+      if (!this.hasDetails && !document.hidden) state.loadFeatures();
       this.#pollIsDue = true;
       changed();
     }, POLL_MS);
@@ -144,7 +147,7 @@ export class Members {
         for (const member of members) this.rows.set(member.uuid, member);
         [this.next, this.#end, this.problem] = [next, next ? (members.at(-1)?.position ?? 0) : Infinity, ""];
       });
-      room.isOutdated ||= !this.hasDetails;
+      if (!this.hasDetails && this.isComplete && this.rows.size !== room.info?.members) this.#state.lookUp(room);
     } catch (why) {
       const { status, message } = /** @type {Refused} */ (why);
       this.problem = status === 403 ? "Only admins can list all users on this server." : message;
@@ -190,6 +193,9 @@ export class Members {
   apply(event) {
     if (event.missed === "all" || (event.missed && !this.#source.isLarge)) this.invalidate();
     if (event.group !== this.#source.uuid && !event.deleted) return;
+    // A complete list knows whether a deleted user was a member.
+    if (event.deleted && this.#source.isOutdated && this.rows.has(event.user ?? "")) this.#state.lookUp(this.#source);
+    else if (event.deleted && this.isComplete && !this.isBusy) this.#source.isOutdated = false;
     // A hidden list must not miss that the room was too large for presence events meanwhile.
     if (this.#loadedAs !== this.#mode) this.invalidate();
     for (const events of this.#requests) events.push(event);
@@ -198,9 +204,9 @@ export class Members {
   }
 
   /** @param {DetailsEvent} event */
-  #applyToRows({ user = "", member, online }) {
+  #applyToRows({ user = "", member, online, deleted }) {
     const row = this.rows.get(user);
-    if (member !== undefined) this.#put(user, member);
+    if (member !== undefined || deleted) this.#put(user, member);
     else if (row) this.rows.set(user, { ...row, online });
   }
 
@@ -208,8 +214,9 @@ export class Members {
   #put(user, member) {
     if (!member) return void this.rows.delete(user);
     const isInList = this.#filter ? user === this.#peer || this.rows.has(user) : (member.position ?? 0) <= this.#end;
-    if (isInList) this.rows.set(user, member);
-    else this.rows.delete(user);
+    if (!isInList) return void this.rows.delete(user);
+    this.rows.set(user, member);
+    this.#state.people.learn(member);
   }
 
   // Without events, a message is the first sign of a new member.

@@ -172,8 +172,7 @@ function sender(user, { state, room, actions }, ...details) {
       "message-heading",
       make("button", { className: "message-author", title: `@${user.login}`, onclick }, called(displayName(user))),
       user.bot && make("span", "role", "Bot"),
-      // The page knows too few members of a large room to rule out a namesake.
-      ((room.isLarge && user.name) || state.people.hasNamesake(user)) && make("span", {}, name(`@${user.login}`)),
+      ((room.showsUsernames && user.name) || state.people.hasNamesake(user)) && make("span", {}, name(`@${user.login}`)),
       ...details,
     ),
   ];

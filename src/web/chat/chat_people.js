@@ -107,8 +107,8 @@ export class People {
   #doubted = new Set();
   /** @type {Set<string>} The usernames and UUIDs that the page shows, and that wait for lookUpWanted(). */
   #wanted = new Set();
-  /** @type {Set<string>} Each is the address of a room, followed by a name that was requested from its member list. */
-  #requested = new Set();
+  /** @type {Map<string, string>} The requested names, each with the room among whose members it was looked up. */
+  #requested = new Map();
   #isRequesting = false;
   // This promise resolves when the lookups so far have ended.
   lookups = Promise.resolve();
@@ -152,7 +152,9 @@ export class People {
 
   /** @param {DetailsEvent} event */
   apply({ user = "", member, deleted, missed }) {
-    if (member) this.learn(member);
+    // Each learned name redraws the messages that have mentions, so users whom the page has never needed are skipped.
+    const login = member?.login.toLowerCase() ?? "";
+    if (member && (this.#byUuid.has(user) || this.named(login) || this.#requested.has(login))) this.learn(member);
     if (deleted) {
       this.#forget(user);
       this.#lookedUp.add(`/${user}`);
@@ -208,8 +210,8 @@ export class People {
     for (const key of this.#wanted) {
       if (keys.length === BATCH_MAX || usersQuery(keys).length > BATCH_LENGTH) break;
       this.#wanted.delete(key);
-      if (!this.#isCurrent(key) && !this.#requested.has(room + key)) keys.push(key);
-      this.#requested.add(room + key);
+      if (!this.#isCurrent(key) && this.#requested.get(key) !== room) keys.push(key);
+      this.#requested.set(key, room);
     }
     if (keys.length === 0) return;
     this.#isRequesting = true;
@@ -261,7 +263,12 @@ export class People {
       .then(() => this.#herald.request("GET", `/v1/identities${selector}`))
       .then(
         (user) => this.learn(user),
-        (why) => void (why.status === 404 ? this.#forget(selector.slice(1)) : why.status < 500 || this.#failed.push(selector)),
+        ({ status }) => {
+          if (status === 404) this.#forget(selector.slice(1));
+          // A group lists its members even if the directory is private.
+          else if (status === 403 && selector.startsWith("/")) this.#want(selector.slice(1));
+          else if (!(status < 500)) this.#failed.push(selector);
+        },
       )
       .finally(() => this.#waiting--);
   }

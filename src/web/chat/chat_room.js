@@ -63,6 +63,8 @@ export class Room {
   knownName = "";
   // Whether one of the user's groups has the same name as this user room.
   resemblesGroup = false;
+  // Whether the page knows too few of the members to rule out that two have the same name.
+  showsUsernames = false;
   // Whether `info` must be loaded again when the room is shown.
   isOutdated = false;
   /** @type {Map<string, {value: unknown, at: number}>} The fields of `info` that events have set, with the time of each event. */

@@ -1,9 +1,9 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
 import { avatarOf } from "../avatar.js";
-import { draftOf, Suggestions, userChoice } from "./chat_composer.js";
+import { draftOf, loadUserSearch, Suggestions, userChoice } from "./chat_composer.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
-import { fold, matchesUser, selectMembers } from "./chat_people.js";
+import { fold, matchesUser } from "./chat_people.js";
 import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_timeline.js";
@@ -11,7 +11,6 @@ import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 
 // Older direct conversations without unread messages are reached through the dialog.
 const DIRECT_LISTED_MAX = 30;
-const SEARCHED_GROUPS_MAX = 10;
 const CHOICES_MAX = 8;
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
@@ -194,22 +193,6 @@ export class Sidebar {
   }
 }
 
-// If the directory is private, the members of the user's first groups are searched instead.
-/** @param {ChatState} state @param {string} text @returns {Promise<ChatMember[]>} */
-async function searchUsers({ herald, rooms }, text) {
-  const query = `limit=20${text && `&begins=${encodeURIComponent(text)}`}`;
-  try {
-    return (await herald.request("GET", `/v1/identities?${query}`)).identities;
-  } catch (why) {
-    if (/** @type {Refused} */ (why).status !== 403) return [];
-    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
-    const pages = groups
-      .slice(0, SEARCHED_GROUPS_MAX)
-      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => null));
-    return (await Promise.all(pages)).flatMap((page) => page?.members ?? []);
-  }
-}
-
 // Opens the dialog that goes to a room or starts a direct conversation.
 /** @param {ChatState} state @param {boolean} usersOnly */
 export function findConversation(state, usersOnly) {
@@ -259,13 +242,18 @@ export function findConversation(state, usersOnly) {
   const search = async () => {
     const text = field.value.trim().replace(/^@/, ""),
       before = people.version;
-    for (const user of await searchUsers(state, text)) if (!user.disabled) people.learn(user);
+    for (const user of (await (await loadUserSearch())?.searchUsers(state, text)) ?? []) if (!user.disabled) people.learn(user);
     if (people.version !== before) draw();
   };
-  field.oninput = () => (draw(), search());
+  // One search runs at a time, and the texts that were typed meanwhile are skipped.
+  let searching = search();
+  field.oninput = () => {
+    const { value } = field;
+    draw();
+    searching = searching.then(() => (value === field.value ? search() : undefined));
+  };
   field.onkeydown = (event) => void suggestions.handle(event);
   const dialog = box(usersOnly ? "New direct message" : "Go to", field, suggestions.element, none, inRow(closer("Cancel")));
   dialog.classList.add("finder");
   draw();
-  search();
 }

@@ -20,9 +20,11 @@ const PREFETCHED = 50;
 const ATTACHMENTS_MS = 5000;
 // The subscription waits this long for the room list, whose newest message tells it where to start.
 const START_MS = 2000;
-// All pages miss events at the same moment, so each waits for a random part of a period that grows with the number of users.
+// All pages may need a reload at the same moment, so each waits for a random part of a period that grows with the number of users.
 const SPREAD_MS_PER_USER = 1.5;
 const SPREAD_MAX_MS = 30_000;
+// The part of that period for a change that the user may be waiting for.
+const SOON = 0.3;
 // This number of users is assumed if the directory is private.
 const ASSUMED_USERS = 5000;
 // Among this many unread messages, one search for "@" is cheaper than a search for each name.
@@ -86,6 +88,8 @@ export class ChatState {
   #early = [];
   /** @type {Map<string, ReturnType<ChatState["request"]>> | null} The newest messages by room, until their first use or a gap. */
   #prefetched = new Map();
+  /** @type {Set<Map<string, ChatMessage>>} For each running request for history, the edits that its response may lack. */
+  #requests = new Set();
   // Stored messages up to this ID existed when the page was loaded.
   #lastAtStart = 0;
   #startedAt = Date.now();
@@ -96,8 +100,8 @@ export class ChatState {
   #refreshAgain = false;
   #savingMarkers = false;
   #wasOffline = false;
-  /** @type {Set<string>} The kinds of missed events that wait for their random delay. */
-  #missed = new Set();
+  /** @type {Set<string>} The kinds of tasks that wait for their random delay. */
+  #delayed = new Set();
   #closed = new AbortController();
   #observer;
 
@@ -126,12 +130,12 @@ export class ChatState {
     );
     herald.on("change", observer.changed, signal);
     herald.on("wake", () => this.connection.renew(), signal);
-    herald.on("wake", () => this.features.has("rooms") || this.#loadFeatures(), signal);
+    herald.on("wake", () => this.features.has("details") || this.loadFeatures(), signal);
     herald.on("recover", (gap) => this.#recover(gap), signal);
     this.room(PUBLIC);
     this.loaded = !herald.me;
     this.refresh();
-    this.#loadFeatures();
+    this.loadFeatures();
     this.#subscribeIfReady();
     setTimeout(() => this.connection.start(), START_MS);
     if (tabStorage(herald, "uploads").get()) this.loadAttachments();
@@ -235,7 +239,7 @@ export class ChatState {
   }
 
   // The other tabs get the list too, because it grows during a rolling upgrade.
-  #loadFeatures() {
+  loadFeatures() {
     if (!this.herald.me) return;
     this.#persist(async () => this.connection.emit({ type: "features", ...(await this.herald.attempt("GET", "/v1/features")) }));
   }
@@ -384,11 +388,17 @@ export class ChatState {
    * @param {string} query @returns {Promise<{messages: {room: Room, message: ChatMessage}[], next: number | null}>}
    */
   async request(query) {
+    const edits = new Map();
+    this.#requests.add(edits);
     /** @type {{messages: WireMessage[], authors: Record<string, Omit<ChatUser, "uuid">>, next: number | null}} */
-    const { messages, authors, next } = await this.herald.attempt("GET", `/v1/messages?${query}`);
+    const { messages, authors, next } = await this.herald
+      .attempt("GET", `/v1/messages?${query}`)
+      .finally(() => this.#requests.delete(edits));
     for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
     for (const wire of messages) this.marks.learn(wire);
     const found = messages.map((wire) => ({ room: this.room(roomKey(wire)), message: toMessage(wire) }));
+    for (const { message } of found)
+      if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, edits.get(message.key), { at: message.at });
     return { messages: found.filter(({ message }) => !this.#deleted.has(message.key)), next };
   }
 
@@ -532,14 +542,18 @@ export class ChatState {
       case "details":
         return event.details.missed ? this.#catchUp(event.details.missed, true) : this.#applyDetails(event.details);
       case "changed":
-        this.refresh();
-        // The chat says who can read a room, which changes when the server becomes private or open.
-        this.herald.loadAbout().catch(() => {});
-        // An admin may have turned uploads on or off.
-        if (this.connection.leads) this.#loadFeatures();
-        this.#observer.membershipsChanged();
+        this.#spread("changed", SOON, () => this.#reloadSettings());
     }
     this.#observer.changed();
+  }
+
+  #reloadSettings() {
+    this.refresh();
+    // The chat says who can read a room, which changes when the server becomes private or open.
+    this.herald.loadAbout().catch(() => {});
+    // An admin may have turned uploads on or off.
+    if (this.connection.leads) this.loadFeatures();
+    this.#observer.membershipsChanged();
   }
 
   /** @param {DetailsEvent} details */
@@ -552,7 +566,7 @@ export class ChatState {
     }
     // The event does not say from which other rooms a deleted user is gone.
     if (deleted) for (const room of this.rooms.values()) room.isOutdated ||= !room.isGeneral && Boolean(room.info?.group);
-    if (member !== undefined && (group === GENERAL || !this.directory)) {
+    if (this.directory ? member !== undefined && group === GENERAL : member || deleted) {
       if (conversation?.info) this.lookUp(conversation);
       if (user === this.herald.me?.uuid) this.herald.check();
     }
@@ -564,14 +578,21 @@ export class ChatState {
 
   // Reloads the members and names on the screen after a random delay.
   /** @param {"presence" | "all"} missed @param {boolean} withRooms Whether "all" includes the room list. */
-  async #catchUp(missed, withRooms) {
-    const kind = `${missed} ${withRooms}`,
-      users = this.directory?.info?.members ?? ASSUMED_USERS;
-    if (!remember(this.#missed, kind)) return;
-    await pause(Math.random() * Math.min(SPREAD_MAX_MS, users * SPREAD_MS_PER_USER));
-    this.#missed.delete(kind);
-    if (missed === "all" && withRooms) this.refresh();
-    this.#applyDetails({ missed });
+  #catchUp(missed, withRooms) {
+    this.#spread(`${missed} ${withRooms}`, 1, () => {
+      if (missed === "all" && withRooms) this.refresh();
+      this.#applyDetails({ missed });
+    });
+  }
+
+  // Runs a task after a random delay, unless a task of the same kind is waiting.
+  /** @param {string} kind @param {number} share The part of the usual period. @param {() => void} task */
+  async #spread(kind, share, task) {
+    const users = this.directory?.info?.members ?? ASSUMED_USERS;
+    if (!remember(this.#delayed, kind)) return;
+    await pause(Math.random() * share * Math.min(SPREAD_MAX_MS, users * SPREAD_MS_PER_USER));
+    this.#delayed.delete(kind);
+    if (!this.#closed.signal.aborted) task();
   }
 
   // The room list has the changes that a subscription does not replay: read markers, memberships and topics. All browsers resume at
@@ -647,6 +668,8 @@ export class ChatState {
     const room = this.room(roomKey(wire)),
       edit = toMessage({ ...wire, at: Math.floor((wire.id ?? 0) / 1000), edited_at: wire.at });
     room.recent = room.recent.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
+    this.#prefetched = null;
+    for (const edits of this.#requests) edits.set(edit.key, edit);
     if (this.mentionsMe(edit)) room.mentions.add(edit.id);
     else room.mentions.delete(edit.id);
     this.#observer.edited(edit);
@@ -656,12 +679,14 @@ export class ChatState {
   #delete(key) {
     const id = key.startsWith("log.rooms/") ? Number(key.split("/")[1]) : 0;
     remember(this.#deleted, key);
+    this.#prefetched = null;
     for (const room of this.rooms.values()) {
       room.recent = room.recent.filter((message) => message.key !== key);
       room.mentions.delete(id);
       // The event does not name the room, so any count of the server may have included the message, even one that is still loading.
       const mayCount = room.info?.unread && (!id || (id > room.read && id <= room.info.last));
-      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount)) this.refresh();
+      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount))
+        this.#spread("unread", SOON, () => this.refresh());
     }
     this.#observer.deleted(key);
   }

@@ -435,7 +435,7 @@ export class Timeline {
           user.name,
           user.bot,
           user.avatar,
-          this.#room.isLarge || people.hasNamesake(user),
+          this.#room.showsUsernames || people.hasNamesake(user),
           names,
           info?.can_post,
           info?.moderator,

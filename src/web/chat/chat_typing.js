@@ -26,6 +26,8 @@ export class Typing {
     const { herald } = this.#state,
       now = performance.now();
     if (!this.#state.features.has("rooms") || !room.info?.can_post || herald.offline) return;
+    // Every member would get the notice. A private directory hides the size of General, which may then be large too.
+    if (room.isLarge || !room.info.members) return;
     if (now - (this.#sentAt.get(room) ?? -Infinity) < NOTICE_MS) return;
     this.#sentAt.set(room, now);
     herald.request("POST", `/v1/typing?${room.query}`).catch(() => {});

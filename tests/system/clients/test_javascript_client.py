@@ -383,6 +383,16 @@ def test_a_subscription_receives_presence_and_membership_events_if_it_has_their_
         await until(() => seen.includes("7b false"));""", websocket=websocket)
 
 
+@TRANSPORTS
+def test_details_replace_the_membership_events(setup, websocket):
+    setup.node("""
+        const ann = await signedIn("ann"), seen = [], take = (event) => event.user === uuids.bob && seen.push(event);
+        await ann.subscribe({ to: "7b", websocket, room() {}, details: take, members: take }).ready;
+        await act("take_out", "bob", "7b");
+        await until(() => seen.length > 0);
+        assert.deepEqual(seen.map(({ member }) => member), [null]);""", websocket=websocket)
+
+
 @pytest.mark.parametrize("credentials", ["session", "token"])
 def test_the_client_publishes_over_the_websocket_and_resends_after_it_breaks(setup, credentials):
     setup.node("""

@@ -135,7 +135,7 @@ def test_many_changes_at_once_end_in_changed(start, school):
     subscribe(start, school, "y", "?rooms=true")
     assert [watcher.event()[0] for _ in range(51)] == ["presence"] * 50 + ["changed"]
     watcher = subscribe(start, school, "x", "?to=@general&events=members")
-    school.ask("POST", "/v1/import?file=users.csv", "\n".join(["login", *(f"user{n}" for n in range(300))]).encode())
+    school.import_users("\n".join(["login", *(f"user{n}" for n in range(300))]))
     # A slow import stays within the limit, and then every user is announced.
     announced = set()
     while len(announced) < 300 and (event := watcher.event())[0] != "changed":

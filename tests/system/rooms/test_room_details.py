@@ -2,7 +2,6 @@
 
 import pytest
 from herald_harness import control, eventually
-from herald_harness.admin_page import load
 from herald_harness.avatars import avatar_path, png
 from herald_harness.chat_page import GENERAL
 from herald_harness.cluster import await_tree, needs_etcd
@@ -43,7 +42,7 @@ def logins(school, room, query):
 
 
 def add_pupils(school, count, group_of=lambda number: ""):
-    load(school.server, "login,name,groups\n" + "".join(f"p{n},Zoë Pupil-No{n},{group_of(n)}\n" for n in range(count)))
+    school.import_users("login,name,groups\n" + "".join(f"p{n},Zoë Pupil-No{n},{group_of(n)}\n" for n in range(count)))
 
 
 @pytest.fixture
@@ -60,14 +59,14 @@ def test_members_are_found_by_the_start_of_a_name_and_by_login_or_uuid(school):
 
     def check(pupils, in_group):
         assert logins(school, EVERYBODY, "begins=ZOE&limit=200") == ["z", *pupils]
-        assert logins(school, group, "begins=zoe&limit=2") == ["y", *in_group]
+        assert logins(school, group, "begins=zoe&limit=90") == ["y", *in_group]
         assert logins(school, lunch.path, "begins=zoe&limit=1") == ["y"]
 
     check([], [])
-    add_pupils(school, 560, lambda number: "7b" if number % 110 == 0 else "")  # Only the first 512 revisions are indexed.
+    add_pupils(school, 560, lambda number: "7b" if number % 2 == 0 else "")  # Only the first 512 revisions are indexed.
     pupils = [f"p{number}" for number in range(560)]
-    check(pupils, pupils[::110])
-    assert logins(school, group, "begins=zo+no55") == ["p550"]
+    check(pupils, pupils[::2])
+    assert logins(school, group, "begins=zo+no550") == ["p550"]
     assert logins(school, group, "begins=") == logins(school, group, "begins=%22*") == []
 
     named = f"users=P110+{school['y'].uuid}%20z+nobody+{GENERAL}"
@@ -107,8 +106,9 @@ def test_an_event_carries_the_entry_that_the_list_has(start, school):
     school.take_out("z", "7b")
     assert entries("7b") == [None]
     school.ask("DELETE", f"/v1/identities/{z}")
+    assert entries("@general") == [None] and next_details(reader) == {"user": z, "deleted": True}
     school.ask("POST", "/v1/identities", {"login": "new"})
-    assert next_details(reader)["deleted"] and next_details(reader)["member"]["login"] == "new"
+    assert next_details(reader)["member"]["login"] == "new"
 
 
 def test_a_topic_reaches_only_its_room_and_other_subscribers_get_changed(start, school):
@@ -132,7 +132,7 @@ def test_a_topic_reaches_only_its_room_and_other_subscribers_get_changed(start, 
 
 def test_a_private_directory_hides_the_members_of_general_and_of_user_rooms(start):
     school = School(start("--directory", "admin"), {"7b": ["x", "y"]}, "z")
-    lunch = UserRoom.create(school, "x", "lunch", "y")
+    lunch = UserRoom.create(school, None, "lunch", "x", "y")
     reader = watch(start, school, "x")
     for room in EVERYBODY, lunch.path:
         assert {members(school, room, query).status for query in ("users=y", "begins=y", "details=true")} == {403}
@@ -141,7 +141,21 @@ def test_a_private_directory_hides_the_members_of_general_and_of_user_rooms(star
     school.ask("PUT", "/v1/topic?to=@general", {"topic": "Welcome"})
     school.ask("DELETE", f"/v1/identities/{school['z'].uuid}")
     renamed, topic, deleted = (next_details(reader) for _ in range(3))
-    assert (renamed["to"], topic["topic"], deleted) == ("7b", "Welcome", {"missed": "all"})
+    assert (renamed["to"], topic["topic"], deleted) == ("7b", "Welcome", {"user": school["z"].uuid, "deleted": True})
+
+
+def test_events_about_members_stay_within_the_rooms_that_the_subscriber_may_read(start, school):
+    school.set("herald.general", "off")
+    school.add_group("choir", "x", "y")
+    UserRoom.create(school, "x", "secret", "y", private=True)
+    token = access_token(school, "x", control(school.server, command="token_add", label="app", act_for="choir")["token"])
+    reader = start.keep(Reader(school.server, "?rooms=all&events=details", Authorization=f"Bearer {token}")).begun()
+    school.take_out("x", "7b")
+    while reader.event()[0] != "changed":
+        pass
+    school.change("y", name="Renamed")
+    school.ask("PUT", "/v1/topic?to=choir", {"topic": "End"})
+    assert [next_details(reader)["to"], next_details(reader).get("topic")] == ["choir", "End"]
 
 
 def test_presence_is_reported_in_rooms_of_up_to_200_members(start, school):

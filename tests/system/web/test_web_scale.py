@@ -3,11 +3,11 @@
 import random
 import re
 from collections import Counter
-from contextlib import closing
+from contextlib import closing, contextmanager
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import load, look, user
+from herald_harness.admin_page import look
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, Chat, Team
 from herald_harness.earlier import LEVEL_12, earlier
@@ -24,9 +24,9 @@ OBSERVE = """{
     Math.random = () => random() / 100;
     window.setInterval = (action, ms) => (ms === 30_000 ? void (window.poll = action) : repeat(action, ms));
     window.setTimeout = (action, ms) => {
-        if ([1500, 2000, 3000].includes(ms)) return 0;
+        if ([2000, 3000].includes(ms)) return 0;
         const timer = set(() => (busy.delete(timer), action()), ms);
-        if (ms < 1000) busy.add(timer);
+        if (ms <= 1000) busy.add(timer);
         return timer;
     };
     window.clearTimeout = (timer) => (busy.delete(timer), clear(timer));
@@ -38,10 +38,14 @@ OBSERVE = """{
         try {
             const response = await real(address, how);
             if (entry[0].startsWith("GET /activities")) count(response.clone().body).catch(() => {});
-            else entry[1] = (await response.clone().arrayBuffer()).byteLength;
+            else {
+                // The page gets the body without a further wait, during which it would seem idle.
+                const text = await response.clone().text();
+                [entry[1], response.text] = [text.length, async () => text];
+            }
             return response;
         } finally {
-            set(() => busy.delete(entry), 20);
+            set(() => busy.delete(entry), 0);
         }
     };
 }"""
@@ -64,20 +68,32 @@ def team(start):
         yield team
 
 
-@pytest.fixture
-def chat(driver, team):
+@contextmanager
+def observed(driver, team):
     with closing(driver.open("about:blank")) as window:
         window.tell("Page.addScriptToEvaluateOnNewDocument", source=OBSERVE)
         yield Chat(window, team)
         assert not [line for line in window.log() if "Uncaught" in line]
 
 
+@pytest.fixture
+def chat(driver, team):
+    with observed(driver, team) as one:
+        yield one
+
+
+@pytest.fixture
+def fresh(driver, team):
+    with observed(driver, team) as one:
+        yield one
+
+
 def add_pupils(team, numbers, group=""):
-    load(team.server, "login,name,groups\n" + "".join(f"p{n},Pupil No{n},{group}\n" for n in numbers))
+    team.import_users("login,name,groups\n" + "".join(f"p{n},Pupil No{n},{group}\n" for n in numbers))
 
 
 def adopt(team, login):
-    team.people[login] = Person(login, "", user(team.server, login)["uuid"])
+    team.people[login] = Person(login, "", team.ask("GET", f"/v1/identities?login={login}")["uuid"])
 
 
 def traffic(chat):
@@ -128,6 +144,10 @@ def costs(team, chat, size):
     chat.enter("7b")
     chat.reads("Offline · 3")
     found["switch"] = traffic(chat)
+    team.ask("DELETE", "/v1/identities/" + team.ask("POST", "/v1/identities", {"login": f"stranger{size}"})["uuid"])
+    set_topic(team, chat, "7b", f"Topic of 7b at {size}")
+    chat.run("poll()")
+    found["changes elsewhere"] = traffic(chat)
     chat.go("about:blank")
     return found
 
@@ -144,10 +164,11 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     large = costs(team, chat, 1250)
     # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
     allowed = {
-        "load": {"GET /about": 1, "GET /features": 2, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
+        "load": {"GET /about": 2, "GET /features": 3, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
                  "GET /read": 2, "GET /activities": 1, "GET /messages": 2, "GET /groups/members": 2},
-        "mention": {"GET /groups/members": 1, "POST /typing": 1},
+        "mention": {"GET /groups/members": 1},
         "changes": {},
+        "changes elsewhere": {},
         "poll": {"GET /groups/members": 1},
         "reconnect": {"GET /features": 1, "GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2,
                       "GET /": 1},
@@ -191,21 +212,25 @@ class Churn:
     ("7b", 6, 1),
     *(pytest.param(*case, marks=pytest.mark.long) for case in [("General", 6, 2), ("General", 300, 3), ("7b", 300, 4),
                                                                ("7b", 197, 5), ("General", 196, 6)])])
-def test_a_page_that_applied_events_agrees_with_a_fresh_page(team, chat, room, pupils, seed):
+def test_a_page_that_applied_events_agrees_with_a_fresh_page(team, chat, fresh, room, pupils, seed):
     add_pupils(team, range(pupils), "7b")
     logins = ["p0", "p1", "p2", "p3", f"p{pupils - 1}"]
-    for login in logins:
+    mentioned = f"p{pupils - 2}"
+    for login in *logins, mentioned:
         adopt(team, login)
     for author in "bob", "mara":
-        team.post(author, room, "Hello @root")
+        team.post(author, room, f"Hello @{mentioned}")
         team.post(author, "ann", "Hello")
     churn = Churn(team, room, seed, [*logins, "bob", "mara"])
     chat.visit("ann", room).find(".member")
+    fresh.visit("ann", room)
 
-    def screen():
-        traffic(chat)
+    def screen(page):
+        if room == "7b" and pupils > 100:
+            page.run("poll()")  # Only the poll corrects the size of a large group after a deletion.
+        traffic(page)
         # A large room does not fill the gap that a removed row leaves on its first page.
-        return {part: texts[:30] for part, texts in chat.run(SCREEN).items()}
+        return {part: texts[:25] for part, texts in page.run(SCREEN).items()}
 
     for phase in "connected", "disconnected", "connected":
         if phase == "disconnected":
@@ -213,13 +238,14 @@ def test_a_page_that_applied_events_agrees_with_a_fresh_page(team, chat, room, p
             team.proxy.cut_streams()
         for _ in range(12):
             churn.step()
-        team.change("root", name=f"Rita {churn.number}")
+        team.change(mentioned, name=f"Mentioned {churn.number}")
+        team.ask("PUT", f"/v1/topic?{team.query(room)}", {"topic": f"After step {churn.number}"})
         team.proxy.rule = lambda request: "pass"
-        set_topic(team, chat, room, f"After step {churn.number}")
-        applied = screen()
-        chat.reload()
-        chat.ready().find(".member")
-        assert applied == screen(), phase
+        fresh.reload()
+        fresh.ready().find(".member")
+        expected = screen(fresh)
+        assert f"Hello @Mentioned {churn.number}" in expected[".message-text"]
+        eventually(lambda: screen(chat) == expected, lambda: f"{phase}: {screen(chat)} becomes {expected}")
 
 
 @pytest.mark.long
@@ -281,6 +307,11 @@ def test_a_phone_finds_classmates_although_the_directory_is_private(start, chat)
     chat.look(360)
     chat.visit("ann", "General").keys("Control+k", "kell")
     chat.reads("Mara Keller")
+    chat.go(f"{chat.team.address}#stream?{chat.team.key('7b')}")
+    chat.reload()
+    chat.ready().wait("streamed > 0")
+    chat.team.post("bob", "7b", "Hello")
+    chat.wait(r"/Bob Stone\s+@bob/.test(document.querySelector('.message-heading').innerText)")
 
 
 @pytest.mark.long

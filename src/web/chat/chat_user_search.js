@@ -1,14 +1,28 @@
-// Finds the users whom a message can mention, and the mentioned users who cannot read it.
+// Searches the server for users: those whom the user can write to or mention, and those who cannot read their mention.
 import { EVERYONE, mentionedLogins } from "./chat_format.js";
 import { byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
-import { pause } from "../dom.js";
 
 const FOUND_MAX = 12;
-// A key that completes a mention waits this long for the server's results.
-const SEARCH_MS = 1500;
+const SEARCHED_GROUPS_MAX = 10;
 // After a message is sent, at most this many unknown names in it are looked up, and at most this many users are checked.
 const LOOKUPS_MAX = 10;
 const CHECKED_MAX = 100;
+
+// If the directory is private, the members of the user's first groups are searched instead.
+/** @param {ChatState} state @param {string} text @returns {Promise<ChatMember[]>} */
+export async function searchUsers({ herald, rooms }, text) {
+  const query = `limit=20${text && `&begins=${encodeURIComponent(text)}`}`;
+  try {
+    return (await herald.request("GET", `/v1/identities?${query}`)).identities;
+  } catch (why) {
+    if (/** @type {Refused} */ (why).status !== 403) return [];
+    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
+    const pages = groups
+      .slice(0, SEARCHED_GROUPS_MAX)
+      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => null));
+    return (await Promise.all(pages)).flatMap((page) => page?.members ?? []);
+  }
+}
 
 export class Mentions {
   /** @type {Map<string, boolean>} The texts that were searched, and whether all of their matches were found. */
@@ -29,12 +43,17 @@ export class Mentions {
     this.#members = members;
   }
 
-  // The users to choose from. In a large General, the known users come first, because they are the recent correspondents.
-  /** @returns {ChatUser[]} */
-  get candidates() {
+  /** @param {string} text */
+  #hasAllMatches(text) {
+    return [...this.#searched].some(([start, complete]) => complete && text.startsWith(start));
+  }
+
+  // Returns the users to choose from. While many in a large General match, the users whom the page has shown come first.
+  /** @param {string} text @returns {ChatUser[]} */
+  candidates(text) {
     const { isDirect, isPublic, isGeneral, isLarge, uuid } = this.#room,
       { isComplete, rows } = this.#members;
-    if (isDirect || isPublic || (isGeneral && isLarge) || (this.#hasFailed && !isComplete))
+    if (isDirect || isPublic || (isGeneral && isLarge && !this.#hasAllMatches(text)) || (this.#hasFailed && !isComplete))
       return this.#state.people.all.filter((user) => !isDirect || user.uuid === uuid);
     return [...(isComplete ? rows : this.#found).values()].filter(({ disabled }) => !disabled).sort(byDisplayName);
   }
@@ -43,10 +62,10 @@ export class Mentions {
   /** @param {string} text */
   search(text) {
     const room = this.#room.isPublic ? this.#state.directory : this.#room;
-    const isCovered = [...this.#searched].some(([start, complete]) => (complete ? text.startsWith(start) : text === start));
+    const isCovered = this.#searched.has(text) || this.#hasAllMatches(text);
     if (!room?.info || room.isDirect || this.#members.isComplete || isCovered) return null;
-    return (this.#searching ??= Promise.race([this.#request(room, text), pause(SEARCH_MS)]).then((complete) => {
-      this.#searched.set(text, Boolean(complete));
+    return (this.#searching ??= this.#request(room, text).then((complete) => {
+      this.#searched.set(text, complete);
       this.#searching = null;
     }));
   }
