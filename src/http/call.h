@@ -46,9 +46,10 @@ struct edit {
     const char *of_admins;           // a member of the body that only an admin may send; NULL: there is none
     char secret[TOKEN_TEXT_SIZE];    // of a session that is made; wiped
     char spelling[KNOWN_SPELLING_SIZE]; // the translated value of a herald.* setting
+    uint64_t retry_after_ms;            // If it is not 0, write_limit_apply refuses the change.
+    bool counted;                       // write_limit_apply has counted the change.
     bool keeps;                         // its cookie outlives the browser
-    bool all;                // sessions of the account end, one after the other, but the one that asks
-    struct uuid grant_owner; // the account whose write limit applies to an application's request, or nil
+    bool all; // sessions of the account end, one after the other, but the one that asks
 };
 
 struct call {
@@ -76,7 +77,6 @@ struct call {
     void (*forget)(void *kept); // and what frees that with the call
     struct buf *aside;          // where a refusal goes that is about one of many; NULL: it is the answer
     struct backup *backup;      // that is being made for it
-    uint64_t retry_after_s;     // of a response with status 429
     unsigned tries;
     struct proposal *mark; // its place in the order of all members; NULL: it has none
     bool linearizable;     // what it sees is no older than the moment it came

@@ -116,7 +116,6 @@ static void refuse(struct call *call, enum problem problem, const char *detail, 
     if (problem == PROBLEM_STORAGE && call->asker == ASKER_NOBODY && call->worker->settings.is_private)
         detail = "the server cannot handle this request at the moment; try again later";
     if (call->route->refuse != NULL) {
-        call->retry_after_s = wait_s;
         call->route->refuse(call, problem_status(problem), detail);
         return;
     }
@@ -132,13 +131,6 @@ static void refuse(struct call *call, enum problem problem, const char *detail, 
         (void)buf_append_text(header, call_challenges(call->request));
     put_about(call);
     conn_problem(call->conn, problem, detail, field, buf_str(header));
-}
-
-void call_put_retry_after(struct call *call, unsigned status) {
-    if (status != 429 && status != 503) return;
-    if (buf_printf(&call->worker->header, "Retry-After: %" PRIu64 "\r\n",
-                   status == 429 ? call->retry_after_s : 1) != 0)
-        call->conn->doomed = true;
 }
 
 void call_problem_wait(struct call *call, enum problem problem, const char *detail, uint64_t wait_ms) {

@@ -6,8 +6,6 @@
 // --- sending a response. Each of these functions frees the call -------------------------------------------
 void call_problem(struct call *call, enum problem problem, const char *detail, const char *field);
 void call_problem_wait(struct call *call, enum problem problem, const char *detail, uint64_t wait_ms);
-// Adds Retry-After to an error response in another format than problem+json, if the status is 429 or 503.
-void call_put_retry_after(struct call *call, unsigned status);
 // Logs a database or memory failure and responds with 503.
 void call_broken(struct call *call, const struct err *err);
 // Sends worker->body as JSON, with the headers in worker->header and Herald-Clock.

@@ -536,7 +536,8 @@ enum step_result step_propose(struct call *call) {
     }
     if (is_stopping(call) || !privacy_permit_write(call) || !sessions_permit_setting(call)) return STEP_OVER;
     credentials_record(call, &proposal->change);
-    enum step_result settled = edit_settle(call);
+    enum step_result settled = write_limit_apply(call);
+    if (settled == STEP_DONE) settled = edit_settle(call);
     if (settled != STEP_DONE) return settled;
     sessions_note_link(call, &proposal->change);
     proposal->change.at_ms = clock_wall_ms();
@@ -545,7 +546,6 @@ enum step_result step_propose(struct call *call) {
         proposal->answer.outcome = OUTCOME_FAILED;
         return STEP_DONE;
     }
-    if (!write_limit_permit(call)) return STEP_WAITING;
     proposal->done = on_proposed;
     propose(call->worker->proposer, proposal);
     return STEP_WAITING;

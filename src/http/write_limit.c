@@ -6,47 +6,44 @@
 #include "http/call_answer.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
-#include "store/signin/grants.h"
 
-// A client that ignores Retry-After would keep the event loop busier with immediate refusals than with writes.
-#define REFUSAL_DELAY_MS  500u
+// Ten connections stay within WRITE_LIMIT at this pace. Refusals wait too, because a client that ignores Retry-After
+// would keep the event loop busier with immediate refusals than with writes.
+#define DELAY_MS          500u
 #define UUID_VERSION_BYTE 6 // Even imported accounts with consecutive UUIDs do not differ in this byte alone.
 
-// The routes for users have looked the session up, and leave the ID nil if there is none.
-static bool ends_existing_session(struct call *call, const struct uuid *id) {
-    struct grant grant;
-    struct account owner;
-    if (call->asker == ASKER_ACCOUNT) return !uuid_is_nil(id);
-    return store_grant(worker_store(call->worker), id, &grant, &owner, NULL) != 0;
+static bool is_limited(struct call *call) {
+    enum change_kind kind = call->edit->proposal.change.kind;
+    if (call->asker != ASKER_ACCOUNT || call_is_admins(call) || call->edit->hashes) return false;
+    return kind == CHANGE_MODIFY || change_is_of_user_room(kind) ||
+           change_family(kind) == FAMILY_PREFERENCE || change_family(kind) == FAMILY_PUSH;
 }
 
-static bool is_counted(struct call *call) {
-    const struct change *change = &call->edit->proposal.change;
-    // The hash threads limit new passwords, and registers_per_minute limits new accounts.
-    if (call_is_admins(call) || call->edit->hashes || change->kind == CHANGE_CREATE) return false;
-    if (change->kind == CHANGE_SESSION_END) return !ends_existing_session(call, &change->uuid);
-    return change_queue(change->kind) == CHANGE_QUEUE_ACCOUNTS;
+// Returns an ID for the request's credential, which differs from the account's UUID.
+static struct uuid credential_id(const struct call *call) {
+    struct uuid id = call->account.uuid;
+    for (size_t i = 0; i < sizeof id.bytes; i++)
+        id.bytes[i] ^= call->principal.source.bytes[i] ^ call->principal.session.bytes[i];
+    id.bytes[UUID_VERSION_BYTE] ^= (uint8_t)(0x80u | call->principal.method);
+    return id;
 }
 
-static enum step_result step_refuse(struct call *call) {
-    call_problem_wait(call, PROBLEM_WAIT,
-                      "this account has made too many changes or sign-ins; try again in a minute",
-                      call->retry_after_s * 1000);
-    return STEP_OVER;
+static uint64_t take(const struct call *call, struct uuid id) {
+    return rate_table_take(call->worker->server->account_writes, &id, clock_monotonic_ms());
 }
 
-static const struct step refusal_steps[] = {STEP(step_refuse)};
-
-bool write_limit_permit(struct call *call) {
-    bool by_user = call->asker == ASKER_ACCOUNT;
-    struct uuid counter = by_user ? call->account.uuid : call->edit->grant_owner;
-    if (uuid_is_nil(&counter) || !is_counted(call)) return true;
-    counter.bytes[UUID_VERSION_BYTE] ^=
-        (uint8_t)(by_user ? (unsigned)call->principal.method : 0x80u | call->edit->proposal.change.kind);
-    uint64_t wait_ms = rate_table_take(call->worker->server->account_writes, &counter, clock_monotonic_ms());
-    if (wait_ms == 0) return true;
-    call->retry_after_s = (wait_ms + 999) / 1000;
-    call->step = refusal_steps;
-    steps_park(call, UINT64_MAX, REFUSAL_DELAY_MS);
-    return false;
+enum step_result write_limit_apply(struct call *call) {
+    struct edit *edit = call->edit;
+    if (edit->retry_after_ms > 0) {
+        call_problem_wait(call, PROBLEM_WAIT,
+                          "this client has made too many changes; wait a minute, and send fewer at once",
+                          edit->retry_after_ms);
+        return STEP_OVER;
+    }
+    if (edit->counted || !is_limited(call)) return STEP_DONE;
+    edit->counted = true;
+    if (take(call, call->account.uuid) == 0) return STEP_DONE;
+    edit->retry_after_ms = take(call, credential_id(call));
+    steps_park(call, UINT64_MAX, DELAY_MS);
+    return STEP_WAITING;
 }

@@ -1,17 +1,15 @@
-// Limits how fast one account can cause the writes that take priority over messages (CHANGE_QUEUE_ACCOUNTS), such as
-// joining a room, blocking a user or signing in. A new kind of change in that queue is limited without further code.
+// Limits how fast one account can change its profile, rooms, memberships, preferences and push subscriptions. These are
+// synced writes that take priority over messages.
 //
-// A thief must not be able to lock the owner out by reaching the limit. Each authentication method and each kind of
-// write to an application's grant therefore has its own count. Setting a password and ending an existing session or
-// grant are never refused. Admins are exempt.
+// Past the account's limit, a change is delayed, so that a bulk script still finishes. The same limit then applies to the
+// delayed changes of each credential, and only a credential that exceeds it is refused. One credential therefore cannot
+// block another. Admins are exempt, and sessions, grants, passwords and other credentials are never limited here.
 #pragma once
 
-#include <stdbool.h>
+#include "http/steps.h"
 
 #define WRITE_LIMIT           1200u // It lets an account join or leave its 1,000 rooms at once.
 #define WRITE_LIMIT_WINDOW_MS 60000u
 
-struct call;
-
-// Counts call->edit. Returns false after it has suspended the request, which then ends with 429.
-bool write_limit_permit(struct call *call);
+// Counts call->edit once, however often it is called. It may suspend the request, or end it with 429.
+enum step_result write_limit_apply(struct call *call);

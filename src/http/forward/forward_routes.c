@@ -246,7 +246,7 @@ static const struct step check_steps[] = {STEP(step_started), STEP_OR(step_check
 static const struct route routes[] = {
     {METHOD_GET, "/forward/{app}", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .steps = check_steps, .relayed = true,
      .refuse = site_refuse, .operation = "forwardAuth", .about = "Checks a request to a protected site.",
-     .gives = "200,303,400,401,403,404,429,503"},
+     .gives = "200,303,400,401,403,404,503"},
     {METHOD_GET, "/forward/{app}/auth-request", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .steps = check_steps,
      .relayed = true, .refuse = site_refuse, .operation = "forwardAuthRequest",
      .about = "Checks a request to a protected site, with the statuses that nginx accepts.",

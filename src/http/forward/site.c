@@ -183,7 +183,7 @@ enum step_result site_send_with_header(struct call *call, unsigned status, const
         buf_append_text(&worker->header, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n");
     rc |= buf_append_text(&worker->header, header);
     if (status == 405) rc |= buf_append_text(&worker->header, "Allow: GET, HEAD\r\n");
-    call_put_retry_after(call, status);
+    if (status == 503) rc |= buf_append_text(&worker->header, "Retry-After: 1\r\n");
     rc |= is_page ? put_page(worker, status, text) : buf_printf(&worker->body, "%s\n", text);
     if (rc != 0) call->conn->doomed = true;
     call_reply(call, status_for_proxy(call, status),

@@ -45,7 +45,7 @@ enum step_result oauth_send_error(struct call *call, unsigned status, struct oau
     struct json_writer json = oauth_begin_json(call);
     json_put_text(&json, "error", error.code);
     json_put_text(&json, "error_description", error.description);
-    call_put_retry_after(call, status);
+    if (status == 503) add_header(call, "Retry-After: 1\r\n");
     if (is_client)
         add_header(call, "WWW-Authenticate: Basic realm=\"herald\"\r\n");
     else if (status == 401)
@@ -54,9 +54,9 @@ enum step_result oauth_send_error(struct call *call, unsigned status, struct oau
 }
 
 struct oauth_error oauth_error_of_status(unsigned status, const char *detail) {
-    const char *code = status == 503 || status == 429 ? "temporarily_unavailable"
-                       : status >= 500                ? "server_error"
-                                                      : "invalid_request";
+    const char *code = status == 503   ? "temporarily_unavailable"
+                       : status >= 500 ? "server_error"
+                                       : "invalid_request";
     return oauth_error(code, "%s", detail);
 }
 
@@ -363,10 +363,8 @@ bool oauth_write_decided(struct call *call) {
 
 enum step_result step_oauth_end_grant(struct call *call) {
     struct change *change = oauth_new_change(call, CHANGE_SESSION_END);
-    if (change == NULL) return STEP_OVER;
-    change->uuid = oauth_call_of(call)->token.contents.source;
-    call->edit->grant_owner = oauth_call_of(call)->token.contents.account;
-    return STEP_DONE;
+    if (change != NULL) change->uuid = oauth_call_of(call)->token.contents.source;
+    return step_done_if(change != NULL);
 }
 
 bool oauth_grant_ended(struct call *call) {

@@ -41,7 +41,6 @@ bool redeem_prepare(struct call *call, unsigned scopes, int64_t lasts_ms) {
     const struct oauth_token *code = &state->code.token;
     struct change *change = oauth_new_change(call, CHANGE_GRANT_ADD);
     if (change == NULL) return false;
-    call->edit->grant_owner = code->account;
     change->uuid = code->source;
     change->member = code->account;
     change->credential = code->credential_version;

@@ -168,7 +168,6 @@ static enum step_result step_new_refresh(struct call *call) {
         return STEP_JUMP;
     struct change *change = oauth_new_change(call, CHANGE_GRANT_REFRESH);
     if (change == NULL) return STEP_OVER;
-    call->edit->grant_owner = oauth_call_of(call)->token.contents.account;
     change->uuid = grant->id;
     change->signin.generation = grant->generation;
     change->signin.rotates = refresh == OAUTH_REFRESH_ROTATE;
