@@ -52,7 +52,7 @@ bool desk_has_app_password(struct desk *desk, struct request *request) {
     return false;
 }
 
-// Accounts of unknown origin qualify, because they predate an upgrade and nobody can create more of them.
+// Accounts of unknown origin qualify, so that an upgraded school benefits. Some of them may be self-registered.
 bool desk_earns_credit(struct desk *desk, const struct account *account) {
     enum creator creator;
     return store_creator(desk->store, &account->uuid, &creator, NULL) == 1 && creator != CREATOR_SELF;

@@ -6,7 +6,7 @@
 //   address ────────► repeats   ┐
 //   address ────────► refunds   │ token buckets
 //   address ────────► buckets   ┘ (registrations)
-//   account ────────► credited    the account has used its daily credit
+//   account ────────► credited    the account has used its credit
 //
 // No login or password is stored. Entries are found by a digest under a random key of this process, so they have
 // a fixed size and a client cannot choose their position. A full table evicts its least recently changed entry.
@@ -36,8 +36,8 @@
 #define KEPT_PERIODS (PER_ADDRESS / DECAY + 1)
 
 #define CREDITS_PER_FAILURE 4u
-// It is less than a day, because users may arrive earlier than on the previous morning.
-#define CREDIT_PERIOD_MS (UINT64_C(20) * 60 * MINUTE_MS)
+// It is less than a day, so that a sign-in in the afternoon does not use the next morning's credit.
+#define CREDIT_PERIOD_MS (UINT64_C(12) * 60 * MINUTE_MS)
 
 struct entry {
     struct secret_digest digest;

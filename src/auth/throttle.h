@@ -50,7 +50,7 @@ void throttle_login_failed(struct throttle *throttle, struct address_key from, c
 void throttle_login_succeeded(struct throttle *throttle, struct address_key from, const char *fold,
                               uint64_t now_ms);
 // Subtracts a quarter of a failure from the address, so that the typos of a crowd do not add up to a delay. An account
-// has one such credit in 20 hours, and keeps it if the address has no failures. Call this after
+// has one such credit in 12 hours, and keeps it if the address has no failures. Call this after
 // throttle_login_succeeded, and never for an account that an attacker could have created.
 void throttle_credit(struct throttle *throttle, struct address_key from, const struct uuid *account,
                      uint64_t now_ms);

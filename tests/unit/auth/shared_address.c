@@ -17,7 +17,8 @@
 #define FREE_FAILURES 50u // of an address
 #define UNKNOWN_USER  1000000u
 #define MINUTE_MS     UINT64_C(60000)
-#define DAY_MS        (MINUTE_MS * 60 * 24)
+#define HOUR_MS       (MINUTE_MS * 60)
+#define DAY_MS        (HOUR_MS * 24)
 
 static const struct throttle_limits DEFAULTS = {.free_failures = 5, .delay_ms = 1000, .delay_max_ms = 30000};
 static const struct address_key SCHOOL = {{192, 0, 2, 1}, 4}, HOME = {{192, 0, 2, 2}, 4};
@@ -53,12 +54,18 @@ static int by_time(const void *left, const void *right) {
 }
 
 // The pupils arrive at random within `spread_ms`. A tenth mistype the password first, and a twentieth the login.
+// Another 2% have forgotten the password, and give up after three attempts.
 static void admit_school(struct throttle *throttle, uint64_t start_ms, uint64_t spread_ms) {
     static struct attempt attempts[2 * PUPILS];
     static unsigned seed = 1;
     size_t count = 0;
     for (unsigned user = 0; user < PUPILS; user++) {
         uint64_t at_ms = start_ms + (uint64_t)rand_r(&seed) % spread_ms;
+        if (user % 50 == 9) {
+            for (uint64_t i = 0; i < 3; i++)
+                attempts[count++] = (struct attempt){user, false, at_ms + i * 5000};
+            continue;
+        }
         if (user % 20 < 3) {
             attempts[count++] = (struct attempt){user % 20 == 0 ? UNKNOWN_USER + user : user, false, at_ms};
             at_ms += 2000 + (uint64_t)rand_r(&seed) % 8000;
@@ -84,9 +91,11 @@ static void no_pupil_is_refused_on_any_morning(void **state) {
     for (unsigned day = 0; day < 4; day++) admit_school(*state, day * DAY_MS, day % 2 == 0 ? 50000 : 2000);
 }
 
-static void the_school_may_start_earlier_than_on_the_previous_day(void **state) {
-    admit_school(*state, 0, 50000);
-    admit_school(*state, DAY_MS - 180 * MINUTE_MS, 50000);
+static void the_school_signs_in_in_the_afternoon_and_on_the_next_morning(void **state) {
+    for (unsigned hour = 13; hour <= 19; hour += 3) {
+        admit_school(*state, hour * DAY_MS + hour * HOUR_MS, 50000);
+        admit_school(*state, (hour + 1) * DAY_MS + 8 * HOUR_MS, 50000);
+    }
 }
 
 static void a_sign_in_at_home_does_not_use_the_credit(void **state) {
@@ -108,10 +117,10 @@ static void sign_ins_save_up_no_guesses(void **state) {
     assert_in_range(count_guesses(*state, 0, MINUTE_MS), 1, FREE_FAILURES);
 }
 
-static void four_accounts_buy_one_guess_a_day(void **state) {
+static void four_accounts_buy_one_guess_in_twelve_hours(void **state) {
     assert_int_equal(count_guesses(*state, 40, 0), FREE_FAILURES + 10);
-    assert_int_equal(count_guesses(*state, 40, DAY_MS / 2), FREE_FAILURES);
-    assert_int_equal(count_guesses(*state, 40, DAY_MS), FREE_FAILURES + 10);
+    assert_int_equal(count_guesses(*state, 40, 11 * HOUR_MS), FREE_FAILURES);
+    assert_int_equal(count_guesses(*state, 40, 12 * HOUR_MS), FREE_FAILURES + 10);
 }
 
 static void credits_do_not_lower_the_count_of_a_login(void **state) {
@@ -138,11 +147,11 @@ int main(void) {
     if (secret_init(NULL) < 0) return 1;
     const struct CMUnitTest tests[] = {
         TEST(no_pupil_is_refused_on_any_morning),
-        TEST(the_school_may_start_earlier_than_on_the_previous_day),
+        TEST(the_school_signs_in_in_the_afternoon_and_on_the_next_morning),
         TEST(a_sign_in_at_home_does_not_use_the_credit),
         TEST(credits_continue_when_their_table_is_full),
         TEST(sign_ins_save_up_no_guesses),
-        TEST(four_accounts_buy_one_guess_a_day),
+        TEST(four_accounts_buy_one_guess_in_twelve_hours),
         TEST(credits_do_not_lower_the_count_of_a_login),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
