@@ -55,7 +55,7 @@ class Clients:
         self.port, self.random = port, random.Random(1)
         self.all = [Client(index, user, recorded) for index, user in enumerate(users)]
         self.requests = self.retries = 0
-        self.last_event = self.last_changed = 0.0
+        self.last_event = self.last_reload = 0.0
         self.expected, self.unreached = re.compile(b""), set[Client]()
         self.streams: dict[int, Client] = {}
         self.poller, self.lock, self.closed = select.epoll(), threading.RLock(), threading.Event()
@@ -69,10 +69,10 @@ class Clients:
             self.disconnect(client)
         self.poller.close()
 
-    def expect(self, pattern: re.Pattern[bytes]) -> None:
-        """Keeps each client in `unreached` until its subscription receives the pattern."""
+    def expect(self, pattern: re.Pattern[bytes], audience: list[Client] | None = None) -> None:
+        """Keeps the audience, or every client, in `unreached` until its subscription receives the pattern."""
         with self.lock:
-            self.expected, self.unreached = pattern, set(self.all)
+            self.expected, self.unreached = pattern, set(audience or self.all)
             for client in self.all:
                 client.tail = client.tail.rpartition(b"\n\n")[2]
 
@@ -102,8 +102,8 @@ class Clients:
         client.stream_bytes += len(data)
         if b"data: " in data:
             self.last_event = time.monotonic()
-            if b"event: changed" in data:
-                self.last_changed = self.last_event
+            if b"event: changed" in data or b'"missed"' in data:
+                self.last_reload = self.last_event
         data = client.tail + data
         client.tail = data[-TAIL:]
         if (start := data.rfind(b"\nid: ")) >= 0 and (end := data.find(b"\n", start + 1)) >= 0:

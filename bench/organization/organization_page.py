@@ -34,8 +34,8 @@ METHOD = """## Method
 - Periodic polls count only in the idle minute, but work that a page postpones until its next poll counts towards the event.
   Heartbeats count wherever they occur.
 - The users arrive within 30 s, or as fast as 32 simultaneous page loads allow. Each signs in with a cheap password hash.
-- The first three rows are for one page, and are medians of seven batches of 20 clients. The other rows are totals of one run.
-  The search excludes the typing notice, which has its own row.
+- The first three rows are for one page, and are medians of seven batches of 20 clients. The search excludes the typing notice.
+  The other rows are totals. A change of a user or topic that ends within 3 s is the median of five runs, and the rest run once.
 - A light client does not react to what it receives, so the table omits the requests of a changed user's classmates, and
   requests that an overload would cause. It keeps no idle connections besides its subscription, whereas a browser keeps up to
   five for a minute."""
@@ -85,6 +85,8 @@ def cost(result: dict[str, Any] | None) -> str:
         return NONE
     if "wait" in result:
         return duration(result["wait"])
+    if not result["bytes"] and not result["requests"]:
+        return f"{duration(result['cpu'])} · 0 kB"
     unit, factor = ("MB", 1e6) if result["bytes"] >= 1e6 else ("kB", 1e3)
     return f"{duration(result['cpu'])} · {number(result['bytes'] / factor)} {unit}"
 

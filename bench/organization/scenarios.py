@@ -1,7 +1,7 @@
 """The events of scripts/bench organization.
 
-An event happens twice. The first time, Chromium's requests are recorded while the light clients only read their subscriptions.
-The second time, all light clients send those requests, and the server is measured."""
+An event happens at least twice. At first, Chromium's requests are recorded while the light clients only read their subscriptions.
+Afterwards, all light clients send those requests, and the server is measured."""
 
 import contextlib
 import dataclasses
@@ -38,13 +38,20 @@ ARRIVAL_SECONDS, IDLE_SECONDS, REACTION_SECONDS = 30, 60, 20
 PARTICIPANTS = 200      # users who disconnect or react
 ARRIVING = 32           # simultaneous page loads; a slow server stretches the arrivals
 BATCHES, BATCH = 7, 20  # replays of one page's action
+REPEATS, SHORT_SECONDS = 5, 3   # A short event is repeated, because its CPU time varies.
 EMOJI, LAST_EMOJI = "👍🎉👏😀🙏", "🚀"
 TYPING = "POST /v1/typing"
-QUIET_SECONDS = 1.6     # The server can hold back an event for up to 1.5 s.
+QUIET_SECONDS = 1.2     # The server can hold back an event for up to a second,
+PRESENCE_SECONDS = 5.6  # and a change of presence or a request to reload for up to 5.5 s.
 DELIVERY_SECONDS = 60.0
 DEADLINE = 1800.0
 
 Result = dict[str, Any]
+
+
+def medians(results: list[Result]) -> Result:
+    return {name: statistics.median(result[name] for result in results)
+            for name in ("cpu", "bytes", "requests", "seconds", "wait") if name in results[0]}
 
 
 @dataclasses.dataclass
@@ -54,6 +61,8 @@ class Occurrence:
     subject: str = ""       # the ID that differs between the recording and the replay
     evidence: str = ""      # a pattern that every subscription must receive
     check: Callable[[], object] = lambda: None  # It runs afterwards, and is not measured.
+    audience: list[Client] | None = None        # If it is set, only these clients must receive the pattern.
+    linger: float = QUIET_SECONDS
 
 
 class Organization:
@@ -83,11 +92,12 @@ class Organization:
         self.run((self.clients.replay(client, sign_in) for client in self.clients.all), ARRIVING)
         self.connect()
 
-    def run(self, tasks: Iterable[Task[None]], concurrency: int = 1 << 30, quiet: float = 0) -> None:
-        """Runs the tasks, and waits until the expected event has reached all clients and no further events arrive."""
+    def run(self, tasks: Iterable[Task[None]], concurrency: int = 1 << 30, linger: float = 0) -> None:
+        """Runs the tasks, and waits for `linger` seconds, for the expected event, and for a pause in the events."""
         run_tasks(tasks, concurrency, DEADLINE)
+        time.sleep(linger)
         ended = time.monotonic()
-        while self.clients.unreached or time.monotonic() - max(ended, self.clients.last_event) < quiet:
+        while self.clients.unreached or time.monotonic() - self.clients.last_event < min(linger, QUIET_SECONDS):
             if time.monotonic() - ended > DELIVERY_SECONDS:
                 missing = len(self.clients.unreached)
                 raise Failed(f"{missing} clients did not receive {self.clients.expected.pattern.decode()}" if missing
@@ -96,12 +106,12 @@ class Organization:
 
     def connect(self) -> None:
         self.run((self.clients.replay(client, self.subscription) for client in self.clients.all if not client.stream),
-                 ARRIVING, QUIET_SECONDS)
+                 ARRIVING, PRESENCE_SECONDS)
         self.await_postponed_events()
 
     def await_postponed_events(self) -> None:
-        """After a burst of presence changes, a subscriber can get a further `changed` five seconds after the first."""
-        time.sleep(max(0, self.clients.last_changed + 5.5 - time.monotonic()))
+        """After a burst of presence changes, a second request to reload can follow the first."""
+        time.sleep(max(0, self.clients.last_reload + PRESENCE_SECONDS - time.monotonic()))
 
     def check_online(self, absent: Iterable[Client] = ()) -> None:
         online, after = set[str](), ""
@@ -139,10 +149,9 @@ class Organization:
         for _ in range(BATCHES):
             chosen = self.clients.random.sample(self.clients.all, BATCH)
             tasks = [self.clients.replay(client, steps) for client in chosen]
-            quiet = 0.1 if any(step.is_stream for step in steps) else 0
-            batches.append(self.measure(steps, lambda: self.run(tasks, 1, quiet), chosen))
-        return batches[-1] | {name: statistics.median(batch[name] for batch in batches) / BATCH
-                              for name in ("cpu", "bytes", "requests", "seconds")}
+            linger = 0.1 if any(step.is_stream for step in steps) else 0
+            batches.append(self.measure(steps, lambda: self.run(tasks, 1, linger), chosen))
+        return batches[-1] | {name: value / BATCH for name, value in medians(batches).items()}
 
     def load(self) -> Result:
         self.page.capture(self.page.visit)  # This fills the cache with the avatars of the users who are now online.
@@ -182,9 +191,8 @@ class Organization:
         steps = self.page.record(lambda: self.window.type(".composer textarea", "a"))
         self.window.keys("Backspace")
         if steps:
-            self.clients.expect(re.compile(b"event: typing"))
-            self.clients.unreached.discard(self.participants[0])
-        return self.measure(steps, lambda: self.run([self.clients.replay(self.participants[0], steps)]))
+            self.clients.expect(re.compile(b"event: typing"), self.clients.all[1:])
+        return self.measure(steps, lambda: self.run([self.clients.replay(self.clients.all[0], steps)]))
 
     def arrival(self) -> Result:
         def sign_in() -> None:
@@ -197,12 +205,12 @@ class Organization:
         for client in self.clients.all:
             self.clients.disconnect(client)
             client.cursor = ""
-        self.run([], quiet=QUIET_SECONDS)
+        self.run([], linger=PRESENCE_SECONDS)
         self.check_online(absent=self.clients.all)
         self.page.settle()
         start, interval = time.monotonic(), ARRIVAL_SECONDS * self.pace / len(self.clients.all)
         tasks = (self.clients.replay(client, steps, start + index * interval) for index, client in enumerate(self.clients.all))
-        result = self.measure(steps, lambda: self.run(tasks, ARRIVING, QUIET_SECONDS))
+        result = self.measure(steps, lambda: self.run(tasks, ARRIVING, PRESENCE_SECONDS))
         self.check_online()
         self.await_postponed_events()
         return result
@@ -228,28 +236,31 @@ class Organization:
     def happen(self, occurrence: Occurrence, steps: list[Step]) -> None:
         evidence, known = re.compile(occurrence.evidence.encode()), len(self.page.events())
         if occurrence.evidence:
-            self.clients.expect(evidence)
+            self.clients.expect(evidence, occurrence.audience)
         tasks = list(occurrence.cause() or ())
         start, subscribes = time.monotonic(), any(step.is_stream for step in steps)
         self.run(tasks + [self.clients.replay(client, steps, start, pauses=True)
-                          for client in self.clients.all if client.stream or subscribes], quiet=QUIET_SECONDS)
-        if not evidence.search(self.page.events(), known):
+                          for client in self.clients.all if client.stream or subscribes], linger=occurrence.linger)
+        if occurrence.audience is None and not evidence.search(self.page.events(), known):
             raise Failed(f"the page did not receive {occurrence.evidence}")
 
-    def rehearse(self, prepare: Callable[[], Occurrence]) -> tuple[Occurrence, list[Step]]:
-        """Records one occurrence. Returns a second occurrence, and the requests that it will cause."""
-        first = prepare()
-        steps = self.page.record(lambda: self.happen(first, []))
-        first.check()
-        second = prepare()
-        return second, [dataclasses.replace(step, request=step.request.replace(first.subject, second.subject)) for step in steps]
+    def replay(self, occurrence: Occurrence, steps: list[Step]) -> Result:
+        return self.measure(steps, lambda: self.happen(occurrence, steps))
 
-    def everybody(self, prepare: Callable[[], Occurrence]) -> Result:
-        occurrence, steps = self.rehearse(prepare)
-        result = self.measure(steps, lambda: self.happen(occurrence, steps))
-        occurrence.check()
+    def everybody(self, prepare: Callable[[], Occurrence],
+                  replay: Callable[[Occurrence, list[Step]], Result] | None = None) -> Result:
+        """Records one occurrence, and measures further occurrences. Returns the median."""
+        first, results = prepare(), list[Result]()
+        recorded = self.page.record(lambda: self.happen(first, []))
+        first.check()
+        while not results or (len(results) < REPEATS * self.pace and results[0]["seconds"] < SHORT_SECONDS):
+            occurrence = prepare()
+            steps = [dataclasses.replace(step, request=step.request.replace(first.subject, occurrence.subject))
+                     for step in recorded]
+            results.append((replay or self.replay)(occurrence, steps))
+            occurrence.check()
         self.check_online()
-        return result
+        return results[-1] | medians(results)
 
     def account_change(self, user: str, method: str, path: str, body: Any = None) -> Occurrence:
         def cause() -> None:
@@ -279,15 +290,18 @@ class Organization:
         site = Site(Provider(self.server))
         cookie = site.enter(self.author.headers["Cookie"])
         command = [sys.executable, forward_probe.__file__, self.server.http, site.route, cookie]
-        occurrence, steps = self.rehearse(self.new_user)
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as probe:
-            assert probe.stdout
-            probe.stdout.readline()
-            result = self.measure(steps, lambda: self.happen(occurrence, steps))
-            output = probe.communicate()[0]
-        if probe.returncode != 0:
-            raise Failed("the forward-auth checks failed")
-        return result | {"wait": float(output)}
+
+        def with_probe(occurrence: Occurrence, steps: list[Step]) -> Result:
+            with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as probe:
+                assert probe.stdout
+                probe.stdout.readline()
+                result = self.replay(occurrence, steps)
+                output = probe.communicate()[0]
+            if probe.returncode != 0:
+                raise Failed("the forward-auth checks failed")
+            return result | {"wait": float(output)}
+
+        return self.everybody(self.new_user, with_probe)
 
     def topic(self) -> Result:
         def prepare() -> Occurrence:
@@ -309,7 +323,14 @@ class Organization:
             self.check_online(absent=self.participants)
             self.connect()
 
-        return self.everybody(lambda: Occurrence(cause, check=check))
+        def prepare() -> Occurrence:
+            self.announce()     # This postpones all heartbeats, which would otherwise fall into some measurements only.
+            return Occurrence(cause, evidence='"online":false|"missed"|event: changed', check=check, audience=classmates,
+                              linger=PRESENCE_SECONDS)
+
+        rooms = {room for client in self.participants for room in client.user.rooms}
+        classmates = [client for client in set(self.clients.all) - set(self.participants) if rooms & set(client.user.rooms)]
+        return self.everybody(prepare)
 
     def announce(self) -> str:
         """Posts to General, checks that everybody receives the message, and returns its ID."""
@@ -353,7 +374,7 @@ class Organization:
             self.connect()
 
         steps = self.page.record(with_everybody)
-        result = self.measure(steps, lambda: self.happen(Occurrence(cause), steps))
+        result = self.replay(Occurrence(cause, linger=PRESENCE_SECONDS), steps)
         self.announce()
         self.check_online()
         return result
