@@ -352,6 +352,8 @@ static const struct {
      "DELETE FROM found WHERE rowid IN "
      "(SELECT created FROM accounts WHERE fold || name GLOB '*[\uff01-\uffee]*');",
      search_fill},
+    // Batch level 15 changes no table. This version keeps nodes without that level from joining.
+    {18, ""},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 
