@@ -2,8 +2,9 @@
 // wire/message_change.h and wire/file_change.h describe the changes that write them.
 //
 // An annotated message has one update notice, which gets a new ID with every change. The IDs come from the sequence of
-// messages, so a reader that follows them learns of every change (MESSAGE_UPDATE_NOTICE in messages.h). Update notices
-// are not rows of the table `messages`. Unread counts, search, retention and merges therefore never see them.
+// messages, so a reader that follows them learns of the changes (MESSAGE_UPDATE_NOTICE in messages.h), except those
+// beyond DELETION_NOTICES_MAX. Update notices are not rows of the table `messages`. Unread counts, search, retention and
+// merges therefore never see them.
 #pragma once
 
 #include "store/store.h"

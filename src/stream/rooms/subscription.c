@@ -285,10 +285,11 @@ static int encode(struct subscriber *subscriber, const struct delivery *delivery
     return subscriber_say(subscriber, out, &thing) < 0 ? -1 : 0;
 }
 
-static struct delivery_encoding *encoding_for(struct delivery *delivery, subscriber_write *write) {
+// While an update is postponed, only the subscribers to updates have a lag, so they get an entry of their own.
+static struct delivery_encoding *encoding_for(struct delivery *delivery, subscriber_write *write, bool lags) {
     struct delivery_encoding *encoding = delivery->encodings;
     while (encoding < &delivery->encodings[DELIVERY_FORMATS - 1] && encoding->write != NULL &&
-           encoding->write != write)
+           (encoding->write != write || (encoding->lag != 0) != lags))
         encoding++;
     return encoding;
 }
@@ -299,7 +300,7 @@ static int send_event(struct room_subscription *subscription, struct delivery *d
     const struct room_position *position = &subscription->sent;
     bool shares = subscriber->way.lists == NULL && position->last == 0;
     reel_pos public_position = subscriber->ask.rooms_only ? 0 : subscriber->way.cursor;
-    struct delivery_encoding *encoding = encoding_for(delivery, subscriber->ask.write);
+    struct delivery_encoding *encoding = encoding_for(delivery, subscriber->ask.write, position->lag != 0);
     bool cached =
         shares && encoding->write == subscriber->ask.write && encoding->public_position == public_position &&
         encoding->public_loss == subscriber->way.loss && encoding->generation == position->generation &&

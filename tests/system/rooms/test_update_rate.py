@@ -87,19 +87,20 @@ def test_a_resumed_stream_gets_a_postponed_update_also_after_a_crash(start, scho
 
 
 def test_a_postponed_update_skips_a_removed_user_and_a_deleted_message(start, school):
-    reader, removed = subscribe(start, school), subscribe(start, school, login="z")
-    deleted, _ = postpone(school, reader)
-    assert request(school, "x", "DELETE", f"/v1/activities/log.rooms/{deleted}").status == 204
-    events_until(reader, post(school))
-    witness = subscribe(start, school, reader.place)
-    message, _ = postpone(school, reader)
-    school.take_out("z", "7b")
-    events_until(removed, post(school, "@general"))
+    def attempt():
+        school.put("z", "7b")
+        reader, removed, witness = (subscribe(start, school, login=login) for login in "xzy")
+        (deleted, _), (message, _) = postpone(school, reader), postpone(school, reader)
+        assert request(school, "x", "DELETE", f"/v1/activities/log.rooms/{deleted}").status == 204
+        school.take_out("z", "7b")
+        marker = post(school, "@general")
+        early = events_until(removed, marker) + events_until(witness, marker)
+        return {("updated", deleted, 2), ("updated", message, 2)}.isdisjoint(early) and (deleted, message, removed, witness)
+    deleted, message, removed, witness = eventually(attempt, "both updates are still postponed after the removal")
     resumed = subscribe(start, school, removed.place, "z")
     assert deleted not in [event[1] for event in iter(lambda: receive(witness), ("updated", message, 2))]
     last = post(school, "@general")
-    assert events_until(removed, last) == events_until(resumed, last) == []
-    assert deleted not in [event[1] for event in events_until(reader, last)]
+    assert events_until(removed, last) == events_until(resumed, last) == events_until(witness, last) == []
 
 
 @pytest.mark.long
