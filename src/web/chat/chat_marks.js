@@ -1,25 +1,30 @@
 // The marks on stored messages: their reactions, their pin and their files. They are kept apart from the messages, because they
 // change on their own and come from two sources. A page of history may be older than an `updated` event that arrived before it,
-// so the event wins until the subscription has a gap.
+// so a recent event wins. An old event does not, because deleting an account changes some messages without an event.
 
 // Beyond this number of messages, the marks that were used least recently are forgotten.
 const MESSAGES_MAX = 5000;
-// For this long after a click, an event may still lack the user's change. The server sends one event a second for a message.
-const EXPECTED_MS = 2000;
+// An event also wins over history that is requested this long after it, because the responding node may lag.
+const LAG_MS = 10_000;
+// For this long after a click was saved, an event may still lack it. The server sends one event a second for a message.
+const SAVED_MS = 2000;
+// A click is shown for at most this long, because its tab may close without reporting the result.
+const CLICK_MS = 15_000;
 
 /**
  * @typedef {object} Entry
  * @property {Reaction[]} reactions
  * @property {boolean} pinned
  * @property {StoredFile[]} files
- * @property {boolean} isLive Whether it comes from an event.
+ * @property {number} trustedUntil History that was requested before this time does not replace the entry.
  * @property {Set<string>} own The emoji with which the user is known to have reacted.
- * @property {{reactions: Reaction[], pinned: boolean, isRecent: boolean}} [expected] The marks to show after the user's click.
  */
 
 export class Marks {
   /** @type {Map<number, Entry>} By message ID, with the most recently used last. */
   #entries = new Map();
+  /** @type {Map<number, MarkClick>} The user's recent clicks by token, oldest first. They are shown over the entries. */
+  #clicks = new Map();
   // This number increases whenever the pinned messages of any room may have changed.
   pinVersion = 0;
   #me;
@@ -40,9 +45,14 @@ export class Marks {
   }
 
   /** @param {number} id */
+  #clicksOn(id) {
+    return [...this.#clicks.values()].filter((click) => click.id === id);
+  }
+
+  /** @param {number} id */
   isPinned(id) {
-    const entry = this.#use(id);
-    return Boolean((entry?.expected ?? entry)?.pinned);
+    const clicks = this.#clicksOn(id).filter(({ emoji }) => !emoji);
+    return clicks.at(-1)?.me ?? Boolean(this.#use(id)?.pinned);
   }
 
   /** @param {number} id */
@@ -54,21 +64,25 @@ export class Marks {
   // and from the user's own requests.
   /** @param {number} id @returns {Reaction[]} */
   reactions(id) {
-    const entry = this.#use(id);
-    if (entry?.expected) return entry.expected.reactions;
-    return (entry?.reactions ?? []).map((one) => ({
-      ...one,
-      me: one.users.includes(this.#me) || (one.count > one.users.length && entry?.own.has(one.emoji)),
-    }));
+    const entry = this.#use(id),
+      shown = new Map();
+    for (const one of entry?.reactions ?? []) {
+      const me = one.users.includes(this.#me) || (one.count > one.users.length && entry?.own.has(one.emoji));
+      shown.set(one.emoji, { ...one, me });
+    }
+    for (const { emoji, count, me } of this.#clicksOn(id))
+      shown.set(emoji, { emoji, count, me, users: shown.get(emoji)?.users ?? [] });
+    return [...shown.values()].filter(({ count }) => count > 0);
   }
 
   // Takes the marks from a message of the history, or from a new message with files.
   /** @param {WireMessage} message */
-  learn({ id = 0, reactions = [], pinned = false, files = [] }) {
+  learn({ id = 0, reactions = [], pinned = false, files = [] }, requestedAt = 0) {
     const entry = this.#entries.get(id),
       own = new Set(reactions.filter(({ me }) => me).map(({ emoji }) => emoji));
-    if (entry?.isLive) entry.own = own;
-    else if (pinned || reactions.length > 0 || files.length > 0) this.#use(id, { reactions, pinned, files, own, isLive: false });
+    if (entry && entry.trustedUntil > requestedAt) entry.own = own;
+    else if (pinned || reactions.length > 0 || files.length > 0)
+      this.#use(id, { reactions, pinned, files, own, trustedUntil: 0 });
     else this.#entries.delete(id);
   }
 
@@ -76,36 +90,26 @@ export class Marks {
   update({ id, reactions, pinned, files = [] }) {
     const before = this.#entries.get(id);
     if (pinned !== Boolean(before?.pinned)) this.pinVersion++;
-    const expected = before?.expected?.isRecent ? before.expected : undefined;
-    this.#use(id, { reactions, pinned, files, expected, own: before?.own ?? new Set(), isLive: true });
+    this.#use(id, { reactions, pinned, files, own: before?.own ?? new Set(), trustedUntil: Date.now() + LAG_MS });
   }
 
-  // Shows the user's change of a reaction, or of the pin if `emoji` is empty, until EXPECTED_MS have passed and an event has come.
-  /** @param {{id: number, emoji: string, added: boolean, failed: boolean}} change */
-  setOwn({ id, emoji, added, failed }) {
-    /** @type {Entry} */
-    const entry = this.#entries.get(id) ?? { reactions: [], pinned: false, files: [], own: new Set(), isLive: true };
-    let reactions = this.reactions(id);
-    if (emoji && !reactions.some((one) => one.emoji === emoji)) reactions.push({ emoji, count: 0, users: [] });
-    reactions = reactions
-      .map((one) => (one.emoji === emoji && !one.me === added ? { ...one, me: added, count: one.count + (added ? 1 : -1) } : one))
-      .filter(({ count }) => count > 0);
-    const expected = { reactions, pinned: emoji ? this.isPinned(id) : added, isRecent: true };
-    entry.own[added === failed ? "delete" : "add"](emoji);
-    entry.expected = failed ? undefined : expected;
-    entry.isLive = true;
-    this.#use(id, entry);
-    setTimeout(() => {
-      const latest = this.#entries.get(id);
-      expected.isRecent = false;
-      if (latest !== entry && latest?.expected === expected) latest.expected = undefined;
+  // Shows a click until its request has failed, or until its event has had time to arrive.
+  /** @param {MarkClick} click */
+  setOwn(click) {
+    const { token, id, emoji, me, saved } = click;
+    const end = () => {
+      if (this.#clicks.delete(token) && !emoji) this.pinVersion++;
       this.#changed();
-    }, EXPECTED_MS);
+    };
+    if (saved === false) return end();
+    if (saved) this.#entries.get(id)?.own[me ? "add" : "delete"](emoji);
+    else this.#clicks.set(token, click);
+    setTimeout(end, saved ? SAVED_MS : CLICK_MS);
   }
 
   // Lets the history replace all marks, because events were missed.
   distrust() {
-    for (const entry of this.#entries.values()) entry.isLive = false;
+    for (const entry of this.#entries.values()) entry.trustedUntil = 0;
     this.pinVersion++;
   }
 }

@@ -13,15 +13,18 @@ export const mayReact = (state, { info }, { id }) =>
 let requests = Promise.resolve();
 
 // Adds or removes a reaction, or the pin if `emoji` is empty. Every tab shows the result at once, and undoes it after a failure.
-/** @param {ChatState} state @param {ChatMessage} message @param {string} emoji @param {boolean} added */
-function setMark({ herald, connection }, { id, key }, emoji, added) {
-  const show = (/** @type {boolean} */ failed) => connection.emit({ type: "reacted", id, emoji, added, failed }),
+/** @param {ChatState} state @param {ChatMessage} message @param {string} emoji @param {boolean} me */
+function setMark({ herald, connection }, { id, key }, emoji, me, count = 0) {
+  const token = Math.random(),
     path = `/v1/activities/${key}/${emoji ? `reactions/${encodeURIComponent(emoji)}` : "pin"}`;
-  show(false);
+  /** @param {boolean} [saved] */
+  const show = (saved) => connection.emit({ type: "reacted", token, id, emoji, me, count, saved });
+  show();
   requests = requests
-    .then(() => herald.attempt(added ? "PUT" : "DELETE", path))
+    .then(() => herald.attempt(me ? "PUT" : "DELETE", path))
+    .then(() => show(true))
     .catch((why) => {
-      show(true);
+      show(false);
       toast(`Not saved: ${why.message}`);
     });
 }
@@ -30,8 +33,10 @@ function setMark({ herald, connection }, { id, key }, emoji, added) {
 export const setPinned = (state, message, pinned) => setMark(state, message, "", pinned);
 
 /** @param {ChatState} state @param {ChatMessage} message @param {string} emoji */
-export const toggleReaction = (state, message, emoji) =>
-  setMark(state, message, emoji, !state.marks.reactions(message.id).some((one) => one.emoji === emoji && one.me));
+export function toggleReaction(state, message, emoji) {
+  const { me, count = 0 } = state.marks.reactions(message.id).find((one) => one.emoji === emoji) ?? {};
+  setMark(state, message, emoji, !me, count + (me ? -1 : 1));
+}
 
 /** @param {ChatState} state @param {ChatMessage} message */
 export const openPicker = (state, message) =>

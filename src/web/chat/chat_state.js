@@ -388,14 +388,15 @@ export class ChatState {
    * @param {string} query @returns {Promise<{messages: {room: Room, message: ChatMessage}[], next: number | null}>}
    */
   async request(query) {
-    const edits = new Map();
+    const edits = new Map(),
+      now = Date.now();
     this.#requests.add(edits);
     /** @type {{messages: WireMessage[], authors: Record<string, Omit<ChatUser, "uuid">>, next: number | null}} */
     const { messages, authors, next } = await this.herald
       .attempt("GET", `/v1/messages?${query}`)
       .finally(() => this.#requests.delete(edits));
     for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
-    for (const wire of messages) this.marks.learn(wire);
+    for (const wire of messages) this.marks.learn(wire, now);
     const found = messages.map((wire) => ({ room: this.room(roomKey(wire)), message: toMessage(wire) }));
     for (const { message } of found)
       if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, edits.get(message.key), { at: message.at });

@@ -112,6 +112,18 @@ interface ChatMessage {
   caption: string;
 }
 
+// The user's change of a reaction, or of the pin if `emoji` is empty. It is reported before its request, and again with `saved`.
+interface MarkClick {
+  token: number;
+  id: number;
+  emoji: string;
+  // Whether the reaction or the pin is added.
+  me: boolean;
+  // The reaction's expected count, or 0 for the pin.
+  count: number;
+  saved?: boolean;
+}
+
 // An event of the subscription, as the leading tab passes it to all tabs.
 type ChatEvent =
   | { type: "message" | "edited"; message: WireMessage }
@@ -119,8 +131,7 @@ type ChatEvent =
   | { type: "read"; marker: RoomFields & { read: number } }
   | { type: "updated"; marks: MarksEvent }
   | { type: "typing"; notice: RoomFields & { author: string } }
-  // The server has accepted a change of the user's reaction.
-  | { type: "reacted"; id: number; emoji: string; added: boolean; failed: boolean }
+  | ({ type: "reacted" } & MarkClick)
   | { type: "features"; features: string[] }
   | { type: "details"; details: DetailsEvent }
   | { type: "changed" | "missedRooms" | "disconnected" }

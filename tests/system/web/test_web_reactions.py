@@ -8,9 +8,7 @@ from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, HOLD_TIMERS, ROW, Chat, Team
-from herald_harness.http import basic
 from herald_harness.rooms import School
-from herald_harness.sse import Reader
 from herald_harness.unreliable_proxy import UnreliableProxy
 
 # The reactions below a message. A star marks the user's own.
@@ -28,6 +26,9 @@ HOLD_HISTORY = """const real = fetch, held = new Promise((resolve) => (window.re
         if (address.includes("/v1/messages")) await ((window.holding = true), held);
         return response;
     };"""
+# Delays the requests for reactions and pins until the test calls release(). A click without a result lasts until expire().
+HOLD_CLICKS = HOLD_TIMERS % 15_000 + """const real = fetch, gate = new Promise((resolve) => (window.release = resolve));
+    window.fetch = async (address, how) => (address.includes("/log.rooms/") && await gate, real(address, how));"""
 
 
 @pytest.fixture(scope="module")
@@ -99,26 +100,84 @@ def test_a_click_shows_at_once_and_an_earlier_event_does_not_undo_it(team, chat)
     message = team.post("bob", "7b", "Vote")
     react(team, "bob", message, "👍")
     chips(visit(chat), "Vote", "👍 1")
-    chat.run(HOLD_TIMERS % 2000)
-    chat.run("""const real = fetch, held = new Promise((resolve) => (window.release = resolve));
-        window.fetch = async (address, how) => (address.includes("/log.rooms/") && await held, real(address, how));""")
-    observer = Reader(team.server, "?to=7b&events=updated", Authorization=basic(team["bob"].user)).begun()
+    chat.run(HOLD_CLICKS)
     chat.click(".reactions button")
     chat.act("Vote", "Pin")
     react(team, "mara", message, "🎉")
-    with closing(observer):
-        while observer.event()[0] != "updated":
-            pass
-    team.post("bob", "7b", "after the event")
-    chat.receives("after the event")
-    chips(chat, "Vote", "👍 2*")
+    chips(chat, "Vote", "👍 2*", "🎉 1")
     chat.find(".pin-mark")
-    chat.run("release(); expire()")
+    chat.run("expire()")
+    chips(chat, "Vote", "👍 1", "🎉 1")
+    chat.wait("!document.querySelector('.pin-mark')")
+    chat.run("release()")
     chips(chat, "Vote", "👍 2*", "🎉 1")
     team.proxy.rule = lambda request: "502" if "/reactions/" in request else "pass"
     chat.click(".reactions button")
     chat.reads("Not saved")
     chips(chat, "Vote", "👍 2*", "🎉 1")
+
+
+@pytest.mark.long
+def test_failed_and_repeated_clicks_leave_a_popular_reaction_correct(team, chat):
+    message = team.post("bob", "General", "Popular")
+    fans = School(team.server, {}, *(f"fan{number}" for number in range(21))).people
+    team.people |= fans
+    for login in fans:
+        react(team, login, message, "👍")
+    chips(visit(chat, "General"), "Popular", "👍 21")
+    chat.run(HOLD_CLICKS)
+    team.proxy.rule = lambda request: "502" if "/reactions/" in request else "pass"
+    for shown in "👍 22*", "👍 21":
+        chat.click(".reactions button")
+        chips(chat, "Popular", shown)
+    chat.run("release()")
+    # The page is not told that this reaction from another device is the user's own, and repeating it causes no event.
+    react(team, "ann", message, "👍")
+    chips(chat, "Popular", "👍 22")
+    team.proxy.rule = lambda request: "pass"
+    chat.click(".reactions button")
+    chips(chat, "Popular", "👍 22*")
+
+
+@pytest.mark.long
+def test_a_click_hides_neither_a_new_pin_nor_the_history_after_a_gap(team, chat):
+    message = team.post("bob", "7b", "Vote")
+    visit(chat).click("[title='Pinned messages']")
+    chat.reads("This conversation has no pinned messages.")
+    chat.run(HOLD_CLICKS)
+    chat.act("Vote", "'React with 👍'")
+    pin(team, "bob", message)
+    chat.wait(f"{PINS} === 'Vote'")
+    chat.act("Vote", "Unpin")
+    pin(team, "bob", team.post("bob", "7b", "Rules"))
+    chat.wait(f"{PINS} === 'Rules'")
+    chat.run("expire()")
+    chat.wait(f"{PINS} === 'Rules,Vote'")
+
+    chat.run(HOLD_HISTORY + "document.dispatchEvent(new Event('freeze'))")
+    team.proxy.cut_streams()
+    react(team, "bob", message, "🎉")
+    team.post("bob", "10a", *map(str, range(60)))
+    chat.run("document.dispatchEvent(new Event('resume'))")
+    chat.wait("window.holding")
+    chat.act("Vote", "'React with 👍'")
+    chat.run("release()")
+    chat.find(".reactions [value=🎉]")
+    chat.find(".reactions [value=👍][aria-pressed=true]")
+
+
+@pytest.mark.long
+def test_the_history_removes_the_reactions_of_a_deleted_user_that_got_no_event(team, chat):
+    messages = [team.post("bob", "7b", "Oldest"), *(team.post("bob", "10a", str(number)) for number in range(100))]
+    visit(chat)
+    for message in messages:
+        react(team, "mara", message, "👍")
+    chips(chat, "Oldest", "👍 1")
+    chat.enter("General")
+    team.ask("DELETE", f"/v1/identities/{team['mara'].uuid}")
+    chat.run("const now = Date.now; Date.now = () => now() + 10_000")
+    chat.enter("7b")
+    chips(chat, "Oldest")
 
 
 @pytest.mark.long

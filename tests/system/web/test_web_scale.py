@@ -4,6 +4,7 @@ import random
 import re
 from collections import Counter
 from contextlib import closing, contextmanager
+from urllib.parse import quote
 
 import pytest
 from herald_harness import eventually
@@ -12,7 +13,7 @@ from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, Chat, Team
 from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.http import basic
-from herald_harness.rooms import Person
+from herald_harness.rooms import Person, School
 from herald_harness.sse import Reader
 from herald_harness.unreliable_proxy import UnreliableProxy
 
@@ -112,9 +113,11 @@ def set_topic(team, chat, room, topic):
     chat.reads(topic)
 
 
-def costs(team, chat, size):
+def costs(team, chat, size, greeting):
     """Returns the traffic of each ordinary event."""
     found = {}
+    fans = School(team.server, {}, f"zoe{size}", f"zora{size}").people
+    team.people |= fans
     team.await_subscriptions(0)
     chat.go(f"{team.address}#stream?{team.key('General')}")
     chat.find(".member")
@@ -135,6 +138,12 @@ def costs(team, chat, size):
     set_topic(team, chat, "General", f"Topic at {size}")
     found["changes"] = traffic(chat)
     assert f"Renamed at {size}" in chat.text() and chat.run("return before.filter((row) => !row.isConnected).length") == 1
+
+    for method, shown in ("PUT", "2 users reacted with 👍"), ("DELETE", None):
+        for login in fans:
+            team.request(login, method, f"/v1/activities/log.rooms/{greeting['id']}/reactions/{quote('👍')}")
+        chat.wait("document.querySelector('.reactions button')?.title == a[0]", shown)
+    found["reactions of unknown users"] = traffic(chat)
 
     chat.run("poll()")
     found["poll"] = traffic(chat)
@@ -159,15 +168,16 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     team.request("ann", "PUT", f"/v1/read?{team.query('General')}", {"id": greeting["id"]})
     team.post("bob", "10a", "Unread, @ann")
     chat.visit("ann", "General").go("about:blank")
-    small = costs(team, chat, 250)
+    small = costs(team, chat, 250, greeting)
     add_pupils(team, range(250, 1250))
-    large = costs(team, chat, 1250)
+    large = costs(team, chat, 1250, greeting)
     # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
     allowed = {
         "load": {"GET /about": 2, "GET /features": 3, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
                  "GET /read": 2, "GET /activities": 1, "GET /messages": 2, "GET /groups/members": 2},
         "mention": {"GET /groups/members": 1},
         "changes": {},
+        "reactions of unknown users": {},
         "changes elsewhere": {},
         "poll": {"GET /groups/members": 1},
         "reconnect": {"GET /features": 1, "GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2,
