@@ -11,7 +11,7 @@ ONE_PAGE = {"load": "One page load", "switch": "Switching to a class and back to
             "mention": "A search for a user to mention"}
 # The events run in this order. Each is a method of scenarios.Organization.
 EVENTS = ONE_PAGE | {
-    "typing": "One user starting to type", "arrival": "Everybody arriving", "idle": "An idle minute", "add": "Adding a user",
+    "arrival": "Everybody arriving", "idle": "An idle minute", "add": "Adding a user",
     "forward": "The longest forward-auth wait while a user is added", "disable": "Disabling a user", "delete": "Deleting a user",
     "topic": "A new topic", "departures": "200 users disconnecting", "reactions": "200 reactions within 20 s",
     "restart": "A restart with everybody reconnecting"}
@@ -34,11 +34,13 @@ METHOD = """## Method
 - Periodic polls count only in the idle minute, but work that a page postpones until its next poll counts towards the event.
   Heartbeats count wherever they occur.
 - The users arrive within 30 s, or as fast as 32 simultaneous page loads allow. Each signs in with a cheap password hash.
-- The first three rows are for one page, and are medians of seven batches of 20 clients. The search excludes the typing notice.
+- The first three rows are for one page, and are medians of seven batches of 20 clients.
   The other rows are totals. A change of a user or topic that ends within 3 s is the median of five runs, and the rest run once.
+  The forward-auth wait is the longest of its runs.
 - A light client does not react to what it receives, so the table omits the requests of a changed user's classmates, and
-  requests that an overload would cause. It keeps no idle connections besides its subscription, whereas a browser keeps up to
-  five for a minute."""
+  requests that an overload would cause. A page in another room whose member list is closed also sends one request after a deletion.
+- The memory is that of a server behind a proxy, with one connection for each page and no TLS. A browser that connects directly keeps
+  up to five further connections for a minute."""
 
 
 def ratio(above: Figures, below: Figures, event: str, field: str) -> float | None:

@@ -40,7 +40,7 @@ ARRIVING = 32           # simultaneous page loads; a slow server stretches the a
 BATCHES, BATCH = 7, 20  # replays of one page's action
 REPEATS, SHORT_SECONDS = 5, 3   # A short event is repeated, because its CPU time varies.
 EMOJI, LAST_EMOJI = "👍🎉👏😀🙏", "🚀"
-TYPING = "POST /v1/typing"
+TYPING = "POST /v1/typing"  # Release 0.2.0 sends it to the whole room for any text, so it is not part of the search.
 QUIET_SECONDS = 1.2     # The server can hold back an event for up to a second,
 PRESENCE_SECONDS = 5.6  # and a change of presence or a request to reload for up to 5.5 s.
 DELIVERY_SECONDS = 60.0
@@ -50,7 +50,8 @@ Result = dict[str, Any]
 
 
 def medians(results: list[Result]) -> Result:
-    return {name: statistics.median(result[name] for result in results)
+    """The longest wait is the longest of all runs."""
+    return {name: (max if name == "wait" else statistics.median)(result[name] for result in results)
             for name in ("cpu", "bytes", "requests", "seconds", "wait") if name in results[0]}
 
 
@@ -181,18 +182,11 @@ class Organization:
 
         search()
         self.page.visit()   # The avatars stay in the cache, but the page forgets the results.
-        return self.one_page([step for step in self.page.record(search) if not step.line.startswith(TYPING)])
+        # The cache counts as warm, but the first search can end before all avatars of its results have loaded.
+        return self.one_page([step for step in self.page.record(search)
+                              if not step.line.startswith(TYPING) and not ("/avatar" in step.line and step.status == 200)])
 
     # --- everybody ---
-
-    def typing(self) -> Result:
-        """Any text causes a typing notice, which the server sends to the whole room. It is therefore not part of the search."""
-        self.page.visit()
-        steps = self.page.record(lambda: self.window.type(".composer textarea", "a"))
-        self.window.keys("Backspace")
-        if steps:
-            self.clients.expect(re.compile(b"event: typing"), self.clients.all[1:])
-        return self.measure(steps, lambda: self.run([self.clients.replay(self.clients.all[0], steps)]))
 
     def arrival(self) -> Result:
         def sign_in() -> None:
