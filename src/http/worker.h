@@ -56,10 +56,10 @@ struct http_worker {
     int64_t date_s;               // the Unix time that `date` represents
     struct call *parked;          // requests that wait for a database revision
     struct follow *followers;     // Those of the change log come first.
-    bool has_paused_followers;    // Some follower has awaits_revocation.
     struct provider *provider;    // the caches of the OpenID Connect provider
     struct extension *extensions; // the extensions of sessions that are being written
     uint64_t extends_from_ms;     // the monotonic time before which no further extension starts
+    bool has_paused_followers;    // Some follower has awaits_revocation.
     bool draining;
     bool has_published; // A request has published a message in this iteration of the event loop.
     uint64_t drain_until_ms;

@@ -293,7 +293,7 @@ static void add_detail(struct pass *pass, enum subject subject, const struct log
         all[i] = added;
         return;
     }
-    pass->changed_accounts += uuid_is_nil(&added.room);
+    pass->changed_accounts += subject == DETAIL_MEMBER && uuid_is_nil(&added.room);
     if (buf_append(&pass->details, &added, sizeof added) == 0) return;
     err_set(&pass->err, ERR_MEMORY, "out of memory");
     pass->failed = true;
@@ -309,7 +309,10 @@ static void collect_details(struct pass *pass, const struct logged *logged) {
     if (kind == CHANGE_CREATE || kind == CHANGE_DELETE ||
         (kind == CHANGE_MODIFY && (logged->sets & listed_fields)))
         add_detail(pass, DETAIL_MEMBER, logged, logged->uuid);
-    if (kind == CHANGE_DELETE) add_detail(pass, DETAIL_DELETION, logged, logged->uuid);
+    // An import can have created the same UUID again.
+    if (kind == CHANGE_DELETE &&
+        store_find_uuid(pass->store, &logged->uuid, &(struct account){0}, NULL, NULL) != 1)
+        add_detail(pass, DETAIL_DELETION, logged, logged->uuid);
     if (kind == CHANGE_TOPIC_PUT) add_detail(pass, DETAIL_TOPIC, logged, (struct uuid){0});
 }
 

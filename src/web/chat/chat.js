@@ -546,7 +546,7 @@ class ChatView {
       this.#main.classList.toggle("covered", this.#panel !== "" && !wide.matches);
       if (!open.available && !open.room.isDirect) this.#returnRefused(open.room);
       open.composer?.render();
-      const knowsMembers = !open.room.isLarge && (this.#panel === "members" || open.members.rows.size > 0);
+      const knowsMembers = !open.room.isLarge && (this.#panel === "members" ? !open.members.problem : open.members.isComplete);
       open.room.showsUsernames = Boolean(open.room.info?.group) && !knowsMembers;
       open.timeline.render();
       if (this.#panel === "members") open.list.render();

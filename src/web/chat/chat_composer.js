@@ -3,14 +3,16 @@ import { avatarOf } from "../avatar.js";
 import { EVERYONE, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
-import { fill, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
+import { fill, icon, isComposing, make, name, pause, shortcutLetter, toast } from "../dom.js";
 import { note } from "../herald.js";
 import { tabStorage } from "../session.js";
 
 const SUGGESTIONS_MAX = 8;
 // The bytes that the server adds to an activity, at most, before it checks max_message.
 const ENVELOPE_BYTES = 300;
-const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]([^\\s@＠]{0,64})$`, "u");
+// A key that completes a mention waits this long for the search.
+const SEARCH_MS = 3000;
+const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠](([^\\s@＠]{0,64})(?:(?<=\\p{L}) \\p{L}[^\\s@＠]*)?)$`, "u");
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
@@ -132,8 +134,8 @@ export class Composer {
   #adding = null;
   /** @type {Promise<unknown> | null} It is set while the suggestions wait for the server. */
   #searching = null;
-  /** @type {KeyboardEvent | null} Enter or Tab, which waits for the search or else for the next key. */
-  #waitingKey = null;
+  /** @type {Promise<unknown> | null} It is set while Enter or Tab waits for the search. */
+  #completing = null;
   /** @type {import("./chat_user_search.js").Mentions | null | undefined} It is undefined until the first mention. */
   #mentions;
   #state;
@@ -309,7 +311,6 @@ export class Composer {
 
   #typed() {
     this.#version++;
-    this.#waitingKey = null;
     if (!this.#editing) this.#draft.text = this.#field.value;
     this.#draft.edit = this.#editing ? { message: this.#editing, text: this.#field.value } : undefined;
     this.#storage.set(this.#draft.text || this.#draft.reply || this.#draft.edit ? this.#draft : null);
@@ -330,32 +331,44 @@ export class Composer {
     return (this.#mentions ??= module && new module.Mentions(this.#state, this.#room, this.#host.members));
   }
 
-  #suggest() {
+  // The start of a name before the caret, or undefined. A second word belongs to it unless the first is a complete mention.
+  get #typedName() {
     const field = this.#field,
       end = field.selectionStart;
-    const typed =
-      field === document.activeElement ? TYPED_MENTION.exec(field.value.slice(Math.max(0, end - 70), end))?.[1] : undefined;
-    const mentions = this.#mentions,
-      searching = typed === undefined || mentions === null ? null : mentions ? mentions.search(typed) : this.#loadMentions();
-    this.#searching = searching;
-    searching?.then(() => {
-      if (this.#searching === searching) this.#suggest();
-      if (!this.#searching) this.#useWaitingKey();
-    });
+    const [, typed, first] = TYPED_MENTION.exec(field.value.slice(Math.max(0, end - 70), end)) ?? [];
+    const isFinished = typed !== first && (first.toLowerCase() === EVERYONE || this.#state.people.named(first));
+    return field === document.activeElement && !isFinished ? typed : undefined;
+  }
+
+  // Returns null once #matches() knows the server's results. Otherwise, call it again when the promise has resolved.
+  /** @param {string} typed */
+  #search(typed) {
+    return this.#mentions === undefined ? this.#loadMentions() : this.#mentions && this.#mentions.search(typed);
+  }
+
+  // A complete username comes first even if it is not a member's, so that Enter never turns it into another user's name.
+  /** @param {string} typed */
+  #matches(typed) {
+    const { herald, people } = this.#state,
+      exact = people.named(typed),
+      users = this.#mentions === null ? people.all : (this.#mentions?.candidates(typed) ?? [...this.#host.members.rows.values()]);
+    const others = users.filter((user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed));
+    return exact ? [exact, ...others] : others;
+  }
+
+  #suggest() {
+    const end = this.#field.selectionStart,
+      typed = this.#completing ? undefined : this.#typedName,
+      searching = (this.#searching = typed === undefined ? null : this.#search(typed));
+    searching?.then(() => this.#searching === searching && this.#suggest());
     if (typed === undefined) {
-      mentions?.reset();
+      if (!this.#completing) this.#mentions?.reset();
       return this.#suggestions.show([]);
     }
-    const { herald, people } = this.#state,
-      { isPublic, isDirect } = this.#room;
+    const { isPublic, isDirect } = this.#room;
     /** @param {string} login @param {Content} content */
     const choice = (login, content) => ({ content, choose: () => this.#replace(end - typed.length, end, `${login} `) });
-    // A complete username comes first even if it is not a member's, so that Enter never turns it into another user's name.
-    const exact = people.named(typed);
-    const others = (
-      mentions?.candidates(typed) ?? (mentions === null ? people.all : [...this.#host.members.rows.values()])
-    ).filter((user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed));
-    const choices = [...(exact ? [exact] : []), ...others]
+    const choices = this.#matches(typed)
       .slice(0, SUGGESTIONS_MAX)
       .map((user) => choice(user.login, userChoice(user)));
     // Enter must not turn the start of another name into a notification for everyone.
@@ -371,13 +384,22 @@ export class Composer {
     this.#suggestions.show(choices, preselect);
   }
 
-  #useWaitingKey() {
-    const event = this.#waitingKey;
-    if (!event) return;
-    // Without the results, Enter must not send a message whose mention is unfinished.
-    const isDecided = !this.#searching || !this.#suggestions.element.hidden;
-    this.#waitingKey = this.#searching = null;
-    if (isDecided && this.#field === document.activeElement) this.#pressed(event);
+  // Handles an Enter or a Tab that was faster than the search. The user can keep typing meanwhile.
+  /** @param {KeyboardEvent} event @param {string} typed */
+  async #completeLater(event, typed) {
+    const field = this.#field,
+      { value, selectionStart: end } = field;
+    const search = async () => {
+      for (let running; (running = this.#search(typed));) await running;
+      return true;
+    };
+    const hasResults = await Promise.race([search(), pause(SEARCH_MS)]),
+      login = hasResults && this.#matches(typed)[0]?.login;
+    this.#completing = null;
+    if (hasResults && !login && field.value === value) return this.#pressed(event);
+    if (!field.value.startsWith(value.slice(0, end))) return;
+    field.setRangeText(`${login || typed} `, end - typed.length, end, field.selectionStart === end ? "end" : "preserve");
+    this.#typed();
   }
 
   /** @param {KeyboardEvent} event */
@@ -385,12 +407,13 @@ export class Composer {
     const { key, shiftKey, altKey } = event,
       field = this.#field,
       command = event.ctrlKey || event.metaKey;
-    this.#useWaitingKey();
     if (isComposing(event) || altKey) return;
     // Results that arrive later must not replace a list in which the user has moved, or open one that the user has closed.
     if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
-    if (this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command) {
-      this.#waitingKey = event;
+    const typed = this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command && this.#typedName;
+    if (typed && typed.toLowerCase() !== EVERYONE && !this.#state.people.named(typed)) {
+      this.#completing = this.#completeLater(event, typed);
+      this.#suggest();
       return event.preventDefault();
     }
     if (this.#suggestions.handle(event)) return;
@@ -439,7 +462,8 @@ export class Composer {
 
   /** @returns {void} */
   #send() {
-    if (this.#adding) return void this.#adding.then(() => this.#send());
+    const unfinished = this.#adding ?? this.#completing;
+    if (unfinished) return void unfinished.then(() => this.#send());
     // The indentation of the first line is kept, because the text may be code.
     const text = this.#field.value.replace(/^\s*\n/, "").trimEnd(),
       { herald, outbox, marks, attachments } = this.#state;

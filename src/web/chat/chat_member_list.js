@@ -72,8 +72,8 @@ export class MemberList {
     /** @param {ChatMember} user */
     const row = (user) => {
       const online = !isPublic && members.presence(user) === "Online",
-        hasNamesake = people.hasNamesake(user);
-      return keep([{ ...user, online }, hasNamesake, isLarge], () => this.#row(user, online, hasNamesake));
+        showsLogin = (isLarge && user.name !== "") || people.hasNamesake(user);
+      return keep([{ ...user, online }, showsLogin, isLarge], () => this.#row(user, online, showsLogin));
     };
     const sections = this.#sections().flatMap(([title, users]) => {
       const heading = isLarge ? title : `${title} · ${users.length}`,
@@ -98,8 +98,8 @@ export class MemberList {
       /** @type {HTMLElement | null} */ (this.element.querySelector(`[data-control="${CSS.escape(focused)}"]`))?.focus();
   }
 
-  /** @param {ChatMember} user @param {boolean} online @param {boolean} hasNamesake */
-  #row(user, online, hasNamesake) {
+  /** @param {ChatMember} user @param {boolean} online @param {boolean} showsLogin */
+  #row(user, online, showsLogin) {
     const { isLarge } = this.#room; // A small room has headings for these states.
     return make(
       "li",
@@ -108,8 +108,12 @@ export class MemberList {
         "button",
         { className: "member", "data-control": `user ${user.login}`, onclick: () => this.#actions.showProfile(user) },
         make("span", online ? "presence online" : "presence", avatarOf(user)),
-        make("span", "cut-short", called(displayName(user))),
-        hasNamesake && make("span", "soft small cut-short", name(`@${user.login}`)),
+        make(
+          "span",
+          { className: "cut-short", title: user.name },
+          called(displayName(user)),
+          showsLogin && make("small", "soft cut-short", name(`@${user.login}`)),
+        ),
         isLarge && online && make("span", "unseen", "Online"),
         isLarge && user.disabled && make("span", "role", "Disabled"),
         user.moderator && make("span", "role", "Moderator"),

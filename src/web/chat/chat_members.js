@@ -4,7 +4,7 @@
 //   a small room     all members; events report their presence
 //   a large room     one page at a time, or the results of a search; the rows on the screen are polled for their presence
 //   a conversation   the other user's row of General, because presence is visible only within a room
-import { memberPage, usersQuery } from "./chat_people.js";
+import { beginsQuery, memberPage, usersQuery } from "./chat_people.js";
 import { GENERAL, SMALL_ROOM_MAX } from "./chat_room.js";
 
 const POLL_MS = 30_000;
@@ -72,7 +72,7 @@ export class Members {
   }
 
   get #filter() {
-    return this.#peer ? usersQuery([this.#peer]) : this.text && `&begins=${encodeURIComponent(this.text)}`;
+    return this.#peer ? usersQuery([this.#peer]) : beginsQuery(this.text);
   }
 
   get #mode() {
@@ -150,6 +150,7 @@ export class Members {
       if (!this.hasDetails && this.isComplete && this.rows.size !== room.info?.members) this.#state.lookUp(room);
     } catch (why) {
       const { status, message } = /** @type {Refused} */ (why);
+      if (status === 403 || this.text) [this.rows, this.next] = [new Map(), null];
       this.problem = status === 403 ? "Only admins can list all users on this server." : message;
     }
   }

@@ -51,10 +51,18 @@ const collator = new Intl.Collator(undefined, { numeric: true });
 /** @param {ChatUser} a @param {ChatUser} b */
 export const byDisplayName = (a, b) => collator.compare(displayName(a), displayName(b)) || collator.compare(a.login, b.login);
 
-// Returns whether the username, the full name or one of its words starts with `text`.
+// Returns whether each word of `text` starts the username or a part of the full name.
 /** @param {ChatUser} user @param {string} text */
-export const matchesUser = ({ login, name }, text) =>
-  [login, name, ...name.split(/\s+/), ...name.split(/\p{P}/u)].some((word) => fold(word).startsWith(fold(text)));
+export function matchesUser({ login, name }, text) {
+  const parts = [login, ...name.split(/\s+/), ...name.split(/\p{P}/u)].map(fold);
+  return fold(text)
+    .split(/,?\s+/)
+    .every((word) => parts.some((part) => part.startsWith(word)));
+}
+
+// Phones type a curly apostrophe, but most directories store a straight one.
+/** @param {string} text */
+export const beginsQuery = (text) => text && `&begins=${encodeURIComponent(text.replaceAll("’", "'").replaceAll(", ", " "))}`;
 
 // Returns a page of members, with the disabled ones marked. An older node refuses the parameter for that.
 /**

@@ -1,6 +1,6 @@
 // Searches the server for users: those whom the user can write to or mention, and those who cannot read their mention.
 import { EVERYONE, mentionedLogins } from "./chat_format.js";
-import { byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
+import { beginsQuery, byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
 const SEARCHED_GROUPS_MAX = 10;
@@ -11,9 +11,13 @@ const CHECKED_MAX = 100;
 // If the directory is private, the members of the user's first groups are searched instead.
 /** @param {ChatState} state @param {string} text @returns {Promise<ChatMember[]>} */
 export async function searchUsers({ herald, rooms }, text) {
-  const query = `limit=20${text && `&begins=${encodeURIComponent(text)}`}`;
+  const query = `limit=20${beginsQuery(text)}`;
   try {
-    return (await herald.request("GET", `/v1/identities?${query}`)).identities;
+    const { identities, next } = await herald.attempt("GET", `/v1/identities?${query}`);
+    // The user with exactly this username may be beyond the first results.
+    const exact =
+      text && next && (await herald.attempt("GET", `/v1/identities?login=${encodeURIComponent(text)}`).catch(() => null));
+    return exact ? [exact, ...identities] : identities;
   } catch (why) {
     if (/** @type {Refused} */ (why).status !== 403) return [];
     const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
@@ -91,9 +95,9 @@ export class Mentions {
       return !next;
     };
     try {
-      const complete = await find(`&limit=${FOUND_MAX}${text && `&begins=${encodeURIComponent(text)}`}`);
+      const complete = await find(`&limit=${FOUND_MAX}${beginsQuery(text)}`);
       // The user with exactly this username may be beyond the first results.
-      if (!complete && text && !people.named(text)) await find(usersQuery([text]));
+      if (!complete && /^\S+$/.test(text) && !people.named(text)) await find(usersQuery([text]));
       return complete;
     } catch {
       return (this.#hasFailed = true);

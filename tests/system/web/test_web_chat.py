@@ -418,6 +418,7 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     ann.visit("ann", "7b")
     team.post("bob", "7b", "@ann sees this")
     ann.receives("@Ann Lee sees this")
+    eventually(lambda: team.unread("ann")["7b"] == 0, "the message counts as seen")
     ann.hide()
     team.post("bob", "7b", "not for her", "`@ann`", "Look, @ANN!")
     team.post("bob", "ann", "**psst**")

@@ -74,7 +74,7 @@ def test_the_page_writes_the_same_excerpts_as_the_server(window, shared):
     data = json.loads((ROOT / "tests/data/excerpts.json").read_text())
     window.go(f"http://127.0.0.1:{shared.http_port}/")
     found = window.run("""const [users, texts] = arguments,
-            people = { named: (login) => login.toLowerCase() in users && { name: users[login.toLowerCase()] } };
+            people = { mentioned: (login) => login.toLowerCase() in users && { name: users[login.toLowerCase()] } };
         return import("/web/chat_format.js").then(({ excerpt }) => texts.map((text) => excerpt(text, people)));""",
                        data["users"], list(data["cases"]))
     assert dict(zip(data["cases"], found, strict=True)) == data["cases"]

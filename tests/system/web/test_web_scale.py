@@ -236,8 +236,6 @@ def test_a_page_that_applied_events_agrees_with_a_fresh_page(team, chat, fresh, 
     fresh.visit("ann", room)
 
     def screen(page):
-        if room == "7b" and pupils > 100:
-            page.run("poll()")  # Only the poll corrects the size of a large group after a deletion.
         traffic(page)
         # A large room does not fill the gap that a removed row leaves on its first page.
         return {part: texts[:25] for part, texts in page.run(SCREEN).items()}
@@ -255,7 +253,10 @@ def test_a_page_that_applied_events_agrees_with_a_fresh_page(team, chat, fresh, 
         fresh.ready().find(".member")
         expected = screen(fresh)
         assert f"Hello @Mentioned {churn.number}" in expected[".message-text"]
-        eventually(lambda: screen(chat) == expected, lambda: f"{phase}: {screen(chat)} becomes {expected}")
+        for part in sorted(expected, reverse=True):
+            if part == ".chat-title" and room == "7b" and pupils > 100:
+                chat.run("poll()")  # Only the poll corrects the size of a large group after a deletion. This part comes last.
+            eventually(lambda: screen(chat)[part] == expected[part], lambda: f"{phase}: {screen(chat)[part]} is {expected[part]}")
 
 
 @pytest.mark.long
@@ -297,18 +298,39 @@ def test_a_large_list_is_paged_searched_and_polled_only_while_it_is_open(start, 
 
 
 @pytest.mark.long
-def test_enter_waits_for_the_search_and_prefers_the_exact_username(team, chat):
+def test_keys_that_are_faster_than_the_search_complete_the_exact_username(team, chat):
     add_pupils(team, [*range(1000, 1300), 1], "7b")
     team.ask("POST", "/v1/identities", {"login": "outsider"})
     chat.visit("ann", "7b").find(".member")
     chat.run("""const real = fetch, held = new Promise((resolve) => (window.respond = resolve));
         window.fetch = async (address, how) => (address.includes("/members") && await held, real(address, how));""")
     chat.write("@outsider, ask @p1")
-    chat.keys("Enter")
+    chat.keys("Enter", "please", "Enter")
+    assert chat.draft() == "@outsider, ask @p1please"
     chat.run("respond()")
-    chat.wait("document.querySelector(a[0]).value === '@outsider, ask @p1 '", FIELD)
-    chat.keys("Enter")
     chat.reads("outsider is not in this conversation")
+    eventually(lambda: team.history("ann", "7b") == [("ann", "@outsider, ask @p1 please")], "the completed message")
+
+    team.import_users("login,name,groups\nfar,Pupil O'Brien,7b\n")
+    chat.write("@pupil o’b")
+    chat.keys("Tab")
+    chat.wait("document.querySelector(a[0]).value === '@far '", FIELD)
+    chat.write("and @nobody")
+    chat.keys("Enter")
+    chat.receives("@Pupil O'Brien and @nobody")
+
+
+@pytest.mark.long
+def test_a_stalled_search_neither_picks_a_user_nor_blocks_the_message(driver, team):
+    team.proxy.rule = lambda request: "stall" if "/members" in request else "pass"
+    team.post("bob", "7b", "Hello")
+    with closing(driver.open("about:blank")) as window:
+        chat = Chat(window, team).visit("ann", "7b")
+        chat.write("@bo")
+        chat.keys("Enter")
+        chat.wait("document.querySelector(a[0]).value === '@bo '", FIELD)
+        chat.keys("Enter")
+        chat.shows("Hello", "@bo")
 
 
 @pytest.mark.long
