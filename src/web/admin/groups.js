@@ -7,7 +7,8 @@ import { readText } from "./settings.js";
 import { allGroups, marks } from "./users.js";
 import { handOut } from "./handout.js";
 import { avatarOf, called } from "../avatar.js";
-import { isMember, memberPage } from "../chat/chat_people.js";
+import { memberPage } from "../chat/chat_people.js";
+import { isMember } from "../chat/chat_user_search.js";
 
 // Maximum number of suggestions in the "Add member" search.
 const ENOUGH = 8;

@@ -7,31 +7,16 @@
 import { loadNotificationDialogs, Notifier, showCountInIcon } from "./chat_alerts.js";
 import { watchAttention } from "./chat_attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
-import { messageExcerpt } from "./chat_format.js";
 import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
-import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
-import {
-  box,
-  explainImport,
-  fill,
-  focusedCloser,
-  form,
-  icon,
-  isComposing,
-  isStrayTyping,
-  make,
-  name,
-  shortcutLetter,
-  toast,
-} from "../dom.js";
+import { explainImport, fill, icon, isComposing, isStrayTyping, make, name, shortcutLetter, toast } from "../dom.js";
 import { tabStorage } from "../session.js";
 
 // Rendering takes at most about this share of the time, so that a flood of messages cannot freeze the page.
@@ -490,27 +475,9 @@ class ChatView {
 
   /** @param {ChatMessage} message */
   remove(message) {
-    const { herald, people } = this.#state;
-    const dialog = box(
-      "Delete message?",
-      make(
-        "p",
-        "message-quote",
-        make("b", {}, name(displayName(people.authorOf(message)))),
-        " ",
-        name(messageExcerpt(message, people)),
-      ),
-      make("p", "soft", "The message is deleted for everyone. This cannot be undone."),
-      form(
-        [],
-        "Delete",
-        async () => {
-          const [, origin, number] = /^(.*)\/(\d+)$/s.exec(message.key) ?? [];
-          await herald.ask("DELETE", `/v1/activities/${encodeURIComponent(origin)}/${number}`);
-          dialog.close();
-        },
-        focusedCloser("Cancel"),
-      ),
+    import("./chat_delete.js").catch(explainImport).then(
+      ({ confirmDeletion }) => document.querySelector("dialog[open]") || confirmDeletion(this.#state, message),
+      (why) => toast(why.message),
     );
   }
 

@@ -451,13 +451,7 @@ export class Composer {
   async #reportUnreached(text) {
     this.#unreached.textContent = "";
     if (!/[@＠]/.test(text)) return;
-    const absent = (await (await this.#loadMentions())?.unreached(text)) ?? [];
-    if (absent.length === 0) return;
-    const names = new Intl.ListFormat("en").format(absent.map(displayName));
-    this.#unreached.textContent =
-      absent.length === 1
-        ? `${names} is not in this conversation and cannot see your message.`
-        : `${names} are not in this conversation and cannot see your message.`;
+    this.#unreached.textContent = (await (await this.#loadMentions())?.describeUnreached(text)) ?? "";
   }
 
   /** @returns {void} */

@@ -88,18 +88,6 @@ export const selectMembers = (herald, room, query) =>
     return memberPage(herald, room, "");
   });
 
-// Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
-/** @param {Herald} herald @param {string} room @param {string} user */
-export async function isMember(herald, room, user) {
-  for (let after = ""; ;) {
-    /** @type {MemberPage} */
-    const { members, next } = await (after ? memberPage(herald, room, after) : selectMembers(herald, room, usersQuery([user])));
-    if (members.some(({ uuid }) => uuid === user)) return true;
-    if (!next) return false;
-    after = `&after=${encodeURIComponent(next)}`;
-  }
-}
-
 export class People {
   /** @type {Map<string, ChatUser>} */
   #byUuid = new Map();

@@ -1,7 +1,8 @@
 // The profile of a user, with the actions that the viewer may take: writing, blocking and moderating.
 import { avatarOf, called } from "../avatar.js";
-import { displayName, isMember } from "./chat_people.js";
+import { displayName } from "./chat_people.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
+import { isMember } from "./chat_user_search.js";
 import { box, button, closer, focusedCloser, inRow, make, name, pause, toast } from "../dom.js";
 
 // The dialog waits this long for the user's role and presence.

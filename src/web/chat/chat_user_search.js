@@ -1,6 +1,6 @@
 // Searches the server for users: those whom the user can write to or mention, and those who cannot read their mention.
 import { EVERYONE, mentionedLogins } from "./chat_format.js";
-import { beginsQuery, byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
+import { beginsQuery, byDisplayName, displayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
 const SEARCHED_GROUPS_MAX = 10;
@@ -25,6 +25,18 @@ export async function searchUsers({ herald, rooms }, text) {
       .slice(0, SEARCHED_GROUPS_MAX)
       .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => null));
     return (await Promise.all(pages)).flatMap((page) => page?.members ?? []);
+  }
+}
+
+// Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
+/** @param {Herald} herald @param {string} room @param {string} user */
+export async function isMember(herald, room, user) {
+  for (let after = ""; ;) {
+    /** @type {MemberPage} */
+    const { members, next } = await (after ? memberPage(herald, room, after) : selectMembers(herald, room, usersQuery([user])));
+    if (members.some(({ uuid }) => uuid === user)) return true;
+    if (!next) return false;
+    after = `&after=${encodeURIComponent(next)}`;
   }
 }
 
@@ -104,9 +116,20 @@ export class Mentions {
     }
   }
 
+  // Resolves to a sentence about the mentioned users who cannot read a text, or to an empty string.
+  /** @param {string} text */
+  async describeUnreached(text) {
+    const absent = await this.#unreached(text);
+    if (absent.length === 0) return "";
+    const names = new Intl.ListFormat("en").format(absent.map(displayName));
+    return absent.length === 1
+      ? `${names} is not in this conversation and cannot see your message.`
+      : `${names} are not in this conversation and cannot see your message.`;
+  }
+
   // Resolves to the users whom a text mentions, but who are not in the room.
   /** @param {string} text */
-  async unreached(text) {
+  async #unreached(text) {
     const { herald, people } = this.#state,
       { info, isDirect, isGeneral, uuid, path } = this.#room;
     // Every user can read General and the public stream.

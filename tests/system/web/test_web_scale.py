@@ -51,7 +51,8 @@ OBSERVE = """{
     };
 }"""
 ROWS = "document.querySelectorAll('.member').length"
-SCREEN = """return Object.fromEntries(['.chat-title', '.member-list :is(h3, li)', '.room-name', '.message-author', '.message-text']
+SCREEN = """return Object.fromEntries(
+    ['.chat-title', '.member-list :is(h3, li)', '.room-name', '.message-author', '.message-text']
     .map((part) => [part, Array.from(document.querySelectorAll(part), (one) => one.textContent)]))"""
 
 
@@ -201,7 +202,7 @@ class Churn:
     def step(self):
         team, login = self.team, self.random.choice(self.logins)
         self.number += 1
-        action = self.random.choice(["add", "join", "join", "leave", "rename", "rename", "relogin", "disable", "enable", "delete"])
+        action = self.random.choice("add join join leave rename rename relogin disable enable delete".split())
         if action == "add" or len(self.logins) < 4:
             self.logins.append(team.ask("POST", "/v1/identities", {"login": f"new{self.number}"})["login"])
             adopt(team, self.logins[-1])
@@ -377,7 +378,8 @@ def test_a_page_of_0_2_0_keeps_working_also_beside_a_new_tab(start, driver, team
         chat.reads("Offline")
         eventually(lambda: any("events=presence" in request for request, _ in team.proxy.log), "the old page has subscribed")
         team.proxy.port_for = lambda request: team.server.http_port
-        chat.run("const real = fetch; window.fetch = (address, how) => address === '/' ? new Promise(() => {}) : real(address, how)")
+        # The old page must not learn of the new version, or it would reload.
+        chat.run("const real = fetch; fetch = (address, how) => address === '/' ? new Promise(() => {}) : real(address, how)")
         tabs = chat.ask("GET", "/window"), chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
         chat.reads("Offline")
         team.take_out("mara", "7b")

@@ -1,0 +1,29 @@
+// The dialog that deletes a message.
+import { messageExcerpt } from "./chat_format.js";
+import { displayName } from "./chat_people.js";
+import { box, focusedCloser, form, make, name } from "../dom.js";
+
+/** @param {ChatState} state @param {ChatMessage} message */
+export function confirmDeletion({ herald, people }, message) {
+  const dialog = box(
+    "Delete message?",
+    make(
+      "p",
+      "message-quote",
+      make("b", {}, name(displayName(people.authorOf(message)))),
+      " ",
+      name(messageExcerpt(message, people)),
+    ),
+    make("p", "soft", "The message is deleted for everyone. This cannot be undone."),
+    form(
+      [],
+      "Delete",
+      async () => {
+        const [, origin, number] = /^(.*)\/(\d+)$/s.exec(message.key) ?? [];
+        await herald.ask("DELETE", `/v1/activities/${encodeURIComponent(origin)}/${number}`);
+        dialog.close();
+      },
+      focusedCloser("Cancel"),
+    ),
+  );
+}
