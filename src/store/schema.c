@@ -353,7 +353,10 @@ static const struct {
      "(SELECT created FROM accounts WHERE fold || name GLOB '*[\uff01-\uffee]*');",
      search_fill},
     // Batch level 15 changes no table. This version keeps nodes without that level from joining.
-    {18, ""},
+    // It also indexes the names with a curly apostrophe again.
+    {18,
+     "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE instr(fold || name, '\u2019'));",
+     search_fill},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -31,12 +31,12 @@ static uint64_t found_until(uint64_t clock) {
 // --- words ------------------------------------------------------------------------------------------------
 
 // Letters that Unicode does not decompose into a base letter and an accent, but that users type as plain
-// letters.
+// letters, and the curly apostrophe that phones type.
 static const struct {
     uint32_t character;
     const char *plain;
-} strokes[] = {{0xe6, "ae"}, {0xf8, "o"},  {0x111, "d"}, {0x127, "h"},
-               {0x131, "i"}, {0x142, "l"}, {0x153, "oe"}};
+} strokes[] = {{0xe6, "ae"}, {0xf8, "o"},  {0x111, "d"},  {0x127, "h"},
+               {0x131, "i"}, {0x142, "l"}, {0x153, "oe"}, {0x2019, "'"}};
 
 static int append_plain(const struct glyph *glyph, struct str bytes, struct buf *out) {
     if (glyph->character >= 0x300 && glyph->character < 0x370) return 0; // a combining accent

@@ -60,9 +60,8 @@ export function matchesUser({ login, name }, text) {
     .every((word) => parts.some((part) => part.startsWith(word)));
 }
 
-// Phones type a curly apostrophe, but most directories store a straight one.
 /** @param {string} text */
-export const beginsQuery = (text) => text && `&begins=${encodeURIComponent(text.replaceAll("’", "'").replaceAll(", ", " "))}`;
+export const beginsQuery = (text) => text && `&begins=${encodeURIComponent(text.replaceAll(", ", " "))}`;
 
 // Returns a page of members, with the disabled ones marked. An older node refuses the parameter for that.
 /**

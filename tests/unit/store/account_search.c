@@ -37,6 +37,20 @@ static void a_migration_renews_the_words_of_indexed_accounts(void **state) {
     assert_int_equal(indexed, 2);
 }
 
+static void both_apostrophes_match_also_in_the_index_of_schema_17(void **state) {
+    struct place *place = *state;
+    add_user(place->store, 1, "sean", "O’Brien");
+    add_user(place->store, 2, "orla", "O'Brien");
+    grow_old(place->store);
+    const char *sql =
+        "INSERT OR REPLACE INTO found (rowid, words) VALUES (1, 'sean o’brien '); PRAGMA user_version = 17";
+    assert_int_equal(store_exec(place->store, sql, NULL), 0);
+    assert_int_equal(count_found(place->store, "o'b"), 1);
+    place_reopen(place);
+    assert_int_equal(count_found(place->store, "o'b"), 2);
+    assert_int_equal(count_found(place->store, "o’b"), 2);
+}
+
 static void a_full_width_query_finds_an_email_address(void **state) {
     struct place *place = *state;
     struct change change = change_of(CHANGE_MODIFY, 1);
@@ -50,6 +64,7 @@ static void a_full_width_query_finds_an_email_address(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(a_migration_renews_the_words_of_indexed_accounts),
+        STORY(both_apostrophes_match_also_in_the_index_of_schema_17),
         STORY(a_full_width_query_finds_an_email_address),
     };
     return cmocka_run_group_tests_name("account_search", tests, NULL, NULL);

@@ -235,16 +235,6 @@ static void a_second_writer_is_refused_until_the_first_has_closed(void **state) 
 
 // --- whose file is it -------------------------------------------------------------------------------------
 
-static void schema_17_is_migrated(void **state) {
-    struct store *store = open_writer(*state);
-    create(store, "alice", 1);
-    store_close(store);
-    sql(*state, "PRAGMA user_version = 17");
-    store = open_writer(*state);
-    assert_true(knows(store, "alice"));
-    store_close(store);
-}
-
 static void a_newer_schema_is_refused(void **state) {
     struct scratch *scratch = *state;
     store_close(open_writer(scratch));
@@ -573,7 +563,6 @@ int main(void) {
         STORY(what_is_not_a_usable_directory_is_refused_with_the_systems_words),
         STORY(a_directory_without_permission_is_refused),
         STORY(a_second_writer_is_refused_until_the_first_has_closed),
-        STORY(schema_17_is_migrated),
         STORY(a_newer_schema_is_refused),
         STORY(an_old_sqlite_is_refused_with_the_required_version),
         STORY(a_statement_that_cannot_be_prepared_fails_and_is_prepared_again_later),
