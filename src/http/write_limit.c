@@ -15,7 +15,7 @@
 static bool is_limited(struct call *call) {
     enum change_kind kind = call->edit->proposal.change.kind;
     if (call->asker != ASKER_ACCOUNT || call_is_admins(call) || call->edit->hashes) return false;
-    return kind == CHANGE_MODIFY || change_is_of_user_room(kind) ||
+    return kind == CHANGE_MODIFY || change_is_of_group(kind) || change_is_of_user_room(kind) ||
            change_family(kind) == FAMILY_PREFERENCE || change_family(kind) == FAMILY_PUSH;
 }
 

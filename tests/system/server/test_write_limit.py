@@ -49,6 +49,10 @@ def test_changes_are_delayed_and_then_refused_only_for_the_flooding_session(star
     name = new_name()
     room = "/v1/rooms/" + http.post("/v1/rooms", {"name": name}, user=other_user).json["uuid"]
     membership = f"{room}/members/{identity['uuid']}"
+    token = admin(server)
+    group = "/v1/groups/" + http.post("/v1/groups", {"name": new_name()}, token=token).json["uuid"]
+    for member in identity, other:
+        http.request("PUT", f"{group}/members/{member['uuid']}", {"moderator": member is identity}, token=token)
     assert flood(server, "PUT", membership, headers=browser) == {204: LIMIT}
 
     began = time.monotonic()
@@ -59,7 +63,8 @@ def test_changes_are_delayed_and_then_refused_only_for_the_flooding_session(star
     began, waiting = time.monotonic(), []
     for request in [("DELETE", membership), ("POST", "/v1/rooms", {"name": new_name()}),
                     ("PUT", f"/v1/blocks/{other['uuid']}"), ("PUT", f"/v1/notify?to=%40{name}", {"notify": "all"}),
-                    ("PATCH", path(identity), {"name": "Changed"})]:
+                    ("PATCH", path(identity), {"name": "Changed"}),
+                    ("PUT", f"{group}/members/{other['uuid']}", {"muted": True})]:
         waiting.append(start.keep(Http(server)))
         waiting[-1].send(encode_request(*request, headers=browser))
     for connection in waiting:
