@@ -86,21 +86,31 @@ def test_a_resumed_stream_gets_a_postponed_update_also_after_a_crash(start, scho
     assert events_until(subscribe(start, school, reader.place, query=""), last) == []
 
 
-def test_a_postponed_update_skips_a_removed_user_and_a_deleted_message(start, school):
+def postpone_across(start, school, change):
+    """Makes a change while an update is postponed. Returns the message, and the subscriptions of z and y after the change."""
     def attempt():
         school.put("z", "7b")
-        reader, removed, witness = (subscribe(start, school, login=login) for login in "xzy")
-        (deleted, _), (message, _) = postpone(school, reader), postpone(school, reader)
-        assert request(school, "x", "DELETE", f"/v1/activities/log.rooms/{deleted}").status == 204
-        school.take_out("z", "7b")
+        reader, *others = (subscribe(start, school, login=login) for login in "xzy")
+        message, _ = postpone(school, reader)
+        change(message)
         marker = post(school, "@general")
-        early = events_until(removed, marker) + events_until(witness, marker)
-        return {("updated", deleted, 2), ("updated", message, 2)}.isdisjoint(early) and (deleted, message, removed, witness)
-    deleted, message, removed, witness = eventually(attempt, "both updates are still postponed after the removal")
+        return all(("updated", message, 2) not in events_until(one, marker) for one in others) and (message, *others)
+    return eventually(attempt, "the update is still postponed after the change")
+
+
+def test_a_postponed_update_skips_a_removed_user(start, school):
+    message, removed, witness = postpone_across(start, school, lambda _: school.take_out("z", "7b"))
     resumed = subscribe(start, school, removed.place, "z")
-    assert deleted not in [event[1] for event in iter(lambda: receive(witness), ("updated", message, 2))]
+    assert receive(witness) == ("updated", message, 2)
     last = post(school, "@general")
-    assert events_until(removed, last) == events_until(resumed, last) == events_until(witness, last) == []
+    assert events_until(removed, last) == events_until(resumed, last) == []
+
+
+def test_a_postponed_update_skips_a_deleted_message(start, school):
+    deleted, reader, witness = postpone_across(
+        start, school, lambda message: school.ask("DELETE", f"/v1/activities/log.rooms/{message}"))
+    later, _ = postpone(school, reader)  # Its update is due after that of the deleted message.
+    assert deleted not in [event[1] for event in iter(lambda: receive(witness), ("updated", later, 2))]
 
 
 @pytest.mark.long
