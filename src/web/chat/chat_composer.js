@@ -396,7 +396,10 @@ export class Composer {
     const hasResults = await Promise.race([search(), pause(SEARCH_MS)]),
       login = hasResults && this.#matches(typed)[0]?.login;
     this.#completing = null;
-    if (hasResults && !login && field.value === value) return this.#pressed(event);
+    if (hasResults && !login && field.value === value) {
+      this.#suggest();
+      return this.#pressed(event);
+    }
     if (!field.value.startsWith(value.slice(0, end))) return;
     field.setRangeText(`${login || typed} `, end - typed.length, end, field.selectionStart === end ? "end" : "preserve");
     this.#typed();
@@ -410,8 +413,9 @@ export class Composer {
     if (isComposing(event) || altKey) return;
     // Results that arrive later must not replace a list in which the user has moved, or open one that the user has closed.
     if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
+    const inCodeBlock = field.value.slice(0, field.selectionStart).split("```").length % 2 === 0;
     const typed = this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command && this.#typedName;
-    if (typed && typed.toLowerCase() !== EVERYONE && !this.#state.people.named(typed)) {
+    if (typed && !inCodeBlock && typed.toLowerCase() !== EVERYONE && !this.#state.people.named(typed)) {
       this.#completing = this.#completeLater(event, typed);
       this.#suggest();
       return event.preventDefault();
@@ -419,7 +423,6 @@ export class Composer {
     if (this.#suggestions.handle(event)) return;
     const suggesting = !this.#suggestions.element.hidden,
       lastOwn = key === "ArrowUp" && !field.value ? this.#host.lastOwn() : undefined;
-    const inCodeBlock = field.value.slice(0, field.selectionStart).split("```").length % 2 === 0;
     if (key === "Tab" && suggesting && !shiftKey) this.#suggestions.choose();
     else if (key === "Escape" && suggesting) this.#suggestions.show([]);
     else if (key === "Escape" && !this.#banner.hidden) this.#cancel();
