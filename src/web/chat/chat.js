@@ -532,7 +532,7 @@ class ChatView {
     const state = this.#state,
       { herald, directory } = state;
     if (document.hidden || !(herald.hasSubscribed || herald.offline)) return;
-    if (room.isDirect && directory) members.update(() => [room.uuid]);
+    if (room.isDirect && room.info && directory) members.update(() => [room.uuid]);
     else if (this.#panel === "members") members.update(() => list.onScreen());
     const source = directory ?? (room.info?.group && room);
     if (source && !members.isBusy && (members.hasDetails || !source.isLarge)) state.people.lookUpWanted(source.path);

@@ -158,6 +158,9 @@ def costs(team, chat, size, greeting):
     set_topic(team, chat, "7b", f"Topic of 7b at {size}")
     chat.run("poll()")
     found["changes elsewhere"] = traffic(chat)
+    chat.go(f"{team.address}#stream?{team.key('mara')}")
+    chat.reads("@mara · Offline")
+    found["new conversation"] = traffic(chat)
     chat.go("about:blank")
     return found
 
@@ -183,6 +186,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
         "poll": {"GET /groups/members": 1},
         "reconnect": {"GET /features": 1, "GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2,
                       "GET /": 1},
+        "new conversation": {"GET /read": 1, "GET /messages": 1, "GET /groups/members": 1},
         "switch": {"GET /messages": 1, "GET /groups/members": 1},
     }
     for event, limits in allowed.items():
