@@ -6589,7 +6589,7 @@ components:
               name: {type: string}
               avatar: {$ref: '#/components/schemas/ImageVersion'}
               online: {type: boolean}
-              position: {type: integer, format: int64, description: It ascends in the order of joining.}
+              position: {type: integer, format: int64, description: Sorts by the time of joining.}
               muted: {const: true}
               moderator: {const: true}
               disabled: {const: true, description: Only with `status` or `details`.}
@@ -7321,7 +7321,7 @@ components:
         topic: {type: string}
         members: {type: integer, format: int32, description: The number of members.}
         user: {$ref: '#/components/schemas/Uuid'}
-        member: {type: [object, 'null'], description: The entry of the member list with `details=true`.}
+        member: {type: [object, 'null'], description: The entry in the member list.}
         deleted: {const: true, description: The account was deleted and has left all rooms.}
         online: {type: boolean, description: Only rooms of up to 200 members report it.}
         missed: {enum: [presence, all], description: Such events were left out.}

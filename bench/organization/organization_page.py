@@ -38,9 +38,10 @@ METHOD = """## Method
   The other rows are totals. A change of a user or topic that ends within 3 s is the median of five runs, and the rest run once.
   The forward-auth wait is the longest of its runs.
 - A light client does not react to what it receives, so the table omits the requests of a changed user's classmates, and
-  requests that an overload would cause. A page in another room whose member list is closed also sends one request after a deletion.
-- The memory is that of a server behind a proxy, with one connection for each page and no TLS. A browser that connects directly keeps
-  up to five further connections for a minute."""
+  requests that an overload would cause. A page in another room whose member list is closed also sends one request
+  after a deletion.
+- The memory is that of a server behind a proxy, with one connection for each page and no TLS. A browser that connects directly
+  keeps up to five further connections for a minute."""
 
 
 def ratio(above: Figures, below: Figures, event: str, field: str) -> float | None:

@@ -308,8 +308,7 @@ const char *const core_schemas[] = {
     "              name: {type: string}",
     "              avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "              online: {type: boolean}",
-    "              position: {type: integer, format: int64, description: It ascends in the order of "
-    "joining.}",
+    "              position: {type: integer, format: int64, description: Sorts by the time of joining.}",
     "              muted: {const: true}",
     "              moderator: {const: true}",
     "              disabled: {const: true, description: Only with `status` or `details`.}",

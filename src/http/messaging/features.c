@@ -117,8 +117,7 @@ static const char *const schemas[] = {
     "        topic: {type: string}",
     "        members: {type: integer, format: int32, description: The number of members.}",
     "        user: {$ref: '#/components/schemas/Uuid'}",
-    "        member: {type: [object, 'null'], description: The entry of the member list with "
-    "`details=true`.}",
+    "        member: {type: [object, 'null'], description: The entry in the member list.}",
     "        deleted: {const: true, description: The account was deleted and has left all rooms.}",
     "        online: {type: boolean, description: Only rooms of up to 200 members report it.}",
     "        missed: {enum: [presence, all], description: Such events were left out.}",

@@ -196,7 +196,8 @@ def test_the_new_events_are_not_requested_from_a_server_without_user_rooms(start
     assert older.events[:2] == ["members", "members"]
 
 
-@pytest.mark.parametrize("features, requested", [(["presence", "rooms"], "members"), (["presence", "rooms", "details"], "details")])
+@pytest.mark.parametrize("features, requested",
+                         [(["presence", "rooms"], "members"), (["presence", "rooms", "details"], "details")])
 def test_the_python_client_falls_back_from_details_to_members(start, caplog, features, requested):
     server = start.keep(OlderServer(features))
     with Herald(server.address).subscribe(rooms="all", events=["details", "members"]):

@@ -81,7 +81,8 @@ def test_members_are_found_by_the_start_of_a_name_and_by_login_or_uuid(school):
 
 
 def test_an_event_carries_the_entry_that_the_list_has(start, school):
-    paths = {"@general": EVERYBODY, "7b": f"/v1/groups/{school.groups['7b']}", "@lunch": UserRoom.create(school, "x", "lunch").path}
+    paths = {"@general": EVERYBODY, "7b": f"/v1/groups/{school.groups['7b']}",
+             "@lunch": UserRoom.create(school, "x", "lunch").path}
     reader, z = watch(start, school, "x"), school["z"].uuid
 
     def entries(*rooms):
