@@ -50,6 +50,8 @@ def figures(page):
 
 # Each row of the README: (page, heading, first cell, column of Herald's figure, its unit, column of the comparison).
 FIGURES = {
+    "Server memory with 20,000 users and 8,000 open pages, without TLS": ("organization.md", "", "Peak memory, MiB", 2, 1, None),
+    "CPU time for one page load with 20,000 users": ("organization.md", "", "One page load", 2, 1, None),
     "WebSocket deliveries to 1,000 subscribers, 256 messages in flight":
         ("fanout.md", "WebSocket and SSE", "1,000, 256", 0, 1e6, 3),
     "One message at a time with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 1", 0, 1e6, 2),
@@ -60,8 +62,8 @@ PERFORMANCE = {row: cells for row, *cells in re.findall(r"(?m)^\| (.*?) \| (\d.*
 
 
 def number_in(cell):
-    """Returns the first number of a cell, or the first after its "·". An empty cell has None."""
-    found = re.search(r"\d[\d.,]*", cell.split("·")[-1])
+    """Returns the first number of a cell, or the first after its "·" unless it starts with a time. An empty cell has None."""
+    found = re.search(r"\d[\d.,]*", cell.split("·")[0 if " ms ·" in cell else -1])
     return found and float(found[0].replace(",", ""))
 
 
