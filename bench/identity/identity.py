@@ -331,7 +331,7 @@ def settle(arguments):
 
 
 CAMPAIGN = Campaign(
-    name="identity", about=__doc__.splitlines()[0], cases=CASES, kinds=peers.ROLLS, systems=LOOKED_UP,
+    name="identity", about=__doc__.splitlines()[0], cases=CASES, kinds=peers.ROLLS, systems=(*SYSTEMS, LIMIT),
     quick_systems=LOOKED_UP,
     programs=("heraldd", "herald", "bench/inquire", "bench/bench_hash", "bench/limit_lookup"), run_once=run_once,
     brief=brief, page=lambda results: identity_page.page(results, CASES),

@@ -5,6 +5,7 @@ import dataclasses
 import json
 
 import pytest
+from identity import identity
 from rooms import push_fanout
 from shared import campaign
 from shared.figures import judged, verdicts
@@ -36,3 +37,7 @@ def test_the_push_benchmark_fails_if_it_misses_its_target(factor, status, tmp_pa
     monkeypatch.setattr(push_fanout, "run", lambda *_: (push_fanout.TARGET_MS * factor, 1.0))
     assert push_fanout.main(["--programs", str(tmp_path)]) == status
     assert ("misses the target" in capsys.readouterr().err) == bool(status)
+
+
+def test_a_full_run_of_the_account_benchmark_includes_openldap():
+    assert "slapd" in campaign.parse(identity.CAMPAIGN, []).systems
