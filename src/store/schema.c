@@ -357,6 +357,8 @@ static const struct {
     {18,
      "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE instr(fold || name, '\u2019'));",
      search_fill},
+    // The state behind batch level 16.
+    {19, ""},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

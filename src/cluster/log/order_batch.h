@@ -16,7 +16,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   15             // highest feature level that this node can apply
+#define BATCH_LEVEL   16             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -66,6 +66,7 @@ bool batch_only_reads(const struct proposal *first);
 //  13  session lifetimes that follow the settings, and extensions of sessions
 //  14  protected sites that admit app passwords, and app passwords for one application
 //  15  the `revised` flag on the deletion of an account, and cursors with postponed updates
+//  16  moderation in which admins prevail, and the erasure of a user
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7
@@ -77,6 +78,7 @@ bool batch_only_reads(const struct proposal *first);
 #define BATCH_LIFETIMES      13
 #define BATCH_SITE_PASSWORDS 14
 #define BATCH_FEWER_UPDATES  15
+#define BATCH_MODERATION     16
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 uint8_t batch_level_of(enum change_kind kind);      // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
