@@ -933,7 +933,7 @@ paths:
       tags: [groups]
       summary: Get a group
       description: >-
-        Returns one group. Only its members and admins can read it.
+        Returns one group. Only its members and admins can read it. Admins can also read General.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
@@ -973,7 +973,7 @@ paths:
       tags: [groups]
       summary: Update a group
       description: >-
-        Updates the fields that the body contains.
+        Updates the fields that the body contains. General accepts only `speakers`.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -3840,7 +3840,7 @@ paths:
       tags: [activities]
       summary: Delete messages in bulk
       description: >-
-        Deletes all stored messages of a user, of a room, or of a user in a room. They are unreadable at once.
+        Deletes all stored messages of a user, of a room, or of a user in a room. They are unreadable at once. A user's reactions are removed too.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: by
@@ -3901,6 +3901,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Also return all private rooms. Only admins can."
+        - name: creator
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the field `creator`. Only admins can."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
@@ -4011,6 +4015,10 @@ paths:
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
           description: "The UUID of the room."
+        - name: creator
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the field `creator`. Only admins can."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4219,6 +4227,55 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MemberPage'}
               example: {members: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/rooms/{uuid}/joins:
+    get:
+      operationId: listRoomJoins
+      tags: [rooms]
+      summary: List who was added to a user room
+      description: >-
+        Returns a page of the users who were added to the room, or who joined it while it was private, newest first. Only members and admins can read the list. With `directory = admin`, a member does not see whom other users have added.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RoomJoinPage'}
+              example: {joins: [{kind: joined, at: 1796000704364, user: {uuid: 019b7a30-5c1e-7a42-8d3b-2f6e9c0a4b71, login: alice, name: Alice}}], next: null}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -4811,7 +4868,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General.
       security: []
       responses:
         "200":
@@ -4826,7 +4883,7 @@ paths:
       tags: [activities]
       summary: React to a message
       description: >-
-        Adds the user's reaction to a stored room message. Every reader of the message who is not muted can react. Repeating the request changes nothing.
+        Adds the user's reaction to a stored room message. Every reader of the message who is not muted or blocked by its author can react. Repeating the request changes nothing.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: origin
@@ -4902,6 +4959,10 @@ paths:
           required: true
           schema: {type: string}
           description: "One emoji of at most 64 bytes, with or without U+FE0F."
+        - name: all
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Remove every user's reaction with this emoji. Only moderators and admins can."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4994,7 +5055,7 @@ paths:
       tags: [activities]
       summary: Unpin a message
       description: >-
-        Removes a message's pin, whoever set it. The user needs the right to post in the room.
+        Removes a message's pin. The user needs the right to post in the room. A moderator's message needs a moderator or the user who pinned it, and an admin's pin needs an admin.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: origin
@@ -7200,6 +7261,29 @@ components:
         archived: {type: boolean}
         members: {type: integer, format: int32}
         joined: {type: boolean, description: Whether the user who asks is a member.}
+        creator: {$ref: '#/components/schemas/RoomUser'}
+    RoomUser:
+      description: A user. The field is left out for a deleted account and for an admin token.
+      type: object
+      required: [uuid, login, name]
+      properties:
+        uuid: {$ref: '#/components/schemas/Uuid'}
+        login: {type: string}
+        name: {type: string}
+    RoomJoin:
+      type: object
+      required: [kind, at]
+      properties:
+        kind: {type: string, x-extensible-enum: [joined, added, added_by_admin]}
+        at: {type: integer, format: int64, description: Milliseconds since 1970.}
+        user: {$ref: '#/components/schemas/RoomUser'}
+        by: {$ref: '#/components/schemas/RoomUser'}
+    RoomJoinPage:
+      type: object
+      required: [joins, next]
+      properties:
+        joins: {type: array, items: {$ref: '#/components/schemas/RoomJoin'}}
+        next: {type: [string, 'null']}
     RoomPage:
       type: object
       required: [rooms, next, can_create]
@@ -7287,7 +7371,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object

@@ -128,17 +128,27 @@ static void audit_group(enum audit_event event, const struct change *change, con
     audit(event, &what);
 }
 
-// What users do with their own rooms is not audited. answer->account holds the room's name and the member's login.
+static bool is_by_admin(const struct change *change) {
+    return !uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person);
+}
+
+// Users who join or leave are audited only if they are admins. answer->account holds the room's name and the
+// member's login.
 static void audit_user_room(enum audit_event event, const struct change *change, const struct answer *answer,
                             struct audit what) {
     struct user_room_change fields;
     char room[UUID_TEXT_SIZE];
-    bool by_admin = !uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person);
-    if (!by_admin || user_room_change_decode(change->value, &fields) != 0) return;
+    if (user_room_change_decode(change->value, &fields) != 0) return;
+    bool joins_or_leaves =
+        uuid_equal(&change->member, &fields.actor) && (fields.sets & ~(unsigned)USER_ROOM_JOINS) == 0;
+    if (joins_or_leaves && !is_by_admin(change)) return;
     add_detail(&what, L_STR("room", answer->account.name));
     if (!uuid_is_nil(&change->uuid)) add_detail(&what, uuid_field("room_uuid", &change->uuid, room));
     if (fields.sets & USER_ROOM_SETS_PRIVATE) add_detail(&what, flag_field("private", fields.is_private));
     if (fields.sets & USER_ROOM_SETS_ARCHIVED) add_detail(&what, flag_field("archived", fields.archived));
+    if (event == AUDIT_room_changed && fields.sets & USER_ROOM_SETS_NAME)
+        add_detail(&what, flag_field("renamed", true));
+    if (answer->ban_lifted) add_detail(&what, flag_field("ban_lifted", true));
     if (change_family(change->kind) == FAMILY_ROOM_MEMBER) {
         what.login = str_of(answer->account.login);
         what.uuid = &change->member;
@@ -213,6 +223,24 @@ static void audit_credential(const struct change *change, const struct answer *a
     audit_account(adds ? AUDIT_credential_added : AUDIT_credential_removed, change, answer, what);
 }
 
+// Users who delete or unpin their own messages are audited only if they are admins.
+static void audit_message(enum audit_event event, const struct change *change, const struct answer *answer,
+                          struct audit what) {
+    const struct message_change *message = &change->message;
+    const struct room_ref *room = &answer->message_room;
+    char group[UUID_TEXT_SIZE];
+    bool clears = change->kind == CHANGE_EMOJI_CLEAR;
+    if (uuid_is_nil(&room->uuid)) return;
+    if (!clears && !is_by_admin(change) && uuid_equal(&answer->account.uuid, &message->author)) return;
+    if (answer->account.login[0] != '\0') what.login = str_of(answer->account.login);
+    what.uuid = &answer->account.uuid;
+    add_detail(&what, L_STR("origin", message->origin[0] != '\0' ? message->origin : MESSAGE_ORIGIN));
+    add_detail(&what, L_UINT("number", message->id));
+    if (!room->direct) add_detail(&what, uuid_field("group_uuid", &room->uuid, group));
+    if (clears) add_detail(&what, L_STRN("emoji", change->value));
+    audit(event, &what);
+}
+
 static void audit_bulk_deletion(const struct message_change *erase, struct audit what) {
     char group[UUID_TEXT_SIZE];
     if (erase->scope != ERASE_ROOM) what.uuid = &erase->author;
@@ -262,12 +290,6 @@ static void audit_link(const struct change *change, struct audit what) {
     if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);
 }
 
-// A moderator's change of a topic is not audited.
-static void audit_topic(const struct change *change, const struct answer *answer, struct audit what) {
-    if (!uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person))
-        audit_group(AUDIT_topic_changed, change, answer, what);
-}
-
 static void audit_avatar(const struct change *change, const struct answer *answer, struct audit what) {
     bool is_logo = uuid_is_nil(&change->member);
     if (!is_logo) add_detail(&what, L_STR("changed", "avatar"));
@@ -290,8 +312,13 @@ static void audit_silent_change(const struct change *change, const struct answer
     switch (change->kind) {
         SKIP_KINDS_WITH_EVENT;
     case CHANGE_ERASE:
-        if (change->message.scope != ERASE_ONE) audit_bulk_deletion(&change->message, what);
+        if (change->message.scope == ERASE_ONE)
+            audit_message(AUDIT_message_deleted, change, answer, what);
+        else
+            audit_bulk_deletion(&change->message, what);
         break;
+    case CHANGE_UNPIN: audit_message(AUDIT_message_unpinned, change, answer, what); break;
+    case CHANGE_EMOJI_CLEAR: audit_message(AUDIT_reactions_removed, change, answer, what); break;
     case CHANGE_SESSION_ADD: audit_link(change, what); break;
     case CHANGE_SESSION_EXTEND: audit_extension(change, answer, what); break;
     // The code that proposes these kinds audits them, because the change does not say why it was made.
@@ -305,7 +332,6 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_REACT:
     case CHANGE_UNREACT:
     case CHANGE_PIN:
-    case CHANGE_UNPIN:
     case CHANGE_FILE_ADD:
     case CHANGE_FILE_WRITE:
     case CHANGE_FILE_DELETE:
@@ -357,7 +383,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_ROOM_MEMBER_SET: audit_user_room(AUDIT_room_member_set, change, answer, what); break;
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: audit_user_room(AUDIT_room_member_removed, change, answer, what); break;
-    case CHANGE_TOPIC_PUT: audit_topic(change, answer, what); break;
+    case CHANGE_TOPIC_PUT: audit_group(AUDIT_topic_changed, change, answer, what); break;
     case CHANGE_AVATAR_PUT: audit_avatar(change, answer, what); break;
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
     case CHANGE_NOTIFY_PUT:

@@ -44,18 +44,20 @@
     X(group_deleted, "group deleted")                                                                        \
     X(member_set, "group member added or changed")                                                           \
     X(member_removed, "group member removed")                                                                \
-    X(room_made, "user room created by an admin")                                                            \
-    X(room_changed, "user room changed by an admin")                                                         \
+    X(room_made, "user room created")                                                                        \
+    X(room_changed, "user room changed")                                                                     \
     X(room_deleted, "user room deleted")                                                                     \
-    X(room_member_set, "user room member added or changed by an admin")                                      \
-    X(room_member_removed, "user room member removed by an admin")                                           \
+    X(room_member_set, "user room member added or changed")                                                  \
+    X(room_member_removed, "user room member removed")                                                       \
     X(room_name_released, "reserved room name released")                                                     \
     X(rooms_viewed, "private user rooms viewed by an admin")                                                 \
-    X(topic_changed, "topic changed by an admin")                                                            \
+    X(topic_changed, "topic changed")                                                                        \
     X(logo_changed, "logo changed")                                                                          \
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
-    X(message_deleted, "message deleted by an admin")                                                        \
+    X(message_deleted, "message deleted")                                                                    \
+    X(message_unpinned, "message unpinned")                                                                  \
+    X(reactions_removed, "reactions removed")                                                                \
     X(files_deleted, "files of a user deleted by an admin")                                                  \
     X(message_on_behalf, "message published on behalf of a user")                                            \
     X(app_made, "application created")                                                                       \

@@ -241,7 +241,7 @@ static void answer_setting(struct call *call, const struct answer *answer) {
 static void answer_group(struct call *call, const struct answer *answer) {
     struct group group;
     struct err err;
-    int found = store_group(worker_store(call->worker), &answer->account.uuid, &group, &err);
+    int found = store_group_or_general(worker_store(call->worker), &answer->account.uuid, &group, &err);
     if (found <= 0) {
         if (found < 0)
             call_broken(call, &err);

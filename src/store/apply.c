@@ -35,6 +35,7 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_IMPORT: return apply_import;
     case CHANGE_REACT:
     case CHANGE_UNREACT:
+    case CHANGE_EMOJI_CLEAR:
     case CHANGE_PIN:
     case CHANGE_UNPIN: return apply_annotation;
     case CHANGE_WEBHOOK_POST: return apply_webhook_post;
@@ -113,7 +114,8 @@ static int note_done(struct store *store, const struct change *change, struct an
     if (changes_note(store, change, answer, err) != 0 || search_follow(store, meta->clock - 1, err) != 0 ||
         history_follow(store, change, answer, err) != 0)
         return -1;
-    return change->request.key[0] ? request_note(store, change, answer, err) : 0;
+    // The client is told that the user was not added, so a repeated request must not report a success.
+    return change->request.key[0] && !answer->ban_lifted ? request_note(store, change, answer, err) : 0;
 }
 
 enum outcome answer_refuse(struct answer *answer, enum outcome outcome, const char *reason) {

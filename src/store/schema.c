@@ -358,7 +358,7 @@ static const struct {
      "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE instr(fold || name, '\u2019'));",
      search_fill},
     // The state behind batch level 16.
-    {19, ""},
+    {19, MODERATION_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -9,6 +9,7 @@
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
 #include "store/messages/message_statements.h"
+#include "store/messages/moderation_sql.h"
 #include "store/messages/room_preferences_sql.h"
 #include "store/messages/user_rooms_sql.h"
 #include "store/messages/webhooks_sql.h"
@@ -65,6 +66,7 @@ enum {
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
     ANNOTATION_STATEMENTS(X)                                                                                 \
+    MODERATION_STATEMENTS(X)                                                                                 \
     PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \
     PUSH_STATEMENTS(X)                                                                                       \

@@ -154,6 +154,9 @@ struct answer {
     struct account_before before; // DONE of a MODIFY or of a change of credentials
     unsigned also_sets;           // DONE of a MODIFY: the result of attributes_apply (directory/attributes.h)
     char app[APP_NAME_MAX + 1];   // DONE of a CREDENTIAL_ADD: the application of an app password, or empty
+    bool ban_lifted;              // DONE of a ROOM_MEMBER_SET: The account may join again, but was not added.
+    // DONE: The room of a message that was deleted, or lost its pin or an emoji. `account` is then its author.
+    struct room_ref message_room;
 };
 
 // What keeps the disk from taking changes, as far as can be seen without trying: "the disk is full"; NULL: nothing.

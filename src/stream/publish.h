@@ -13,6 +13,7 @@
 #include "wire/message.h"
 #include "wire/room.h"
 
+struct address;
 struct shard;
 struct stream;
 
@@ -72,6 +73,7 @@ struct publish_result {
     struct message_run name;
     uint64_t id;   // the ID of a stored message
     bool repeated; // An earlier request with the same key has published the message.
+    bool audited;  // The request has deleted a stored message, and needs no further audit line.
 };
 
 struct publisher;
@@ -102,6 +104,8 @@ struct sender {
         token;      // The admin token that makes the request, or nil. With `account`, it acts for that user.
     bool admin;     // The sender may delete anybody's message.
     bool no_direct; // The credentials cover neither direct messages nor private user rooms.
+    const struct address *from; // The audit log names this address, and `token_label` if there is a token.
+    const char *token_label;
     uint64_t *paid_us;                   // the connection's state for publish_limit; 0 at first
     const struct subscriber *subscriber; // the connection's subscription, or NULL
 };

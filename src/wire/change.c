@@ -30,8 +30,9 @@ enum { WHO_ROOM = 64 };    // The fields of change.room follow those of the kind
 enum { WHO_SIGNIN = 128 }; // The fields of change.signin follow those of the kind.
 enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_BOT = 8, IS_ALL = 15 };
 enum { FLAG_EXPECTS = 1, FLAG_REQUEST = 2, FLAG_SECRET = 4, FLAG_ADMIN = 8, FLAG_MOVED = 16 };
-enum { FLAG_ATTRIBUTES = 32 };                 // With this flag, change.attributes comes last.
-enum { FLAG_LIFETIMES = 64, FLAGS_ALL = 127 }; // change.signin.lifetimes
+enum { FLAG_ATTRIBUTES = 32 };  // With this flag, change.attributes comes last.
+enum { FLAG_LIFETIMES = 64 };   // change.signin.lifetimes
+enum { FLAG_MODERATION = 128 }; // change.moderation.enforced; this is the last bit of the byte.
 
 const char *outcome_name(enum outcome outcome) {
     static const char *const names[] = {
@@ -329,6 +330,7 @@ static unsigned flags_of(const struct change *change) {
            (change->kind == CHANGE_CREATE && change->moved ? FLAG_MOVED : 0u) |
            (change->attributes.len > 0 ? FLAG_ATTRIBUTES : 0u) |
            (change->signin.lifetimes ? FLAG_LIFETIMES : 0u) |
+           (change->moderation.enforced ? FLAG_MODERATION : 0u) |
            (!is_of_token(change) && !uuid_is_nil(&change->admin) ? FLAG_ADMIN : 0u);
 }
 
@@ -351,6 +353,7 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_IMPORT: message_change_code(coder, change); break;
     case CHANGE_REACT:
     case CHANGE_UNREACT:
+    case CHANGE_EMOJI_CLEAR:
     case CHANGE_PIN:
     case CHANGE_UNPIN: annotation_change_code(coder, change); break;
     case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
@@ -431,7 +434,6 @@ static void fields(struct coder *coder, struct change *change) {
     coder_require(coder, change_kind_name(change->kind) != NULL);
     unsigned flags = (unsigned)code_natural(coder, coder->out ? flags_of(change) : 0, 1);
     bool secret = flags & FLAG_SECRET;
-    coder_require(coder, flags <= FLAGS_ALL);
     coder_require(coder, !secret || change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
                              change->kind == CHANGE_RENEW);
     coder_require(coder, flags == 0 || !change_is_internal(change->kind));
@@ -459,6 +461,7 @@ static void fields(struct coder *coder, struct change *change) {
     if (who & WHO_SIGNIN) signin_code_fields(coder, change);
     if (who & WHO_REVISED) signin_code_revised(coder, change);
     if (flags & FLAG_LIFETIMES) signin_code_lifetimes(coder, change);
+    if (flags & FLAG_MODERATION) moderation_change_code(coder, change);
     if (who & WHO_PRIVACY) code_privacy(coder, change);
     code_attributes(coder, change, flags & FLAG_ATTRIBUTES);
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets);

@@ -9,6 +9,7 @@
 #include "wire/change_kinds.h"
 #include "wire/email.h"
 #include "wire/message_change.h"
+#include "wire/moderation_change.h"
 #include "wire/signin_change.h"
 #include "wire/user_attributes.h"
 
@@ -167,6 +168,7 @@ struct change {
     struct message_change message; // MESSAGE, EDIT, ERASE, IMPORT
     struct room_change room;       // GROUP_ADD, GROUP_MODIFY, MEMBER_ADD
     struct signin_fields signin;   // See signin_change.h.
+    struct moderation_fields moderation;
 };
 
 // Does it have what a Herald before groups could not read? Those are written in another form, all others as ever.

@@ -61,9 +61,10 @@
     X(ERASE,             21, "erase",             MESSAGE,     6, MESSAGES, NO_EVENT, PLAIN)                 \
     X(READ,              22, "read",              MESSAGE,     6, MESSAGES, NO_EVENT, PLAIN)                 \
     X(IMPORT,            23, "import",            MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
-    /* message_change.h also describes the next four kinds. */                                               \
+    /* message_change.h also describes the next five kinds. */                                               \
     X(REACT,             25, "react",             MESSAGE,    11, MESSAGES, NO_EVENT, BULKY)                 \
     X(UNREACT,           26, "unreact",           MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(EMOJI_CLEAR,       57, "emoji_clear",       MESSAGE,    16, MESSAGES, NO_EVENT, PLAIN)                 \
     X(PIN,               27, "pin",               MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
     X(UNPIN,             28, "unpin",             MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
     /* webhook.h describes the next four kinds. */                                                           \

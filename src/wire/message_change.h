@@ -1,6 +1,6 @@
 // The replicated changes behind stored room messages. change.h includes this file. The first five kinds need
-// batch level 6, and the other four level 11. All are silent: they do not advance the database revision, appear in
-// the change feed or use change.request.
+// batch level 6, the next four level 11, and the last level 16. All are silent: they do not advance the database
+// revision, appear in the change feed or use change.request. moderation_change.h has further rules.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
 // start with a dot are in `change.message`. `credential` is the credential version that authenticated .author,
@@ -46,6 +46,8 @@
 //              MUTED       The room is archived, or the account is muted (REACT) or may not post (PIN, UNPIN).
 //              FORBIDDEN   The other account of a direct room has blocked the account. UNREACT is exempt.
 //              FULL        A limit of store/messages/annotations.h is reached. answer.refusal names it.
+//   EMOJI_CLEAR
+//            Like UNREACT, but removes the reactions of all users. MUTED: the account is neither an admin nor a moderator.
 #pragma once
 
 #include "base/buf.h"
@@ -173,7 +175,7 @@ bool read_marker_next(struct str *value, struct read_marker *marker);
 // Returns whether a group or membership change needs batch level 6.
 bool change_has_room_fields(const struct change *change);
 
-// For change.c: these encode or decode the fields of the first five kinds, the other four, and change.room.
+// For change.c: these encode or decode the fields of the first five kinds, the other five, and change.room.
 void message_change_code(struct coder *coder, struct change *change);
 void annotation_change_code(struct coder *coder, struct change *change);
 void room_change_code(struct coder *coder, struct change *change);

@@ -22,7 +22,7 @@
 //   ROOM_MEMBER_LEAVE   Ends the actor's own membership.
 //   ROOM_MEMBER_REMOVE  Ends a membership, for a moderator, and keeps the account out until a moderator readmits it.
 //
-// The last two kinds can also set .muted, which a merge uses.
+// The last two kinds can also set .muted, which a merge uses. moderation_change.h has further rules.
 #pragma once
 
 #include "base/buf.h"

@@ -1,4 +1,6 @@
-// `herald room`: creates, lists, joins and leaves user rooms, and adds members to them.
+// `herald room`: creates, lists, joins and leaves user rooms, adds members to them, and shows who was added.
+#include "base/clock.h"
+#include "cli/live/display.h"
 #include "cli/live/room_messages.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
@@ -18,6 +20,7 @@ struct room_command {
     struct login name; // the argument NAME without its "@"
     char uuid[UUID_TEXT_SIZE];
     bool all; // Lists include every private room, which only admins may request.
+    bool with_creator;
 };
 
 static bool read_name(const char *typed, struct login *name) {
@@ -78,6 +81,8 @@ static int add_row(void *context, struct buf *out, const struct value *room) {
                  buf_append_text(out, str_equal_text(members, "1") ? " member" : " members");
     for (size_t i = 0; i < sizeof flags / sizeof *flags && status == 0; i++)
         if (value_is_true(value_member(room, flags[i]))) status = buf_printf(out, ", %s", flags[i]);
+    struct str creator = value_member_text(value_member(room, "creator"), "login");
+    if (status == 0 && creator.len > 0) status = plain_append_after(out, ", created by ", creator);
     return status || (topic.len > 0 && plain_append_after(out, " - ", topic)) || buf_append_text(out, "\n");
 }
 
@@ -99,15 +104,17 @@ static enum exits find_rights(struct room_command *command) {
 // Calls `add` for each room whose name matches `search`, or for every room if `search` is NULL.
 static enum exits each_room(struct room_command *command, const char *search,
                             int (*add)(void *context, struct buf *out, const struct value *room)) {
-    char path[sizeof ROOMS "?" PAGES_LIMIT "&all=true&q="];
-    (void)snprintf(path, sizeof path, ROOMS "?" PAGES_LIMIT "%s%s", command->all ? "&all=true" : "",
-                   search != NULL ? "&q=" : "");
+    char path[sizeof ROOMS "?" PAGES_LIMIT "&all=true&creator=true&q="];
+    (void)snprintf(path, sizeof path, ROOMS "?" PAGES_LIMIT "%s%s%s", command->all ? "&all=true" : "",
+                   command->with_creator ? "&creator=true" : "", search != NULL ? "&q=" : "");
     return pages_visit(command->api, path, search, "rooms", add, command);
 }
 
 static enum exits list(struct api *api) {
     struct room_command command = {.api = api};
     enum exits outcome = find_rights(&command);
+    // Programs that read the JSON may reject a field that they do not know.
+    command.with_creator = command.all && !api->args->json && server_features_has(api, "moderation");
     return outcome == EXIT_DONE ? each_room(&command, NULL, add_row) : outcome;
 }
 
@@ -212,6 +219,37 @@ static enum exits add_member(struct api *api) {
     return set_membership(api, api->args->words[1], true);
 }
 
+static int append_user(struct buf *out, const char *before, const struct value *user, const char *unknown) {
+    return plain_append_after(out, before, user != NULL ? value_member_text(user, "login") : str_of(unknown));
+}
+
+// Appends a row such as "07:15:02 bob was added by ann".
+static int add_join(void *context, struct buf *out, const struct value *entry) {
+    struct api *api = context;
+    struct str kind = value_member_text(entry, "kind");
+    char time[DISPLAY_TIME] = "";
+    uint64_t at_ms;
+    if (api->args->json) return value_write(api->parser, entry, out) || buf_append_text(out, "\n");
+    if (text_parse_u64(value_member_text(entry, "at"), &at_ms) && at_ms <= INT64_MAX)
+        display_time((int64_t)at_ms, clock_wall_ms(), time);
+    int status =
+        buf_append_text(out, time) || append_user(out, " ", value_member(entry, "user"), "a deleted user");
+    if (str_equal_text(kind, "joined")) return status || buf_append_text(out, " joined\n");
+    const char *unknown = str_equal_text(kind, "added_by_admin") ? "an admin" : "a deleted user";
+    return status || append_user(out, " was added by ", value_member(entry, "by"), unknown) ||
+           buf_append_text(out, "\n");
+}
+
+static enum exits list_joins(struct api *api) {
+    struct room_command command = {.api = api};
+    char path[sizeof ROOMS "//joins?" PAGES_LIMIT + UUID_TEXT_SIZE];
+    enum exits outcome = server_features_require(api, "moderation", "the list of joins");
+    if (outcome == EXIT_DONE) outcome = find_room(&command);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, ROOMS "/%s/joins?" PAGES_LIMIT, command.uuid);
+    return pages_visit(api, path, NULL, "joins", add_join, api);
+}
+
 // --- the command ------------------------------------------------------------------------------------------
 
 static enum exits run_action(struct api *api) {
@@ -231,7 +269,7 @@ static const struct cli_row subcommands[] = {
      .more = "Every user can find and join the room, unless it is private.\n" NEEDS_USER,
      .manual = "With an admin token, the room has no members and no moderator."},
     {"list", "", 0, 0, "list the open rooms and your private rooms", .action = list,
-     .more = "An admin sees all private rooms.\n" NEEDS_USER,
+     .more = "An admin sees all private rooms, and without --json also each room's creator.\n" NEEDS_USER,
      .manual = "The list has each room's topic and number of members."},
     {"join", "NAME", 1, 1, "join an open room", .action = join,
      .more = "An admin can also join a private room.\n" NEEDS_USER},
@@ -239,6 +277,9 @@ static const struct cli_row subcommands[] = {
      .more = "To return to a private room, a member must add you again.\n" NEEDS_USER},
     {"add", "NAME LOGIN", 2, 2, "add a user to a room", .action = add_member,
      .more = "The command needs a member of the room or an admin. NAME can also be the room's UUID."},
+    {"joins", "NAME", 1, 1, "show who was added to a room, and by whom", .action = list_joins,
+     .more = "The list also has the admins who joined a private room. The newest entry comes first.\n"
+             "The command needs a member of the room or an admin."},
     {0},
 };
 

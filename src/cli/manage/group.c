@@ -387,7 +387,7 @@ static const struct cli_row subcommands[] = {
     {"speakers", "GROUP [OTHER]", 1, 2, "show or limit who can post in the room", .action = speakers,
      .more = "With OTHER, only members who are also in that group can post. With '', all members can post "
              "again.\n"
-             "A change needs an admin."},
+             "GROUP can be @general. A change needs an admin."},
     {"promote", "GROUP LOGIN...", 2, -1, "make members moderators of the room", .action = promote,
      .more = "Moderators can delete messages and mute members. GROUP can be @general.\n" NEEDS_ADMIN},
     {"demote", "GROUP LOGIN...", 2, -1, "remove the moderator role from members", .action = demote,

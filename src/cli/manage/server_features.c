@@ -39,3 +39,12 @@ enum exits server_features_require(struct api *api, const char *feature, const c
     ask_fini(&ask);
     return outcome;
 }
+
+bool server_features_has(struct api *api, const char *feature) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", "/v1/features", STR(""));
+    bool listed = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200 &&
+                  is_listed(api_value(api, &ask), feature);
+    ask_fini(&ask);
+    return listed;
+}

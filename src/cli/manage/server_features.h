@@ -6,3 +6,5 @@
 // Returns EXIT_DONE if GET /v1/features lists `feature`, and otherwise prints the cause. `what` names the feature for
 // the user, such as "user rooms".
 enum exits server_features_require(struct api *api, const char *feature, const char *what);
+// Returns whether the feature is listed, and prints nothing. A failed request counts as an empty list.
+bool server_features_has(struct api *api, const char *feature);

@@ -63,8 +63,8 @@ static int account_is_there(struct look *look, const struct logged *logged) {
 
 static int group_is_there(struct look *look, const struct logged *logged) {
     struct group before = {0}, now = {0};
-    int had = store_group(look->before, &logged->group, &before, look->err);
-    int has = store_group(look->now, &logged->group, &now, look->err);
+    int had = store_group_or_general(look->before, &logged->group, &before, look->err);
+    int has = store_group_or_general(look->now, &logged->group, &now, look->err);
     return is_there(look, logged, had, has, (uint64_t[]){before.version, now.version},
                     (int64_t[]){before.modified_ms, now.modified_ms});
 }
@@ -73,12 +73,13 @@ static int group_is_there(struct look *look, const struct logged *logged) {
 // if the user is not a member, and an addition if the user is a member or was removed later.
 static int member_is_there(struct look *look, const struct logged *logged) {
     struct membership before = {0}, now = {0};
-    int had = store_membership(look->before, &logged->group, &logged->member, &before, look->err);
-    int has = store_membership(look->now, &logged->group, &logged->member, &now, look->err);
+    int had = store_member_flags(look->before, &logged->group, &logged->member, &before, look->err);
+    int has = store_member_flags(look->now, &logged->group, &logged->member, &now, look->err);
     if (had < 0 || has < 0) return -1;
     if (logged->kind == CHANGE_MEMBER_REMOVE) return had || !has;
     if (!had) return 1;
-    return has ? before.muted == now.muted && before.moderator == now.moderator
+    return has ? before.muted == now.muted && before.moderator == now.moderator &&
+                     (before.locks & ~now.locks) == 0
                : merge_has_ended(&look->ends, logged);
 }
 
@@ -427,9 +428,9 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
         if (str_copy(logged->name, key, sizeof key))
             found = store_setting(store, key, &side->setting, value, err);
         break;
-    case FAMILY_GROUP: found = store_group(store, &logged->group, &(struct group){0}, err); break;
+    case FAMILY_GROUP: found = store_group_or_general(store, &logged->group, &(struct group){0}, err); break;
     case FAMILY_MEMBERSHIP:
-        found = store_membership(store, &logged->group, &logged->member, &(struct membership){0}, err);
+        found = store_member_flags(store, &logged->group, &logged->member, &(struct membership){0}, err);
         break;
     case FAMILY_TOKEN: // The list shows only the events of these families, and not their objects.
     case FAMILY_USER_ROOM:

@@ -287,8 +287,8 @@ static unsigned differing_options(const struct room_options *had, const struct r
 static int advise_group(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct err *err) {
     struct group had = {0}, has = {0};
-    int before = store_group(merge->had, &logged->group, &had, err);
-    int now = store_group(merge->has, &logged->group, &has, err);
+    int before = store_group_or_general(merge->had, &logged->group, &had, err);
+    int now = store_group_or_general(merge->has, &logged->group, &has, err);
     if (before < 0 || now < 0) return -1;
     bool speaks = memcmp(&had.speakers, &has.speakers, sizeof had.speakers) == 0;
     bool named = strcmp(had.name, has.name) == 0;
@@ -314,8 +314,8 @@ static int advise_group(const struct merge *merge, const struct logged *logged, 
 static int advise_member(const struct merge *merge, const struct logged *logged, struct change *change,
                          struct err *err) {
     struct membership had = {0}, has = {0};
-    int before = store_membership(merge->had, &logged->group, &logged->member, &had, err);
-    int now = store_membership(merge->has, &logged->group, &logged->member, &has, err);
+    int before = store_member_flags(merge->had, &logged->group, &logged->member, &had, err);
+    int now = store_member_flags(merge->has, &logged->group, &logged->member, &has, err);
     if (before < 0 || now < 0) return -1;
     // Nobody leaves General. A removal there clears the account's flags.
     bool adds = logged->kind == CHANGE_MEMBER_ADD || room_is_general(&logged->group);
@@ -324,13 +324,16 @@ static int advise_member(const struct merge *merge, const struct logged *logged,
     if (before && !now && merge_has_ended(&merge->ends, logged)) return MERGE_CONFLICT;
     bool lifts = before && ((has.muted && !had.muted) || (had.moderator && !has.moderator));
     bool demotes = before && has.moderator && !had.moderator;
-    if (before && now && !demotes && (has.muted || !had.muted)) return lifts ? MERGE_CONFLICT : MERGE_NOTHING;
+    bool mutes = (had.muted && !has.muted) || (had.locks & ~has.locks) != 0;
+    if (before && now && !demotes && !mutes) return lifts ? MERGE_CONFLICT : MERGE_NOTHING;
     change->kind = adds ? CHANGE_MEMBER_ADD : CHANGE_MEMBER_REMOVE;
     change->at_ms = logged->at_ms;
     change->uuid = logged->group;
     change->member = logged->member;
     change->muted = before && (had.muted || has.muted);
     change->room.sets = demotes ? ROOM_SETS_MODERATOR : 0;
+    change->machine = had.locks != 0;
+    change->moderation.locks = had.locks;
     return lifts ? MERGE_PARTLY : MERGE_PROPOSE;
 }
 

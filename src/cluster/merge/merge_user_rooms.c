@@ -1,6 +1,7 @@
 // Merges user rooms and their members. Rule numbers refer to merge_user_rooms.h.
 #include "cluster/merge/merge_user_rooms.h"
 
+#include "store/messages/room_joins.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
 #include "wire/user_room_change.h"
@@ -19,6 +20,7 @@ struct comparison {
     // The change to propose:
     enum change_kind kind;
     struct user_room_change fields;
+    struct moderation_fields moderation;
 };
 
 static bool is_new(const struct comparison *room) {
@@ -45,6 +47,7 @@ static int advise_creation(struct comparison *room) {
                                         .moderator = room->had_member.moderator};
     if (room->had_member.joined != 0) fields->sets |= USER_ROOM_JOINS;
     memcpy(fields->topic, topic.text, sizeof fields->topic);
+    room->moderation.locks = room->had.locks | room->had_member.locks;
     set_name(room);
     return MERGE_PROPOSE;
 }
@@ -63,15 +66,19 @@ static int may_rename(struct comparison *room) {
 static int advise_modification(struct comparison *room) {
     const struct user_room *had = &room->had, *has = &room->has;
     bool undisputed = has->version <= room->merge->shared;
-    bool renames = strcmp(had->name, has->name) != 0, archives = had->archived != has->archived;
-    int name_is_free = renames && undisputed ? may_rename(room) : 0;
+    unsigned locks = had->locks & ~has->locks;
+    bool renames = strcmp(had->name, has->name) != 0 || locks & LOCK_RENAMED;
+    bool archives = had->archived != has->archived || locks & LOCK_ARCHIVED;
+    bool may_archive = undisputed || locks & LOCK_ARCHIVED;
+    int name_is_free = renames && (undisputed || locks & LOCK_RENAMED) ? may_rename(room) : 0;
     if (name_is_free < 0) return -1;
     room->kind = CHANGE_USER_ROOM_MODIFY;
     room->fields = (struct user_room_change){.is_private = true, .archived = had->archived};
     if (had->private_since != 0 && has->private_since == 0) room->fields.sets |= USER_ROOM_SETS_PRIVATE;
-    if (archives && undisputed) room->fields.sets |= USER_ROOM_SETS_ARCHIVED;
+    if (archives && may_archive) room->fields.sets |= USER_ROOM_SETS_ARCHIVED;
     if (name_is_free == 1) set_name(room);
-    bool whole = (!renames || name_is_free == 1) && (!archives || undisputed);
+    room->moderation.locks = name_is_free == 1 ? locks : locks & LOCK_ARCHIVED;
+    bool whole = (!renames || name_is_free == 1) && (!archives || may_archive);
     if (room->fields.sets == 0) return whole ? MERGE_NOTHING : MERGE_CONFLICT;
     return whole ? MERGE_PROPOSE : MERGE_PARTLY;
 }
@@ -100,10 +107,37 @@ static bool merge_membership(struct comparison *room) {
     return promotes == fields->moderator && (had->muted || !has->muted);
 }
 
+static bool copy_join(const struct room_join *join, void *copy) {
+    *(struct room_join *)copy = *join;
+    return false;
+}
+
+// Rule 6. Returns 0 or -1.
+static int merge_join(struct comparison *room) {
+    const struct room_join_query query = {
+        .room = room->had.created, .before = room->logged->clock + 1, .limit = 1};
+    struct room_join join = {0};
+    if (store_room_joins(room->merge->had, &query, copy_join, &join, room->err) < 0) return -1;
+    if (join.revision != room->logged->clock || uuid_is_nil(&join.account)) return 0;
+    int known = store_has_room_join(room->merge->has, room->has.created, &join, room->err);
+    if (known == 0)
+        room->moderation = (struct moderation_fields){.join = join.kind, .added_by = join.added_by};
+    return known < 0 ? -1 : 0;
+}
+
+// Rule 5. Returns whether a moderator has restricted a user whom an admin has appointed in the cluster.
+static bool overrules_appointment(const struct room_member *had, const struct room_member *has) {
+    return has->locks & LOCK_PROMOTED && !(had->locks & LOCKS_AGAINST_MEMBER) &&
+           ((had->muted && !has->muted) || had->removed || (had->joined != 0 && !had->moderator));
+}
+
 static int advise_member(struct comparison *room) {
     const struct room_member *had = &room->had_member, *has = &room->has_member;
     bool whole = true;
     room->kind = CHANGE_ROOM_MEMBER_SET;
+    if (merge_join(room) != 0) return -1;
+    bool records = room->moderation.join != JOIN_NONE;
+    if (overrules_appointment(had, has)) return records ? MERGE_PARTLY : MERGE_CONFLICT;
     if (had->muted && !has->muted)
         room->fields = (struct user_room_change){.sets = USER_ROOM_SETS_MUTED, .muted = true};
     if (had->joined != 0)
@@ -112,7 +146,10 @@ static int advise_member(struct comparison *room) {
         room->kind = CHANGE_ROOM_MEMBER_REMOVE;
     else if (has->joined != 0 && has->joined <= room->merge->shared)
         room->kind = CHANGE_ROOM_MEMBER_LEAVE;
-    if (room->kind == CHANGE_ROOM_MEMBER_SET && room->fields.sets == 0)
+    unsigned locks = room->moderation.locks = had->locks & ~has->locks;
+    if (locks & LOCK_DEMOTED) room->fields.sets |= USER_ROOM_SETS_MODERATOR;
+    if (room->kind == CHANGE_ROOM_MEMBER_SET && room->fields.sets == 0 && !records &&
+        !(locks & LOCKS_AGAINST_MEMBER))
         return whole ? MERGE_NOTHING : MERGE_CONFLICT;
     return whole ? MERGE_PROPOSE : MERGE_PARTLY;
 }
@@ -152,6 +189,7 @@ int merge_advise_user_room(const struct merge *merge, const struct logged *logge
                               .machine = true,
                               .uuid = logged->group,
                               .member = logged->member,
+                              .moderation = room.moderation,
                               .value = buf_str(value)};
     return advice;
 }

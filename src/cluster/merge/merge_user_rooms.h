@@ -7,6 +7,9 @@
 //  3. Joining an open room does not count if the other side has made the room private. A user who joined it on the
 //     abandoned side is a conflict, and a user who joined it in the cluster leaves it.
 //  4. The release of a reserved name is not merged.
+//  5. What an admin has decided (wire/moderation_change.h) stays locked, and wins over what a moderator did on the other
+//     side. What a moderator has decided does not become locked.
+//  6. The record of a joining (store/messages/room_joins.h) is merged even if the membership has ended.
 #pragma once
 
 #include "cluster/merge/merge.h"

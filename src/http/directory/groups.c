@@ -88,7 +88,7 @@ static void give(struct call *call, int found, const struct group *group, struct
 void groups_get(struct call *call) {
     struct group group;
     struct err err;
-    int found = store_group(worker_store(call->worker), &call->target, &group, &err);
+    int found = store_group_or_general(worker_store(call->worker), &call->target, &group, &err);
     give(call, found, &group, &err);
 }
 
@@ -270,6 +270,13 @@ bool groups_modify(struct call *call) {
         call_problem(call, PROBLEM_FIELD,
                      "the body has no field to change; send name, speakers, history, past or max_age",
                      "name");
+        return false;
+    }
+    if (room_is_general(&call->target) && (sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0)) {
+        call_problem(
+            call, PROBLEM_FIELD,
+            "only the speakers of General can be changed; its history follows the settings herald.history.*",
+            NULL);
         return false;
     }
     change->uuid = call->target;

@@ -17,7 +17,8 @@ static const struct {
                 {"files", BATCH_FILES},
                 {"session_lifetimes", BATCH_LIFETIMES},
                 {"site_passwords", BATCH_SITE_PASSWORDS},
-                {"details", BATCH_FEWER_UPDATES}};
+                {"details", BATCH_FEWER_UPDATES},
+                {"moderation", BATCH_MODERATION}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -72,7 +73,9 @@ static const struct route routes[] = {
               "blocks, reactions, pins and typing. `files` is listed while users can upload files. "
               "`session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. "
               "`site_passwords` stands for app passwords at protected sites. `details` stands for the event "
-              "`details`, and for the parameters `details`, `begins` and `users` of member lists.",
+              "`details`, and for the parameters `details`, `begins` and `users` of member lists. "
+              "`moderation` stands for the precedence of admins over moderators, the joins and creators of "
+              "user rooms, the removal of other users' reactions, and the speakers of General.",
      .gives = "200 Features"},
 };
 
@@ -92,7 +95,7 @@ static const char *const schemas[] = {
     "        features:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords, details]}"),
+     "session_lifetimes, site_passwords, details, moderation]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -296,7 +296,7 @@ static const struct route routes[] = {
      .steps = authenticated_write_steps, .query = "by to", .operation = "deleteMessages", .tag = "activities",
      .summary = "Delete messages in bulk",
      .about = "Deletes all stored messages of a user, of a room, or of a user in a room. They are unreadable "
-              "at once.",
+              "at once. A user's reactions are removed too.",
      .gives = "204,404"},
 };
 

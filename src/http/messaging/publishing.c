@@ -55,7 +55,7 @@ static void respond_done(const struct publication *publication) {
     struct call *call = publication->call;
     struct audit what = {
         .details = {L_STRN("origin", buf_str(&publication->origin)), L_UINT("number", result->name.last)}};
-    if (result->command == COMMAND_ACTIVITY_DELETE && call_is_admins(call))
+    if (result->command == COMMAND_ACTIVITY_DELETE && call_is_admins(call) && !result->audited)
         call_audit(call, AUDIT_message_deleted, what);
     if (publication->on_behalf && !result->repeated) {
         what.login = str_of(publication->author.login);
@@ -192,6 +192,8 @@ static void submit(struct publication *publication, struct message *request) {
                             .as_of = call->principal.as_of,
                             .user = str_of(uuid_is_nil(&author->uuid) ? LOGIN_ANONYMOUS : author->login),
                             .admin = call_is_admins(call),
+                            .from = &call->conn->from,
+                            .token_label = call->label,
                             .no_direct =
                                 publication->on_behalf || (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0,
                             .paid_us = &call->conn->paid_us};

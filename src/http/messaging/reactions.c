@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/emoji.h"
 #include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "stream/publish.h"
 
@@ -56,7 +57,9 @@ static bool prepare_reaction(struct call *call) {
                      "emoji");
         return false;
     }
-    if (!prepare_annotation(call, call->route->method == METHOD_PUT ? CHANGE_REACT : CHANGE_UNREACT))
+    bool adds = call->route->method == METHOD_PUT, all = false;
+    if (!adds && !call_switch(call, "all", &all)) return false;
+    if (!prepare_annotation(call, adds ? CHANGE_REACT : all ? CHANGE_EMOJI_CLEAR : CHANGE_UNREACT))
         return false;
     call->edit->proposal.change.value = str_of(emoji);
     return true;
@@ -81,7 +84,8 @@ static enum step_result step_respond(struct call *call) {
     else if (answer->outcome == OUTCOME_MUTED)
         call_problem(call, PROBLEM_NO_SPEAKER, answer->refusal ? answer->refusal : missing_right(call), NULL);
     else if (answer->outcome == OUTCOME_FORBIDDEN)
-        call_problem(call, PROBLEM_BLOCKED, publish_reason(PUBLISH_BLOCKED), NULL);
+        call_problem(call, PROBLEM_BLOCKED,
+                     answer->refusal ? answer->refusal : publish_reason(PUBLISH_BLOCKED), NULL);
     else if (answer->outcome == OUTCOME_UNKNOWN)
         call_problem(call, PROBLEM_UNKNOWN,
                      "the change may have been applied; it is safe to repeat the request", NULL);
@@ -91,8 +95,9 @@ static enum step_result step_respond(struct call *call) {
 }
 
 static const struct step steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session), STEP(step_who),
-    STEP(step_may),     STEP(step_change),  STEP(step_propose), STEP(step_copies),  STEP(step_respond),
+    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
+    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
 };
 
 // --- the routes --------------------------------------------------------------------------------------------
@@ -104,10 +109,10 @@ static const struct route routes[] = {
     {METHOD_PUT, REACTION, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_reaction, .steps = steps,
      .limited = true, .operation = "addReaction", .tag = "activities", .summary = "React to a message",
      .about = "Adds the user's reaction to a stored room message. Every reader of the message who is not "
-              "muted can react. Repeating the request changes nothing.",
+              "muted or blocked by its author can react. Repeating the request changes nothing.",
      .gives = "204,403,404,409"},
     {METHOD_DELETE, REACTION, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_reaction,
-     .steps = steps, .limited = true, .operation = "removeReaction", .tag = "activities",
+     .steps = steps, .limited = true, .query = "all", .operation = "removeReaction", .tag = "activities",
      .summary = "Remove a reaction", .about = "Removes the user's own reaction, if there is one.",
      .gives = "204,403,404"},
     {METHOD_PUT, PIN, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_pin, .steps = steps,
@@ -117,12 +122,15 @@ static const struct route routes[] = {
      .gives = "204,403,404,409"},
     {METHOD_DELETE, PIN, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_pin, .steps = steps,
      .limited = true, .operation = "unpinMessage", .tag = "activities", .summary = "Unpin a message",
-     .about = "Removes a message's pin, whoever set it. The user needs the right to post in the room.",
+     .about = "Removes a message's pin. The user needs the right to post in the room. A moderator's message "
+              "needs a moderator or the user who pinned it, and an admin's pin needs an admin.",
      .gives = "204,403,404"},
 };
 
 static const struct openapi_parameter parameters[] = {
     {"emoji", "path", "{type: string}", "One emoji of at most 64 bytes, with or without U+FE0F."},
+    {"all", "query", "{type: boolean, default: false}",
+     "Remove every user's reaction with this emoji. Only moderators and admins can."},
     {0},
 };
 

@@ -8,6 +8,7 @@
 #include "http/list_page.h"
 #include "http/messaging/member_list.h"
 #include "http/signin/credentials.h"
+#include "store/messages/room_joins.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
 
@@ -24,9 +25,33 @@ int user_rooms_may_create(struct call *call, struct err *err) {
     return sees_directory(call) ? store_anyone_creates_rooms(worker_store(call->worker), err) : 0;
 }
 
+// Writes nothing if there is no such account. Returns 0 or -1.
+static int write_user(struct store *store, struct json_writer *json, const char *field,
+                      const struct uuid *uuid, struct err *err) {
+    struct account account;
+    int found = store_find_uuid(store, uuid, &account, NULL, err);
+    if (found != 1) return found;
+    json_begin_object(json, field);
+    json_put_uuid(json, "uuid", uuid);
+    json_put_text(json, "login", account.login);
+    json_put_text(json, "name", account.name);
+    json_end_object(json);
+    return 0;
+}
+
+// Reads the parameter `creator`. Returns false after it has sent an error response.
+static bool read_creator_switch(struct call *call, bool *with_creator) {
+    if (!call_switch(call, "creator", with_creator)) return false;
+    if (!*with_creator || call_is_admins(call)) return true;
+    call_problem(call, PROBLEM_FORBIDDEN,
+                 "only admins can see who has created a room; leave the parameter out", "creator");
+    return false;
+}
+
 // Writes the fields of a room into the open object. Returns -1 if the database fails.
 static int write_room(struct store *store, struct json_writer *json, const struct user_room *room,
-                      const struct room_member *member, struct err *err) {
+                      const struct room_member *member, bool with_creator, struct err *err) {
+    struct uuid creator;
     struct room_topic topic;
     if (store_room_topic(store, &room->uuid, &topic, err) != 0) return -1;
     json_put_uuid(json, "uuid", &room->uuid);
@@ -37,7 +62,8 @@ static int write_room(struct store *store, struct json_writer *json, const struc
     json_put_bool(json, "archived", room->archived);
     json_put_int(json, "members", (int64_t)room->members);
     json_put_bool(json, "joined", member->joined != 0);
-    return 0;
+    int found = with_creator ? store_room_creator(store, room, &creator, err) : 0;
+    return found == 1 ? write_user(store, json, "creator", &creator, err) : found;
 }
 
 // --- one room ------------------------------------------------------------------------------------------------
@@ -78,10 +104,10 @@ static void audit_if_admin_only(struct call *call, const struct seen_room *seen)
 }
 
 // The caller has started the response.
-static void send_room(struct call *call, unsigned status, const struct seen_room *seen) {
+static void send_room(struct call *call, unsigned status, const struct seen_room *seen, bool with_creator) {
     struct json_writer json = json_begin(&call->worker->body);
     struct err err;
-    if (write_room(call->worker->store, &json, &seen->room, &seen->member, &err) != 0) {
+    if (write_room(call->worker->store, &json, &seen->room, &seen->member, with_creator, &err) != 0) {
         call_broken(call, &err);
         return;
     }
@@ -91,10 +117,11 @@ static void send_room(struct call *call, unsigned status, const struct seen_room
 
 void user_rooms_get(struct call *call) {
     struct seen_room seen;
-    if (!see_room(call, &call->target, &seen)) return;
+    bool with_creator;
+    if (!read_creator_switch(call, &with_creator) || !see_room(call, &call->target, &seen)) return;
     audit_if_admin_only(call, &seen);
     call_fresh(call);
-    send_room(call, 200, &seen);
+    send_room(call, 200, &seen, with_creator);
 }
 
 void user_room_respond(struct call *call, const struct answer *answer) {
@@ -103,10 +130,20 @@ void user_room_respond(struct call *call, const struct answer *answer) {
     if (!see_room(call, &answer->account.uuid, &seen)) return;
     call_begin_answer(call, answer);
     if (created) call_put_location(call, "/v1/rooms/", &seen.room.uuid);
-    send_room(call, created ? 201 : 200, &seen);
+    send_room(call, created ? 201 : 200, &seen, false);
 }
 
 // --- members -------------------------------------------------------------------------------------------------
+
+static bool permit_members_and_admins(struct call *call, const struct seen_room *seen) {
+    if (seen->member.joined == 0 && !call_is_admins(call)) {
+        call_problem(call, PROBLEM_FORBIDDEN, "only members can list the members of a room; join it first",
+                     NULL);
+        return false;
+    }
+    audit_if_admin_only(call, seen);
+    return true;
+}
 
 static bool permit_member_list(struct call *call) {
     struct seen_room seen;
@@ -117,13 +154,7 @@ static bool permit_member_list(struct call *call) {
                      NULL);
         return false;
     }
-    if (seen.member.joined == 0 && !call_is_admins(call)) {
-        call_problem(call, PROBLEM_FORBIDDEN, "only members can list the members of a room; join it first",
-                     NULL);
-        return false;
-    }
-    audit_if_admin_only(call, &seen);
-    return true;
+    return permit_members_and_admins(call, &seen);
 }
 
 void user_rooms_members(struct call *call) {
@@ -138,13 +169,14 @@ struct room_page {
     struct list_page page;
     struct store *store;
     struct err err;
-    bool failed;
+    bool with_creator, failed;
 };
 
 static bool add_room(const struct user_room *room, const struct room_member *member, void *context) {
     struct room_page *rooms = context;
     json_begin_object(&rooms->page.json, NULL);
-    rooms->failed = write_room(rooms->store, &rooms->page.json, room, member, &rooms->err) != 0;
+    rooms->failed =
+        write_room(rooms->store, &rooms->page.json, room, member, rooms->with_creator, &rooms->err) != 0;
     json_end_object(&rooms->page.json);
     rooms->page.last = room->created;
     return !rooms->failed;
@@ -167,7 +199,9 @@ void user_rooms_list(struct call *call) {
     struct login part;
     struct user_room_query query = {
         .account = call->account.uuid, .own_private = covers_private_rooms(call), .part = part.fold};
-    if (!call_switch(call, "all", &query.all) || !read_search(call, &part)) return;
+    if (!call_switch(call, "all", &query.all) || !read_creator_switch(call, &rooms.with_creator) ||
+        !read_search(call, &part))
+        return;
     if (query.all && !call_is_admins(call)) {
         call_problem(call, PROBLEM_FORBIDDEN,
                      "only admins can list all private rooms; leave the parameter out", "all");
@@ -187,6 +221,34 @@ void user_rooms_list(struct call *call) {
     list_page_end(&rooms.page, (unsigned)count == query.limit);
     json_put_bool(&rooms.page.json, "can_create", may_create == 1);
     list_page_send(call, &rooms.page);
+}
+
+static bool add_join(const struct room_join *join, void *context) {
+    static const char *const kinds[] = {
+        [JOIN_SELF] = "joined", [JOIN_BY_MEMBER] = "added", [JOIN_BY_ADMIN] = "added_by_admin"};
+    struct room_page *joins = context;
+    struct json_writer *json = &joins->page.json;
+    json_begin_object(json, NULL);
+    json_put_text(json, "kind", kinds[join->kind]);
+    json_put_int(json, "at", join->at_ms);
+    joins->failed = write_user(joins->store, json, "user", &join->account, &joins->err) != 0 ||
+                    write_user(joins->store, json, "by", &join->added_by, &joins->err) != 0;
+    json_end_object(json);
+    joins->page.last = join->revision;
+    return !joins->failed;
+}
+
+void user_rooms_joins(struct call *call) {
+    struct room_page joins = {.store = worker_store(call->worker)};
+    struct seen_room seen;
+    if (!see_room(call, &call->target, &seen) || !permit_members_and_admins(call, &seen) ||
+        !list_page_begin(call, "joins", &joins.page))
+        return;
+    struct room_join_query query = {
+        .room = seen.room.created, .before = joins.page.last, .limit = joins.page.limit};
+    if (!sees_directory(call)) query.concerning = call->account.uuid;
+    int count = store_room_joins(joins.store, &query, add_join, &joins, &joins.err);
+    list_page_finish(call, &joins.page, joins.failed ? -1 : count, &joins.err);
 }
 
 static bool add_name(const char *name, uint64_t freed, void *context) {

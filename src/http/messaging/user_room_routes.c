@@ -8,7 +8,8 @@
 
 static const struct route routes[] = {
     {METHOD_GET, ROOMS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_list, .limited = true,
-     .query = "q all limit after", .operation = "listRooms", .tag = "rooms", .summary = "List user rooms",
+     .query = "q all creator limit after", .operation = "listRooms", .tag = "rooms",
+     .summary = "List user rooms",
      .about = "Returns a page of the open rooms and the user's private rooms, in order of creation.",
      .gives = "200 RoomPage"},
     {METHOD_POST, ROOMS, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_create, WRITE,
@@ -16,7 +17,7 @@ static const struct route routes[] = {
      .about = "Creates a room with the user as its moderator. The setting `herald.rooms` decides who may.",
      .body = "NewRoom", .gives = "201 Room,404,409"},
     {METHOD_GET, ROOM, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_get, .limited = true,
-     .operation = "getRoom", .tag = "rooms", .summary = "Get a user room",
+     .query = "creator", .operation = "getRoom", .tag = "rooms", .summary = "Get a user room",
      .about = "Returns a room. Only its members and admins can see a private room.", .gives = "200 Room,404"},
     {METHOD_PATCH, ROOM, WHO_KNOWN, TAKES_PATCH, JSON_MAX, .prepare = user_rooms_modify, WRITE,
      .limited = true, .operation = "modifyRoom", .summary = "Update a user room",
@@ -33,6 +34,14 @@ static const struct route routes[] = {
          "Returns a page of members in the order in which they joined. Only members and admins can read the "
          "list, and with `directory = admin` only admins.",
      .gives = "200 MemberPage,404"},
+    {METHOD_GET, ROOM "/joins", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_joins,
+     .limited = true, .query = "limit after", .operation = "listRoomJoins", .tag = "rooms",
+     .summary = "List who was added to a user room",
+     .about =
+         "Returns a page of the users who were added to the room, or who joined it while it was private, "
+         "newest first. Only members and admins can read the list. With `directory = admin`, a member "
+         "does not see whom other users have added.",
+     .gives = "200 RoomJoinPage,404"},
     {METHOD_PUT, MEMBER, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_put_member, WRITE,
      .limited = true, .optional_body = true, .operation = "putRoomMember",
      .summary = "Join a user room, or set a member",
@@ -61,6 +70,7 @@ static const struct openapi_parameter parameters[] = {
     {"name", "path", "{type: string}", "The reserved name, percent-encoded."},
     {"q", "query", "{type: string}", "Return only rooms whose name contains this text, ignoring case."},
     {"all", "query", "{type: boolean, default: false}", "Also return all private rooms. Only admins can."},
+    {"creator", "query", "{type: boolean, default: false}", "Add the field `creator`. Only admins can."},
     {0},
 };
 
@@ -96,6 +106,29 @@ static const char *const schemas[] = {
     "        archived: {type: boolean}",
     "        members: {type: integer, format: int32}",
     "        joined: {type: boolean, description: Whether the user who asks is a member.}",
+    "        creator: {$ref: '#/components/schemas/RoomUser'}",
+    "    RoomUser:",
+    "      description: A user. The field is left out for a deleted account and for an admin token.",
+    "      type: object",
+    "      required: [uuid, login, name]",
+    "      properties:",
+    "        uuid: {$ref: '#/components/schemas/Uuid'}",
+    "        login: {type: string}",
+    "        name: {type: string}",
+    "    RoomJoin:",
+    "      type: object",
+    "      required: [kind, at]",
+    "      properties:",
+    "        kind: {type: string, x-extensible-enum: [joined, added, added_by_admin]}",
+    "        at: {type: integer, format: int64, description: Milliseconds since 1970.}",
+    "        user: {$ref: '#/components/schemas/RoomUser'}",
+    "        by: {$ref: '#/components/schemas/RoomUser'}",
+    "    RoomJoinPage:",
+    "      type: object",
+    "      required: [joins, next]",
+    "      properties:",
+    "        joins: {type: array, items: {$ref: '#/components/schemas/RoomJoin'}}",
+    "        next: {type: [string, 'null']}",
     "    RoomPage:",
     "      type: object",
     "      required: [rooms, next, can_create]",
@@ -122,6 +155,9 @@ static const struct openapi_example examples[] = {
     {"RoomChange", NULL, "{archived: true}"},
     {"Room", NULL, LUNCH},
     {"RoomPage", NULL, "{rooms: [" LUNCH "], next: null, can_create: true}"},
+    {"RoomJoinPage", NULL,
+     "{joins: [{kind: joined, at: 1796000704364, user: {uuid: 019b7a30-5c1e-7a42-8d3b-2f6e9c0a4b71, "
+     "login: alice, name: Alice}}], next: null}"},
     {"RoomNamePage", NULL, "{names: [{name: breakfast}], next: null}"},
     {0},
 };

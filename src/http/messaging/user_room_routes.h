@@ -12,6 +12,7 @@ extern const struct api_section user_rooms_api;
 void user_rooms_list(struct call *call);
 void user_rooms_get(struct call *call);
 void user_rooms_members(struct call *call);
+void user_rooms_joins(struct call *call);
 void user_rooms_reserved_names(struct call *call);
 
 // Responds with the current state of a room after a write, or with 404 if the client cannot see the room.

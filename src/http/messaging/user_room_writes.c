@@ -174,6 +174,11 @@ static enum step_result step_respond(struct call *call) {
     bool done = answer->outcome == OUTCOME_DONE || answer->outcome == OUTCOME_REPEATED;
     if (done && (answer->kind == CHANGE_USER_ROOM_ADD || answer->kind == CHANGE_USER_ROOM_MODIFY))
         user_room_respond(call, answer);
+    else if (done && answer->ban_lifted)
+        call_problem(call, PROBLEM_NO_IDENTITY,
+                     "the user is no longer banned, but was not added, because the user does not accept "
+                     "direct messages from you",
+                     NULL);
     else if (answer->outcome == OUTCOME_ABSENT)
         respond_absent(call, answer);
     else if (answer->outcome == OUTCOME_TAKEN)

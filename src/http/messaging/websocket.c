@@ -136,6 +136,7 @@ static bool say_line(struct websocket *socket, struct str line) {
                             .credential = follow->principal.credential_version,
                             .as_of = worker->told, // A revocation up to here has closed the connection.
                             .user = str_of(socket->user),
+                            .from = &conn->from,
                             .no_direct = (follow->principal.limits & PRINCIPAL_NO_DIRECT) != 0,
                             .paid_us = &conn->paid_us,
                             .subscriber = follow->listen};

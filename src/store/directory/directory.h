@@ -72,11 +72,17 @@ struct membership {
     uint64_t since;
     bool muted;
     bool moderator; // A moderator can delete messages and mute members, and can post in a read-only room.
+    unsigned locks; // LOCK_MUTED or 0. Lists leave it 0.
 };
 
 // These lookups return 1 if found, 0 if not found, and -1 on error.
 int store_group(struct store *store, const struct uuid *uuid, struct group *group, struct err *err);
 int store_group_named(struct store *store, const char *fold, struct group *group, struct err *err);
+// The next two also accept General. It has no time of creation, and its only members here are accounts with flags.
+int store_group_or_general(struct store *store, const struct uuid *uuid, struct group *group,
+                           struct err *err);
+int store_member_flags(struct store *store, const struct uuid *group, const struct uuid *account,
+                       struct membership *membership, struct err *err);
 // Returns 0 if the account is not a member or the group does not exist.
 int store_membership(struct store *store, const struct uuid *group, const struct uuid *account,
                      struct membership *membership, struct err *err);

@@ -1,5 +1,6 @@
 // Groups and their members. See directory.h.
 #include "store/messages/messages_private.h"
+#include "store/messages/moderation.h"
 
 #include <assert.h>
 #include <string.h>
@@ -42,6 +43,13 @@ int store_group_named(struct store *store, const char *fold, struct group *group
     return take_group(&row, group, err);
 }
 
+int store_group_or_general(struct store *store, const struct uuid *uuid, struct group *group,
+                           struct err *err) {
+    if (!room_is_general(uuid)) return store_group(store, uuid, group, err);
+    struct row row = row_begin(store, STATEMENT_GENERAL);
+    return take_group(&row, group, err);
+}
+
 struct membership membership_at(struct row *row, int column) {
     uint64_t joined = row_natural(row, column), restarted = row_natural(row, column + 3);
     return (struct membership){.joined = joined,
@@ -58,7 +66,10 @@ static int find_member(struct store *store, uint64_t group, uint64_t account, st
     row_put_natural(&row, account);
     row_put_natural(&row, group);
     int found = row_next(&row, err);
-    if (found == 1) *membership = membership_at(&row, 0);
+    if (found == 1) {
+        *membership = membership_at(&row, 0);
+        membership->locks = row_natural(&row, 4) & LOCK_MUTED;
+    }
     row_end(&row);
     return found;
 }
@@ -69,6 +80,14 @@ int store_membership(struct store *store, const struct uuid *group, const struct
     int found = uuid_owner(store, STATEMENT_GROUP_OWNER, group, &in, err);
     if (found == 1) found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &who, err);
     return found == 1 ? find_member(store, in, who, membership, err) : found;
+}
+
+int store_member_flags(struct store *store, const struct uuid *group, const struct uuid *account,
+                       struct membership *membership, struct err *err) {
+    uint64_t created;
+    if (!room_is_general(group)) return store_membership(store, group, account, membership, err);
+    int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &created, err);
+    return found == 1 ? find_member(store, ROOM_GENERAL, created, membership, err) : found;
 }
 
 int store_groups(struct store *store, uint64_t after, unsigned limit,
@@ -178,7 +197,8 @@ enum outcome apply_group_add(struct store *store, const struct change *change, s
 
 static enum outcome meet(struct store *store, const struct change *change, struct group *group,
                          struct answer *answer, struct err *err) {
-    int found = store_group(store, &change->uuid, group, err);
+    int found = (change->moderation.enforced ? store_group_or_general : store_group)(store, &change->uuid,
+                                                                                     group, err);
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     answer->version = group->version;
     if (change->expects && change->expected != group->version) return OUTCOME_VERSION;
@@ -186,11 +206,21 @@ static enum outcome meet(struct store *store, const struct change *change, struc
     return OUTCOME_DONE;
 }
 
+static enum outcome modify_general(struct store *store, const struct change *change, struct err *err) {
+    if (change->sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0) return OUTCOME_FORBIDDEN;
+    struct row row = row_begin(store, STATEMENT_GENERAL_MODIFY);
+    row_put_uuid(&row, &change->speakers);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_number(&row, change->at_ms);
+    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
 enum outcome apply_group_modify(struct store *store, const struct change *change, struct answer *answer,
                                 struct err *err) {
     struct group group = {0};
     assert((change->sets || change->room.sets) && (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
     enum outcome outcome = meet(store, change, &group, answer, err);
+    if (outcome == OUTCOME_DONE && group.created == ROOM_GENERAL) return modify_general(store, change, err);
     bool renames = change->sets & CHANGE_SETS_NAME;
     if (outcome == OUTCOME_DONE && renames)
         outcome = user_rooms_permit_group_name(store, change->login.fold, answer, err);
@@ -267,6 +297,8 @@ static enum outcome moderator_may(struct store *store, const struct change *chan
         answer->refusal = "a moderator can mute only members who are not moderators; ask an admin";
         return OUTCOME_FORBIDDEN;
     }
+    if (change->moderation.enforced && access.view.muted)
+        return answer_refuse(answer, OUTCOME_FORBIDDEN, MODERATOR_IS_MUTED);
     return is_member ? OUTCOME_DONE : OUTCOME_ABSENT;
 }
 
@@ -284,14 +316,21 @@ enum outcome apply_member_add(struct store *store, const struct change *change, 
                                ? moderator_may(store, change, is_member, &before, answer, err)
                            : is_member ? OUTCOME_DONE
                                        : has_room(store, &group, &account, err);
+    bool muted = change->keeps_muted ? before.muted : change->muted;
+    unsigned locks = before.locks | moderation_new_locks(change, change->keeps_muted ? 0 : LOCK_MUTED);
+    const struct room_member former = {.muted = before.muted, .locks = before.locks},
+                             after = {.muted = muted};
+    if (outcome == OUTCOME_DONE && change->room.sets & ROOM_BY_MODERATOR)
+        outcome = moderation_permit_member(change, &account, &former, &after, answer);
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_MEMBER_ADD);
     row_put_natural(&row, account.created);
     row_put_natural(&row, group.created);
     row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, change->keeps_muted ? before.muted : change->muted);
+    row_put_number(&row, muted);
     row_put_number(&row, change->room.sets & ROOM_SETS_MODERATOR ? change->room.moderator : before.moderator);
     row_put_natural(&row, store->history.last_id);
+    row_put_number(&row, muted ? locks & LOCK_MUTED : 0);
     if (row_run(&row, err) != 0 || (!is_member && grow(store, group.created, 1, err) != 0))
         return OUTCOME_FAILED;
     return OUTCOME_DONE;

@@ -44,12 +44,12 @@
       "WHERE +created > ?2 AND created IN (SELECT account FROM membership WHERE grp = ?1 "                   \
       "UNION ALL SELECT account FROM user_room_members WHERE room = ?1 AND joined > 0) ORDER BY created")    \
     X(MEMBER, true,                                                                                          \
-      "SELECT joined, muted, moderator, restarted FROM membership WHERE account = ?1 AND grp = ?2")          \
+      "SELECT joined, muted, moderator, restarted, locks FROM membership WHERE account = ?1 AND grp = ?2")   \
     X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1 AND grp > 0")                  \
     X(MEMBER_ADD, false,                                                                                     \
-      "INSERT INTO membership (account, grp, joined, muted, moderator, after_id) VALUES (?1, ?2, ?3, ?4, "   \
-      "?5, ?6) "                                                                                             \
-      "ON CONFLICT DO UPDATE SET muted = ?4, moderator = ?5")                                                \
+      "INSERT INTO membership (account, grp, joined, muted, moderator, after_id, locks) "                    \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) "                                                                 \
+      "ON CONFLICT DO UPDATE SET muted = ?4, moderator = ?5, locks = ?7")                                    \
     X(MEMBER_REMOVE, false, "DELETE FROM membership WHERE account = ?1 AND grp = ?2")                        \
     X(MEMBER_LEAVES, false,                                                                                  \
       "UPDATE groups SET members = members - 1 WHERE created IN (SELECT grp FROM membership WHERE account "  \

@@ -1,5 +1,6 @@
 // Applies the changes of files, attaches files to messages, and removes the files that expire or lose their owner.
 #include "store/files/files_private.h"
+#include "store/messages/moderation.h"
 
 #define SWEEP_MS     1000 // A busy server ticks with every batch, but looks for expired files only this often.
 #define EXPIRIES_MAX 256  // files of each role that one tick removes
@@ -236,6 +237,8 @@ enum outcome apply_file_delete(struct store *store, const struct change *change,
     enum outcome outcome = find_own_file(store, change, &file, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (change->message.restricted && file.confidential) return OUTCOME_ABSENT;
+    outcome = moderation_permit_deletion(store, change, file.message, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     return remove_and_announce(store, change, &file, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 

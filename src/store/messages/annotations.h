@@ -14,7 +14,7 @@
 #define ACCOUNT_REACTIONS_MAX 100000 // reactions of one account
 #define ROOM_PINS_MAX         100
 #define REACTION_USERS_LISTED 20 // A reaction lists only the first users who chose it.
-// Deleting an account removes all its reactions, but renews the notices of only this many messages, the newest ones.
+// Deleting or purging an account removes its reactions, but renews the notices of only this many messages, the newest.
 #define DELETION_NOTICES_MAX 100
 
 enum annotation_fields {

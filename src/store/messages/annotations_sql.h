@@ -37,7 +37,11 @@
         "SELECT * FROM reaction_counts ORDER BY message, emoji",                                             \
         "SELECT * FROM reaction_totals ORDER BY account"
 
-#define IS_REACTION_OF_ACCOUNT "(message, emoji) IN (SELECT message, emoji FROM reactions WHERE account = ?1)"
+// The reactions of the account ?1 up to the serial ?2, in the room ?3 or, if that is NULL, in all rooms.
+#define REACTIONS_OF_ACCOUNT                                                                                 \
+    "FROM reactions WHERE account = ?1 AND serial <= ?2 "                                                    \
+    "AND (?3 IS NULL OR ?3 = (SELECT room FROM annotations a WHERE a.message = reactions.message)) "
+#define IS_REACTION_OF_ACCOUNT "(message, emoji) IN (SELECT message, emoji " REACTIONS_OF_ACCOUNT ")"
 
 // The statements about one reaction take the message as ?1, the emoji as ?2, and the account or a serial as ?3.
 #define ANNOTATION_STATEMENTS(X)                                                                             \
@@ -64,7 +68,9 @@
       "WHERE pinned AND room = ?1 AND message > ?2 AND message < ?3 ORDER BY message DESC LIMIT 1")          \
     X(PIN_COUNT, false,                                                                                      \
       "SELECT count(*) FROM annotations INDEXED BY annotations_pinned WHERE pinned AND room = ?1")           \
-    X(PIN_SET, false, "UPDATE annotations SET pinned = ?2 WHERE message = ?1")                               \
+    X(PIN_SET, false, "UPDATE annotations SET pinned = ?2, pinner = 0 WHERE message = ?1")                   \
+    X(PINNER_SET, false, "UPDATE annotations SET pinner = ?2 WHERE message = ?1 AND pinner >= 0")            \
+    X(PINNER, false, "SELECT pinner FROM annotations WHERE message = ?1")                                    \
     X(REACTION_COUNTS, true,                                                                                 \
       "SELECT emoji, count, EXISTS (SELECT 1 FROM reactions r WHERE r.message = ?1 AND r.emoji = c.emoji "   \
       "AND r.account = (SELECT created FROM accounts WHERE uuid = ?2)) "                                     \
@@ -91,15 +97,20 @@
       "ON CONFLICT (account) DO UPDATE SET count = count + ?2")                                              \
     X(REACTION_TOTAL_DELETE, false, "DELETE FROM reaction_totals WHERE account = ?1")                        \
     X(REACTIONS_OF_ACCOUNT_ANNOUNCE, false,                                                                  \
-      "UPDATE annotations SET notice = ?2 + place, at_ms = ?3 FROM (SELECT message AS id, "                  \
-      "row_number() OVER (ORDER BY message) AS place FROM (SELECT DISTINCT message FROM reactions "          \
-      "WHERE account = ?1 ORDER BY message DESC LIMIT ?4)) "                                                 \
+      "UPDATE annotations SET notice = ?4 + place, at_ms = ?5 FROM (SELECT message AS id, "                  \
+      "row_number() OVER (ORDER BY message) AS place FROM (SELECT DISTINCT message " REACTIONS_OF_ACCOUNT    \
+      "ORDER BY message DESC LIMIT ?6)) "                                                                    \
       "WHERE message = id")                                                                                  \
     X(REACTIONS_OF_ACCOUNT_DROP, false,                                                                      \
       "DELETE FROM reaction_counts WHERE count = 1 AND " IS_REACTION_OF_ACCOUNT)                             \
     X(REACTIONS_OF_ACCOUNT_UNCOUNT, false,                                                                   \
       "UPDATE reaction_counts SET count = count - 1 WHERE " IS_REACTION_OF_ACCOUNT)                          \
-    X(REACTIONS_OF_ACCOUNT_DELETE, false, "DELETE FROM reactions WHERE account = ?1")                        \
+    X(REACTIONS_OF_ACCOUNT_DELETE, false, "DELETE " REACTIONS_OF_ACCOUNT)                                    \
+    X(REACTIONS_OF_EMOJI_UNCOUNT, false,                                                                     \
+      "UPDATE reaction_totals SET count = count - 1 "                                                        \
+      "WHERE account IN (SELECT account FROM reactions WHERE message = ?1 AND emoji = ?2)")                  \
+    X(REACTIONS_OF_EMOJI_DROP, false, "DELETE FROM reaction_counts WHERE message = ?1 AND emoji = ?2")       \
+    X(REACTIONS_OF_EMOJI_DELETE, false, "DELETE FROM reactions WHERE message = ?1 AND emoji = ?2")           \
     X(REACTIONS_OF_MESSAGE_UNCOUNT, false,                                                                   \
       "UPDATE reaction_totals SET count = count - (SELECT count(*) FROM reactions r "                        \
       "INDEXED BY reactions_account WHERE r.account = reaction_totals.account AND r.message = ?1) "          \

@@ -1,7 +1,9 @@
-// Applies REACT, UNREACT, PIN and UNPIN, and removes annotations together with their message or account.
+// Applies REACT, UNREACT, EMOJI_CLEAR, PIN and UNPIN, and removes annotations together with their message or account.
 #include "store/messages/annotations.h"
 
 #include "store/files/files_private.h"
+#include "store/messages/moderation.h"
+#include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
 
 // --- the message and the permissions -------------------------------------------------------------------------
@@ -24,21 +26,54 @@ static enum outcome find_target(struct store *store, const struct change *change
     return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_DONE : OUTCOME_ABSENT;
 }
 
+static enum outcome permit_reaction(struct store *store, const struct change *change,
+                                    const struct target *target, struct answer *answer, struct err *err) {
+    const struct room_view *view = &target->message.view;
+    if (view->muted) return OUTCOME_MUTED;
+    if (!change->moderation.enforced) return OUTCOME_DONE;
+    if (view->ref.direct) {
+        int allowed = store_view_may_post(store, &target->user.uuid, view, err);
+        if (allowed != 0) return allowed < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+        return answer_refuse(
+            answer, OUTCOME_MUTED,
+            "you cannot react here, because this user no longer accepts direct messages from you");
+    }
+    int blocked = store_blocks(store, &target->message.author, &target->user.uuid, err);
+    if (blocked != 1) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+    return answer_refuse(answer, OUTCOME_FORBIDDEN,
+                         "you cannot react to this message, because its author has blocked you");
+}
+
 // Every reader of the message can remove their own reaction, except in an archived room.
-static enum outcome permit(struct store *store, enum change_kind kind, const struct target *target,
+static enum outcome permit(struct store *store, const struct change *change, const struct target *target,
                            struct answer *answer, struct err *err) {
     const struct room_view *view = &target->message.view;
     const struct uuid *account = &target->user.uuid;
+    enum change_kind kind = change->kind;
+    bool moderates = kind == CHANGE_EMOJI_CLEAR || (kind == CHANGE_UNPIN && change->moderation.enforced);
+    if (moderates && admin_allows(change) && !view->ref.direct) return OUTCOME_DONE;
     if (view->archived) return answer_refuse(answer, OUTCOME_MUTED, ROOM_IS_ARCHIVED);
-    if (kind == CHANGE_UNREACT) return OUTCOME_DONE;
+    if (kind == CHANGE_EMOJI_CLEAR && (!view->moderator || view->muted))
+        return answer_refuse(
+            answer, OUTCOME_MUTED,
+            "only an admin, or a moderator who is not muted, can remove other users' reactions in a room");
+    if (kind == CHANGE_UNREACT || kind == CHANGE_EMOJI_CLEAR) return OUTCOME_DONE;
     int blocked = view->ref.direct ? store_blocks(store, &view->ref.uuid, account, err) : 0;
     if (blocked != 0) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_FORBIDDEN;
-    int allowed = kind == CHANGE_REACT ? !view->muted : store_view_may_post(store, account, view, err);
+    if (kind == CHANGE_REACT) return permit_reaction(store, change, target, answer, err);
+    int allowed = store_view_may_post(store, account, view, err);
     if (allowed == 0 && view->ref.direct)
         return answer_refuse(
             answer, OUTCOME_MUTED,
             "you cannot change pins here, because this user no longer accepts direct messages from you");
     return allowed < 0 ? OUTCOME_FAILED : allowed == 1 ? OUTCOME_DONE : OUTCOME_MUTED;
+}
+
+// Names the message's author and room in the answer. Returns 0 or -1.
+static int note_target(struct store *store, const struct target *target, struct answer *answer,
+                       struct err *err) {
+    answer->message_room = target->message.view.ref;
+    return moderation_find_author(store, &target->message.author, answer, err);
 }
 
 int annotations_renew_notice(struct store *store, const struct change *change, uint64_t message,
@@ -115,14 +150,66 @@ static int remove_reaction(struct store *store, const struct change *change, con
     return annotations_renew_notice(store, change, reaction->message, err);
 }
 
+static int clear_emoji(struct store *store, const struct change *change, const struct target *target,
+                       struct answer *answer, struct err *err) {
+    static const enum statement removals[] = {STATEMENT_REACTIONS_OF_EMOJI_UNCOUNT,
+                                              STATEMENT_REACTIONS_OF_EMOJI_DROP,
+                                              STATEMENT_REACTIONS_OF_EMOJI_DELETE};
+    const struct reaction reaction = {.message = target->message.id, .emoji = change->value};
+    for (size_t i = 0; i < sizeof removals / sizeof *removals; i++) {
+        struct row row = begin_with_emoji(store, removals[i], &reaction);
+        if (row_run(&row, err) != 0) return -1;
+    }
+    if (sqlite3_changes(store->db) == 0) return 0;
+    if (note_target(store, target, answer, err) != 0) return -1;
+    return annotations_renew_notice(store, change, reaction.message, err);
+}
+
 // --- pins ----------------------------------------------------------------------------------------------------
+
+#define PINNER_ADMIN (-1)
+
+// A moderator or an admin who pins a pinned message takes the pin over, except from an admin.
+static enum outcome note_pinner(struct store *store, const struct change *change, const struct target *target,
+                                bool was_pinned, struct err *err) {
+    bool admin = admin_allows(change);
+    if (!change->moderation.enforced || (was_pinned && !admin && !target->message.view.moderator))
+        return OUTCOME_DONE;
+    int64_t pinner = admin ? PINNER_ADMIN : (int64_t)target->user.created;
+    int rc = run_with_numbers(store, STATEMENT_PINNER_SET, (int64_t)target->message.id, pinner, err);
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+static enum outcome permit_unpinning(struct store *store, const struct change *change,
+                                     const struct target *target, struct answer *answer, struct err *err) {
+    const struct room_view *view = &target->message.view;
+    struct membership author = {0};
+    int64_t pinner = 0;
+    if (view->ref.direct) return OUTCOME_DONE;
+    if (note_target(store, target, answer, err) != 0) return OUTCOME_FAILED;
+    if (!moderation_restricts(change)) return OUTCOME_DONE;
+    struct row row = row_begin(store, STATEMENT_PINNER);
+    row_put_natural(&row, target->message.id);
+    if (row_take_number(&row, &pinner, err) < 0 ||
+        store_member_of(store, view, &answer->account, &author, err) < 0)
+        return OUTCOME_FAILED;
+    if (pinner == PINNER_ADMIN)
+        return answer_refuse(answer, OUTCOME_MUTED,
+                             "an admin has pinned this message, so only an admin can unpin it");
+    if (author.moderator && !view->moderator && pinner != (int64_t)target->user.created)
+        return answer_refuse(answer, OUTCOME_MUTED,
+                             "only a moderator or an admin can unpin a moderator's message");
+    return OUTCOME_DONE;
+}
 
 static enum outcome set_pin(struct store *store, const struct change *change, const struct target *target,
                             struct answer *answer, struct err *err) {
     bool pins = change->kind == CHANGE_PIN, pinned;
     int64_t count = 0;
     if (annotations_find(store, target->message.id, &pinned, err) < 0) return OUTCOME_FAILED;
-    if (pinned == pins) return OUTCOME_DONE;
+    if (pinned == pins) return pins ? note_pinner(store, change, target, true, err) : OUTCOME_DONE;
+    enum outcome outcome = pins ? OUTCOME_DONE : permit_unpinning(store, change, target, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_PIN_COUNT);
     row_put_number(&row, target->message.view.number);
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
@@ -132,19 +219,22 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
     if (annotations_renew_notice(store, change, target->message.id, err) != 0 ||
         run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->message.id, pins, err) != 0)
         return OUTCOME_FAILED;
-    return OUTCOME_DONE;
+    return pins ? note_pinner(store, change, target, false, err) : OUTCOME_DONE;
 }
 
 enum outcome apply_annotation(struct store *store, const struct change *change, struct answer *answer,
                               struct err *err) {
     struct target target = {0};
     enum outcome outcome = find_target(store, change, &target, err);
-    if (outcome == OUTCOME_DONE) outcome = permit(store, change->kind, &target, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = permit(store, change, &target, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     const struct reaction reaction = {target.message.id, change->value, (int64_t)target.user.created};
     if (change->kind == CHANGE_REACT) return add_reaction(store, change, &reaction, answer, err);
-    if (change->kind != CHANGE_UNREACT) return set_pin(store, change, &target, answer, err);
-    return remove_reaction(store, change, &reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    if (change->kind == CHANGE_UNREACT)
+        return remove_reaction(store, change, &reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    if (change->kind == CHANGE_EMOJI_CLEAR)
+        return clear_emoji(store, change, &target, answer, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    return set_pin(store, change, &target, answer, err);
 }
 
 // --- deleted messages and accounts ---------------------------------------------------------------------------
@@ -173,27 +263,65 @@ int64_t annotations_remove(struct store *store, uint64_t message, struct annotat
     return 1 + files + sqlite3_changes(store->db);
 }
 
-int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
-                               struct err *err) {
-    static const enum statement removals[] = {
-        STATEMENT_REACTIONS_OF_ACCOUNT_DROP, STATEMENT_REACTIONS_OF_ACCOUNT_UNCOUNT,
-        STATEMENT_REACTIONS_OF_ACCOUNT_DELETE, STATEMENT_REACTION_TOTAL_DELETE};
+// Some or all of one account's reactions.
+struct selection {
+    int64_t account;
+    uint64_t until;
+    const int64_t *room; // NULL selects all rooms.
+};
+
+static struct row begin_with_selection(struct store *store, enum statement which,
+                                       const struct selection *selection) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, selection->account);
+    row_put_natural(&row, selection->until);
+    if (selection->room != NULL)
+        row_put_number(&row, *selection->room);
+    else
+        row_put_nothing(&row);
+    return row;
+}
+
+// Returns the number of removed reactions, or -1.
+static int remove_selection(struct store *store, const struct change *deletion,
+                            const struct selection *selection, int64_t notices_max, struct err *err) {
+    static const enum statement removals[] = {STATEMENT_REACTIONS_OF_ACCOUNT_DROP,
+                                              STATEMENT_REACTIONS_OF_ACCOUNT_UNCOUNT,
+                                              STATEMENT_REACTIONS_OF_ACCOUNT_DELETE};
     // The notices get the IDs after `start`. No ID may be below its time, because subscribers can resume from a time.
     uint64_t start = deletion->at_ms > 0 ? (uint64_t)deletion->at_ms * 1000 : 0;
     if (start > MESSAGE_TIME_MAX_US) start = MESSAGE_TIME_MAX_US;
     if (start < store->history.last_id) start = store->history.last_id;
-    struct row row = row_begin(store, STATEMENT_REACTIONS_OF_ACCOUNT_ANNOUNCE);
-    row_put_number(&row, account);
+    struct row row = begin_with_selection(store, STATEMENT_REACTIONS_OF_ACCOUNT_ANNOUNCE, selection);
     row_put_natural(&row, start);
     row_put_number(&row, deletion->at_ms);
-    row_put_number(&row, deletion->revised ? DELETION_NOTICES_MAX : INT64_MAX);
+    row_put_number(&row, notices_max);
     if (row_run(&row, err) != 0) return -1;
     uint64_t notices = (uint64_t)sqlite3_changes(store->db);
     if (notices > 0) {
         store->history.last_id = start + notices;
         store->history_changed = true;
     }
-    for (size_t i = 0; i < sizeof removals / sizeof *removals; i++)
-        if (run_with_number(store, removals[i], account, err) != 0) return -1;
-    return 0;
+    for (size_t i = 0; i < sizeof removals / sizeof *removals; i++) {
+        row = begin_with_selection(store, removals[i], selection);
+        if (row_run(&row, err) != 0) return -1;
+    }
+    return sqlite3_changes(store->db);
+}
+
+int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
+                               struct err *err) {
+    const struct selection all = {.account = account, .until = INT64_MAX};
+    if (remove_selection(store, deletion, &all, deletion->revised ? DELETION_NOTICES_MAX : INT64_MAX, err) <
+        0)
+        return -1;
+    return run_with_number(store, STATEMENT_REACTION_TOTAL_DELETE, account, err);
+}
+
+int annotations_purge(struct store *store, const struct change *purge, int64_t account, int64_t room,
+                      uint64_t until, struct err *err) {
+    const struct selection selection = {account, until, purge->message.scope == ERASE_AUTHOR ? NULL : &room};
+    int removed = remove_selection(store, purge, &selection, DELETION_NOTICES_MAX, err);
+    return removed <= 0 ? removed
+                        : run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, account, -removed, err);
 }

@@ -1,6 +1,7 @@
 // Applies the changes that post, edit and delete a room message. See wire/message_change.h.
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"
+#include "store/messages/moderation.h"
 
 #include <string.h>
 
@@ -200,8 +201,9 @@ enum outcome apply_edit(struct store *store, const struct change *change, struct
                                                                                            : OUTCOME_FAILED;
 }
 
+// answer->account must be the message's author.
 static enum outcome may_erase(struct store *store, const struct change *change, const struct target *target,
-                              struct err *err) {
+                              struct answer *answer, struct err *err) {
     struct room_user user;
     struct room_access access;
     if (admin_allows(change)) return OUTCOME_DONE;
@@ -209,7 +211,12 @@ static enum outcome may_erase(struct store *store, const struct change *change, 
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
     if (target->is_own) return OUTCOME_DONE;
     found = room_find_readable(store, &user, &target->room, &access, err);
-    return found < 0 ? OUTCOME_FAILED : found == 1 && access.view.moderator ? OUTCOME_DONE : OUTCOME_ABSENT;
+    if (found != 1 || !access.view.moderator) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    if (!change->moderation.enforced) return OUTCOME_DONE;
+    if (access.view.muted) return answer_refuse(answer, OUTCOME_FORBIDDEN, MODERATOR_IS_MUTED);
+    if (answer->account.admin)
+        return answer_refuse(answer, OUTCOME_FORBIDDEN, "only an admin can delete an admin's message");
+    return OUTCOME_DONE;
 }
 
 enum outcome apply_erase(struct store *store, const struct change *change, struct answer *answer,
@@ -217,9 +224,13 @@ enum outcome apply_erase(struct store *store, const struct change *change, struc
     struct target target;
     if (change->message.scope != ERASE_ONE) return apply_bulk_erase(store, change, answer, err);
     enum outcome outcome = find_target(store, change, &target, err);
-    if (outcome == OUTCOME_DONE) outcome = may_erase(store, change, &target, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    if (moderation_find_author(store, &target.author, answer, err) != 0) return OUTCOME_FAILED;
+    outcome = may_erase(store, change, &target, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = moderation_permit_deletion(store, change, target.id, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     answer->message = target.id;
     answer->whose = target.author;
+    answer->message_room = target.room;
     return message_erase(store, change, target.id, target.size, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -1,5 +1,7 @@
 // Applies the changes of user rooms, their names and their members. See wire/user_room_change.h.
 #include "store/messages/messages_private.h"
+#include "store/messages/moderation.h"
+#include "store/messages/room_joins.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
 #include "store/messages/webhooks_private.h"
@@ -76,6 +78,15 @@ static bool is_about_actor(const struct room_edit *edit) {
     return uuid_equal(&edit->change->member, &edit->fields.actor);
 }
 
+static bool is_locked(const struct room_edit *edit, unsigned lock) {
+    return moderation_restricts(edit->change) && (edit->room.locks | edit->of_account.locks) & lock;
+}
+
+static bool only_joins_or_leaves(const struct room_edit *edit) {
+    return edit->change->kind == CHANGE_ROOM_MEMBER_LEAVE ||
+           (is_about_actor(edit) && edit->fields.sets == USER_ROOM_JOINS);
+}
+
 // --- members -------------------------------------------------------------------------------------------------
 
 #define NO_SUCH_USER "no user with that UUID accepts direct messages from you, so you cannot add the user"
@@ -90,26 +101,64 @@ static enum outcome find_account(struct room_edit *edit, const char *refusal) {
         store_room_member(edit->store, &change->uuid, &change->member, &edit->of_account, edit->err));
 }
 
-// Stores the account's new relation to the room, with the flags that the change sets.
+// A lock lasts as long as the state that the admin has chosen.
+static unsigned member_locks(const struct room_edit *edit, const struct room_member *after) {
+    unsigned sets = edit->fields.sets,
+             decided = edit->change->kind == CHANGE_ROOM_MEMBER_REMOVE ? LOCK_REMOVED : 0;
+    if (sets & USER_ROOM_SETS_MUTED) decided |= LOCK_MUTED;
+    if (sets & USER_ROOM_SETS_MODERATOR && !is_about_actor(edit))
+        decided |= LOCK_PROMOTED | (edit->of_account.moderator ? LOCK_DEMOTED : 0u);
+    unsigned holding = (after->muted ? LOCK_MUTED : 0u) | (after->removed ? LOCK_REMOVED : 0u) |
+                       (after->moderator ? LOCK_PROMOTED : LOCK_DEMOTED);
+    return (edit->of_account.locks | moderation_new_locks(edit->change, decided)) & holding;
+}
+
+static int record_join(struct room_edit *edit, bool joins) {
+    const struct change *change = edit->change;
+    struct room_join join = {
+        .revision = next_revision(edit), .account = change->member, .at_ms = change->at_ms};
+    if (!change->moderation.enforced || change->kind == CHANGE_USER_ROOM_ADD) return 0;
+    if (change->machine) {
+        join.kind = change->moderation.join;
+        join.added_by = change->moderation.added_by;
+    } else if (joins && !is_about_actor(edit)) {
+        join.kind = edit->admin ? JOIN_BY_ADMIN : JOIN_BY_MEMBER;
+        join.added_by = edit->fields.actor;
+    } else if (joins && edit->room.private_since != 0) {
+        join.kind = JOIN_SELF;
+    }
+    return join.kind == JOIN_NONE ? 0 : room_joins_add(edit->store, edit->room.created, &join, edit->err);
+}
+
+// Stores the account's new relation to the room, with the flags that the change sets, unless that overrules an admin.
 static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool removed) {
     const struct user_room_change *fields = &edit->fields;
     const struct room_member *before = &edit->of_account;
     int64_t room = (int64_t)edit->room.created, account = (int64_t)edit->account.created;
-    bool muted = fields->sets & USER_ROOM_SETS_MUTED ? fields->muted : before->muted;
     bool moderator = fields->sets & USER_ROOM_SETS_MODERATOR ? fields->moderator : before->moderator;
+    struct room_member after = {.muted = fields->sets & USER_ROOM_SETS_MUTED ? fields->muted : before->muted,
+                                .moderator = moderator && joined != 0,
+                                .removed = removed};
+    enum outcome outcome = is_about_actor(edit) ? OUTCOME_DONE
+                                                : moderation_permit_member(edit->change, &edit->account,
+                                                                           before, &after, edit->answer);
+    if (outcome != OUTCOME_DONE) return outcome;
+    after.locks = member_locks(edit, &after);
     int growth = (joined != 0) - (before->joined != 0);
     if (growth != 0 && run_with_numbers(edit->store, STATEMENT_USER_ROOM_GROW, room, growth, edit->err) != 0)
         return OUTCOME_FAILED;
-    if (joined == 0 && !muted && !removed)
+    if (record_join(edit, growth > 0) != 0) return OUTCOME_FAILED;
+    if (joined == 0 && !after.muted && !removed && after.locks == 0)
         return outcome_of(
             run_with_numbers(edit->store, STATEMENT_ROOM_MEMBER_DELETE, account, room, edit->err));
     struct row row = row_begin(edit->store, STATEMENT_ROOM_MEMBER_PUT);
     row_put_number(&row, account);
     row_put_number(&row, room);
     row_put_natural(&row, joined);
-    row_put_number(&row, muted);
-    row_put_number(&row, moderator && joined != 0);
+    row_put_number(&row, after.muted);
+    row_put_number(&row, after.moderator);
     row_put_number(&row, removed);
+    row_put_number(&row, after.locks);
     return outcome_of(row_run(&row, edit->err));
 }
 
@@ -131,6 +180,11 @@ static int may_reach(struct room_edit *edit) {
 
 // Decides whether an actor who is not an admin may make the account a member.
 static enum outcome permit_addition(struct room_edit *edit) {
+    if (is_locked(edit, LOCK_REMOVED))
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      is_about_actor(edit)
+                          ? "an admin has removed you from this room; ask an admin to add you again"
+                          : "an admin has removed the user from this room; ask an admin to add the user");
     if (edit->of_account.removed && !moderates(edit))
         return refuse(edit, OUTCOME_FORBIDDEN,
                       is_about_actor(edit)
@@ -142,8 +196,8 @@ static enum outcome permit_addition(struct room_edit *edit) {
         return blocked < 0
                    ? OUTCOME_FAILED
                    : refuse(edit, OUTCOME_MUTED, "this user has blocked you, so you cannot add the user");
-    // A moderator can always undo a removal, even while direct messages are off.
-    int allowed = edit->of_account.removed ? 1 : may_reach(edit);
+    // Nodes before batch level 16 let a moderator add any removed user.
+    int allowed = edit->of_account.removed && !edit->change->moderation.enforced ? 1 : may_reach(edit);
     return allowed < 0    ? OUTCOME_FAILED
            : allowed == 1 ? OUTCOME_DONE
                           : refuse(edit, OUTCOME_ABSENT, NO_SUCH_USER);
@@ -161,6 +215,10 @@ static enum outcome set_member(struct room_edit *edit) {
     if (edit->of_account.joined != 0 || !(sets & USER_ROOM_JOINS))
         return save_member(edit, edit->of_account.joined, edit->of_account.removed);
     if (!edit->admin) outcome = permit_addition(edit);
+    if (outcome == OUTCOME_ABSENT && edit->of_account.removed) {
+        edit->answer->ban_lifted = true;
+        return save_member(edit, 0, false);
+    }
     if (outcome == OUTCOME_DONE) outcome = check_space_for_member(edit);
     return outcome == OUTCOME_DONE ? save_member(edit, next_revision(edit), false) : outcome;
 }
@@ -252,6 +310,11 @@ static enum outcome release_name(struct room_edit *edit) {
 
 // --- rooms ---------------------------------------------------------------------------------------------------
 
+static unsigned room_locks(const struct room_edit *edit, unsigned decided, bool archived) {
+    unsigned holding = LOCK_RENAMED | (archived ? LOCK_ARCHIVED : 0u);
+    return (edit->room.locks | moderation_new_locks(edit->change, decided)) & holding;
+}
+
 // A merged room keeps no creator if the cluster lacks that account.
 static enum outcome check_creator(struct room_edit *edit) {
     const struct change *change = edit->change;
@@ -285,6 +348,7 @@ static enum outcome add_room(struct room_edit *edit) {
     row_put_number(&row, fields->is_private);
     row_put_number(&row, fields->archived);
     row_put_natural(&row, edit->account.created);
+    row_put_number(&row, room_locks(edit, 0, fields->archived));
     if (row_run(&row, edit->err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(edit->store->db) == 0) return refuse(edit, OUTCOME_TAKEN, "a room has this UUID");
     if (run_with_number(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, (int64_t)edit->room.created,
@@ -303,6 +367,12 @@ static enum outcome modify_room(struct room_edit *edit) {
     struct user_room *room = &edit->room;
     if (!moderates(edit))
         return refuse(edit, OUTCOME_FORBIDDEN, "only a moderator of the room or an admin can change it");
+    bool archived = fields->sets & USER_ROOM_SETS_ARCHIVED ? fields->archived : room->archived;
+    unsigned decided = fields->sets & USER_ROOM_SETS_ARCHIVED ? LOCK_ARCHIVED : 0;
+    if (renames && strcmp(fields->name.name, room->name) != 0) decided |= LOCK_RENAMED;
+    if (is_locked(edit, decided & LOCK_RENAMED))
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      "an admin has renamed this room, so only an admin can rename it again");
     if (sets_private && !fields->is_private && room->private_since != 0) return OUTCOME_VERSION;
     if (sets_private && fields->is_private && room->private_since == 0)
         room->private_since = next_revision(edit);
@@ -314,7 +384,8 @@ static enum outcome modify_room(struct room_edit *edit) {
     row_put_fold(&row, renames ? fields->name.name : "");
     row_put_fold(&row, renames ? fields->name.fold : "");
     row_put_natural(&row, room->private_since);
-    row_put_number(&row, fields->sets & USER_ROOM_SETS_ARCHIVED ? fields->archived : room->archived);
+    row_put_number(&row, archived);
+    row_put_number(&row, room_locks(edit, decided, archived));
     return outcome_of(row_run(&row, edit->err));
 }
 
@@ -325,6 +396,7 @@ static enum outcome delete_room(struct room_edit *edit) {
         return refuse(edit, OUTCOME_FORBIDDEN, "only admins can delete a room; a moderator can archive it");
     if (reserve_current_name(edit) != 0 ||
         run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, room, edit->err) != 0 ||
+        run_with_number(store, STATEMENT_ROOM_JOINS_OF_ROOM_DELETE, room, edit->err) != 0 ||
         run_with_number(store, STATEMENT_USER_ROOM_DELETE, room, edit->err) != 0 ||
         preferences_drop_room(store, &edit->room.uuid, edit->err) != 0)
         return OUTCOME_FAILED;
@@ -344,6 +416,8 @@ enum outcome apply_user_room(struct store *store, const struct change *change, s
     if (change->kind == CHANGE_ROOM_NAME_RELEASE) return release_name(&edit);
     enum outcome outcome = find_room(&edit);
     if (outcome != OUTCOME_DONE) return outcome;
+    if (is_locked(&edit, LOCK_ARCHIVED) && !only_joins_or_leaves(&edit))
+        return refuse(&edit, OUTCOME_FORBIDDEN, ARCHIVED_BY_ADMIN);
     switch (change->kind) {
     case CHANGE_USER_ROOM_DELETE: return delete_room(&edit);
     case CHANGE_ROOM_MEMBER_SET: return set_member(&edit);

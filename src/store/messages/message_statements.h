@@ -52,7 +52,8 @@
       "SELECT " GROUP_ROOM_COLUMNS "FROM membership m CROSS JOIN groups g ON g.created = m.grp "             \
       "LEFT JOIN rooms r ON r.id = g.created WHERE m.account = ?1 ORDER BY m.grp")                           \
     X(ROOM_GENERAL, true,                                                                                    \
-      "SELECT 0, r.group_uuid, '" GENERAL_ALIAS "', NULL, (SELECT accounts FROM meta), " ROOM_VIEW_COLUMNS   \
+      "SELECT 0, r.group_uuid, '" GENERAL_ALIAS "', (SELECT speakers FROM general WHERE id = 0), "           \
+      "(SELECT accounts FROM meta), " ROOM_VIEW_COLUMNS                                                      \
       "FROM rooms r LEFT JOIN membership m ON m.account = ?1 AND m.grp = 0 WHERE r.id = 0")                  \
     X(ROOM_DIRECT, true, DIRECT_ROOM_SELECT "WHERE (a = ?1 AND b = ?2) OR (a = ?2 AND b = ?1)")              \
     X(ROOMS_DIRECT, true, DIRECT_ROOM_SELECT "WHERE a = ?1 OR b = ?1 ORDER BY +r.id")                        \
@@ -160,6 +161,9 @@
       "SELECT first, entries FROM signatures WHERE room = ?1 AND first >= coalesce(" BLOCK_FIRST ", 0) "     \
       "ORDER BY first")                                                                                      \
     X(USAGE_ADD, false, "INSERT INTO usage (author, bytes, uuid) VALUES (?1, ?2, ?3)")                       \
+    X(USAGE_START, false,                                                                                    \
+      "INSERT OR IGNORE INTO usage (author, bytes, uuid) SELECT created, 0, uuid FROM accounts "             \
+      "WHERE created = ?1")                                                                                  \
     X(USAGE_CHANGE, false, "UPDATE usage SET bytes = bytes + ?2 WHERE author = ?1")                          \
     X(USAGE_CHANGE_BY_MESSAGE, false,                                                                        \
       "UPDATE usage SET bytes = bytes + ?2 WHERE author = (SELECT author FROM messages WHERE id = ?1)")      \

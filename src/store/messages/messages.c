@@ -164,6 +164,7 @@ int store_update_notice(struct store *store, uint64_t id, message_callback *each
 struct message_place {
     const struct uuid *reader;
     bool posted;
+    struct uuid author;
     uint64_t clock;
     int64_t room_number;
     struct room_ref room;
@@ -173,6 +174,7 @@ static bool note_place(const struct stored_message *message, void *context) {
     struct message_place *place = context;
     place->posted = message->kind == MESSAGE_POSTED;
     place->clock = message->clock;
+    place->author = message->author;
     place->room_number = message->room;
     place->room = stored_message_room(message, place->reader);
     return true;
@@ -188,7 +190,7 @@ int message_find_readable(struct store *store, const struct room_user *user, boo
     if (found == 1)
         found = place.posted && !hidden ? room_find_readable(store, user, &place.room, &access, err) : 0;
     if (found != 1) return found;
-    *message = (struct readable_message){id, *view};
+    *message = (struct readable_message){id, place.author, *view};
     // For a message between two other users, the view is the account's own conversation with one of them.
     if (view->number != place.room_number || (restricted && room_view_scope(view) == ROOMS_ALL)) return 0;
     return id > view->floor && place.clock >= view->since;

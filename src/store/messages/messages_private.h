@@ -89,6 +89,7 @@ int message_id_of(struct store *store, struct str origin, uint64_t number, uint6
 
 struct readable_message {
     uint64_t id;
+    struct uuid author;
     struct room_view view;
 };
 // Finds a message that the user would find in the history. With `restricted`, it finds none in a room for which
@@ -142,6 +143,9 @@ int64_t annotations_remove(struct store *store, uint64_t message, struct annotat
 // Removes the reactions of an account, and renews up to DELETION_NOTICES_MAX update notices. Pins belong to the room.
 int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
                                struct err *err);
+// The same for the reactions up to the ID `until` that the bulk deletion of an author covers.
+int annotations_purge(struct store *store, const struct change *purge, int64_t account, int64_t room,
+                      uint64_t until, struct err *err);
 
 // --- expiry.c ------------------------------------------------------------------------------------------------
 

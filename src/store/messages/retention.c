@@ -445,8 +445,20 @@ static int clear_room(struct store *store, int64_t room, uint64_t until, struct 
     return run_steps(store, try_clear, err);
 }
 
-static int purge_author(struct store *store, const struct message_change *erase, int64_t room, uint64_t until,
+// A user who has only reacted gets a row of `usage`, without which the purge would not be recorded for a merge.
+static int purge_reactions(struct store *store, const struct change *change, int64_t room, uint64_t until,
+                           struct err *err) {
+    uint64_t account;
+    int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, &change->message.author, &account, err);
+    if (found != 1) return found;
+    if (run_with_number(store, STATEMENT_USAGE_START, (int64_t)account, err) != 0) return -1;
+    return annotations_purge(store, change, (int64_t)account, room, until, err);
+}
+
+static int purge_author(struct store *store, const struct change *change, int64_t room, uint64_t until,
                         struct err *err) {
+    const struct message_change *erase = &change->message;
+    if (change->moderation.enforced && purge_reactions(store, change, room, until, err) != 0) return -1;
     struct row row = row_begin(store, STATEMENT_PURGE_ADD);
     row_put_bytes(&row, erase->author.bytes, sizeof erase->author.bytes);
     if (erase->scope == ERASE_AUTHOR)
@@ -471,6 +483,6 @@ enum outcome apply_bulk_erase(struct store *store, const struct change *change, 
     uint64_t until = history_next_id(store, change);
     if (erase->id != 0 && erase->id < until) until = erase->id;
     int rc = erase->scope == ERASE_ROOM ? clear_room(store, access.view.number, until, err)
-                                        : purge_author(store, erase, access.view.number, until, err);
+                                        : purge_author(store, change, access.view.number, until, err);
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -11,6 +11,7 @@ enum { // USER_ROOM_COLUMNS
     COLUMN_PRIVATE_SINCE,
     COLUMN_ARCHIVED,
     COLUMN_MEMBERS,
+    COLUMN_LOCKS,
     COLUMN_END,
 };
 
@@ -21,7 +22,8 @@ static bool copy_room(struct row *row, struct user_room *room) {
                                .version = row_natural(row, COLUMN_VERSION),
                                .private_since = row_natural(row, COLUMN_PRIVATE_SINCE),
                                .archived = row_number(row, COLUMN_ARCHIVED) != 0,
-                               .members = row_natural(row, COLUMN_MEMBERS)};
+                               .members = row_natural(row, COLUMN_MEMBERS),
+                               .locks = (unsigned)row_natural(row, COLUMN_LOCKS) & LOCKS_ALL};
     return row_uuid(row, COLUMN_UUID, &room->uuid) &&
            row_text(row, COLUMN_NAME, room->name, sizeof room->name);
 }
@@ -31,7 +33,8 @@ static struct room_member member_at(struct row *row, int column) {
     return (struct room_member){.joined = row_natural(row, column),
                                 .muted = row_number(row, column + 1) != 0,
                                 .moderator = row_number(row, column + 2) != 0,
-                                .removed = row_number(row, column + 3) != 0};
+                                .removed = row_number(row, column + 3) != 0,
+                                .locks = (unsigned)row_natural(row, column + 4) & LOCKS_ALL};
 }
 
 static int take_room(struct row *row, struct user_room *room, struct err *err) {
@@ -56,6 +59,16 @@ int store_user_room_named(struct store *store, const char *fold, struct user_roo
     struct row row = row_begin(store, STATEMENT_USER_ROOM_NAMED);
     row_put_text(&row, fold);
     return take_room(&row, room, err);
+}
+
+int store_room_creator(struct store *store, const struct user_room *room, struct uuid *creator,
+                       struct err *err) {
+    struct row row = row_begin(store, STATEMENT_USER_ROOM_CREATOR);
+    row_put_natural(&row, room->created);
+    int found = row_next(&row, err);
+    if (found == 1 && !row_uuid(&row, 0, creator)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
 }
 
 static int give_rooms(struct row *row, user_room_callback *each, void *context, struct err *err) {

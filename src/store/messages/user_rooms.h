@@ -22,6 +22,7 @@ struct user_room {
     uint64_t private_since;    // The revision at which the room became private, or 0 if it is open.
     bool archived;
     uint64_t members;
+    unsigned locks; // LOCK_ARCHIVED and LOCK_RENAMED
 };
 
 // An account's relation to a user room. It is all zero for an account that has nothing to do with the room.
@@ -29,12 +30,16 @@ struct room_member {
     uint64_t joined; // The revision at which the account joined, or 0 if it is not a member.
     bool muted;      // This flag outlasts the membership.
     bool moderator;
-    bool removed; // The account was removed, and only a moderator or an admin can add it again.
+    bool removed;   // The account was removed, and only a moderator or an admin can add it again.
+    unsigned locks; // The LOCK_... bits of what an admin has decided about the account.
 };
 
 int store_user_room(struct store *store, const struct uuid *uuid, struct user_room *room, struct err *err);
 // `fold` is the case-folded name, with its "@".
 int store_user_room_named(struct store *store, const char *fold, struct user_room *room, struct err *err);
+// Finds no creator if that account is deleted, or an admin token has created the room.
+int store_room_creator(struct store *store, const struct user_room *room, struct uuid *creator,
+                       struct err *err);
 // Returns 0 or -1.
 int store_room_member(struct store *store, const struct uuid *room, const struct uuid *account,
                       struct room_member *member, struct err *err);

@@ -16,7 +16,7 @@
     "  creator INTEGER NOT NULL" /* The account's `created`, or 0. */                                        \
     ") STRICT;"                                                                                              \
     "CREATE INDEX user_rooms_creator ON user_rooms (creator);"                                               \
-    "CREATE TABLE user_room_members (" /* A former member keeps a row only while muted or removed. */        \
+    "CREATE TABLE user_room_members (" /* A former member keeps a row only for a restriction. */             \
     "  account INTEGER NOT NULL,"                                                                            \
     "  room INTEGER NOT NULL,"                                                                               \
     "  joined INTEGER NOT NULL," /* The revision of joining, or 0 for a former member. */                    \
@@ -39,8 +39,8 @@
         "SELECT * FROM user_room_members ORDER BY account, room", "SELECT * FROM room_names ORDER BY freed"
 
 // The table aliases are `u` for the room and `m` for an account's row of `user_room_members`, which may be missing.
-#define USER_ROOM_COLUMNS   "u.id, u.version, u.uuid, u.name, u.private_since, u.archived, u.members "
-#define ROOM_MEMBER_COLUMNS "m.joined, m.muted, m.moderator, m.removed "
+#define USER_ROOM_COLUMNS   "u.id, u.version, u.uuid, u.name, u.private_since, u.archived, u.members, u.locks "
+#define ROOM_MEMBER_COLUMNS "m.joined, m.muted, m.moderator, m.removed, m.locks "
 #define ACCOUNT_OF_UUID     "(SELECT created FROM accounts WHERE uuid = ?1) "
 #define ROOMS_OF_MEMBER     "FROM user_room_members m CROSS JOIN user_rooms u ON u.id = m.room "
 
@@ -70,16 +70,18 @@
     X(USER_ROOM_CREATORS, true,                                                                              \
       "SELECT predates_user_rooms, (SELECT value FROM settings WHERE key = '" ROOM_CREATORS_SETTING "') "    \
       "FROM history")                                                                                        \
+    X(USER_ROOM_CREATOR, true,                                                                               \
+      "SELECT a.uuid FROM user_rooms u CROSS JOIN accounts a ON a.created = u.creator WHERE u.id = ?1")      \
     X(USER_ROOM_COUNT, false, "SELECT count(*) FROM user_rooms")                                             \
     X(USER_ROOMS_CREATED, false, "SELECT count(*) FROM user_rooms WHERE creator = ?1")                       \
     X(USER_ROOM_ADD, false,                                                                                  \
-      "INSERT INTO user_rooms (id, version, uuid, name, fold, private_since, archived, members, creator) "   \
-      "VALUES (?1, ?1, ?2, ?3, ?4, iif(?5, ?1, 0), ?6, 0, ?7) ON CONFLICT DO NOTHING")                       \
+      "INSERT INTO user_rooms (id, version, uuid, name, fold, private_since, archived, members, creator, "   \
+      "locks) VALUES (?1, ?1, ?2, ?3, ?4, iif(?5, ?1, 0), ?6, 0, ?7, ?8) ON CONFLICT DO NOTHING")            \
     X(USER_ROOM_ADD_HISTORY, false,                                                                          \
       "INSERT INTO rooms (id, group_uuid, past_all) SELECT id, uuid, 1 FROM user_rooms WHERE id = ?1")       \
     X(USER_ROOM_MODIFY, false,                                                                               \
       "UPDATE user_rooms SET version = ?2, name = coalesce(?3, name), fold = coalesce(?4, fold), "           \
-      "private_since = ?5, archived = ?6 WHERE id = ?1")                                                     \
+      "private_since = ?5, archived = ?6, locks = ?7 WHERE id = ?1")                                         \
     X(USER_ROOM_GROW, false, "UPDATE user_rooms SET members = members + ?2 WHERE id = ?1")                   \
     X(USER_ROOM_DELETE, false, "DELETE FROM user_rooms WHERE id = ?1")                                       \
     X(ROOM_MEMBER, true,                                                                                     \
@@ -95,8 +97,8 @@
       "AND (NOT ?4 OR muted OR moderator) ORDER BY joined LIMIT ?3")                                         \
     X(ROOM_MEMBER_COUNT, false, "SELECT count(*) FROM user_room_members WHERE account = ?1 AND joined > 0")  \
     X(ROOM_MEMBER_PUT, false,                                                                                \
-      "INSERT OR REPLACE INTO user_room_members (account, room, joined, muted, moderator, removed) "         \
-      "VALUES (?1, ?2, ?3, ?4, ?5, ?6)")                                                                     \
+      "INSERT OR REPLACE INTO user_room_members (account, room, joined, muted, moderator, removed, locks) "  \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")                                                                 \
     X(ROOM_MEMBER_DELETE, false, "DELETE FROM user_room_members WHERE account = ?1 AND room = ?2")           \
     X(ROOM_MEMBERS_OF_ROOM_DELETE, false, "DELETE FROM user_room_members WHERE room = ?1")                   \
     X(ROOM_MEMBERS_OF_ACCOUNT_UNCOUNT, false,                                                                \

@@ -59,6 +59,7 @@ bool client_publish(void *context, const struct message *message, struct str use
                             .account = client->account,
                             .credential = client->credential,
                             .user = user,
+                            .from = &client->from,
                             .paid_us = &client->paid_us,
                             .subscriber = client->listen};
     enum publish_progress progress = publish(client->shard, &sender, message);

@@ -4,6 +4,7 @@
 // certain to fail, except for messages that are not stored, for which they are the only checks.
 #include "stream/publish_private.h"
 
+#include "auth/audit.h"
 #include "base/clock.h"
 #include "store/messages/user_rooms.h"
 #include "stream/rooms/room_lookup.h"
@@ -28,6 +29,8 @@ struct pending_request {
     enum command command;
     uint64_t number;
     struct str key;
+    struct address from; // Only a deletion sets this field and the next.
+    char token_label[CHANGE_LABEL_MAX + 1];
     char text[]; // the key and the change's value
 };
 
@@ -61,11 +64,13 @@ static void report(const struct pending_request *pending) {
         .number = pending->number,
         .key = pending->key,
         .name = {message->origin[0] != '\0' ? str_of(message->origin) : STR(MESSAGE_ORIGIN), message->id},
-        .repeated = outcome == OUTCOME_REPEATED};
+        .repeated = outcome == OUTCOME_REPEATED,
+        .audited = proposal->change.kind == CHANGE_ERASE};
     // An edit does not name its room, so only the answer shows that the room is direct.
     if (outcome == OUTCOME_MUTED && !uuid_is_nil(&proposal->answer.whose)) result.status = PUBLISH_BLOCKED;
     bool is_explained =
-        (outcome == OUTCOME_MUTED || outcome == OUTCOME_TAKEN) && proposal->answer.refusal != NULL;
+        (outcome == OUTCOME_MUTED || outcome == OUTCOME_TAKEN || outcome == OUTCOME_FORBIDDEN) &&
+        proposal->answer.refusal != NULL;
     result.reason =
         outcome == OUTCOME_LIVE_ONLY ? NOW_LIVE_ONLY
         : is_explained               ? proposal->answer.refusal
@@ -77,11 +82,28 @@ static void report(const struct pending_request *pending) {
     pending->publisher->ops->report(pending->publisher, &result);
 }
 
+// The line is written even if the connection has closed in the meantime.
+static void audit_deletion(const struct pending_request *pending) {
+    const struct change *change = &pending->proposal.change;
+    struct account actor = {.uuid = change->message.author};
+    char address[ADDRESS_TEXT_SIZE];
+    struct audit what = {.address = address};
+    address_format_host(&pending->from, address);
+    (void)str_copy(change->value, actor.login, sizeof actor.login);
+    if (uuid_is_nil(&change->admin))
+        what.by = &actor;
+    else
+        what.token = pending->token_label;
+    audit_change(change, &pending->proposal.answer, what);
+}
+
 static void on_answered(struct proposal *proposal, void *context) {
     struct pending_request *pending = (struct pending_request *)proposal;
     struct publisher *publisher = pending->publisher;
     const struct shard *shard = context;
     pending->answered = true;
+    if (proposal->change.kind == CHANGE_ERASE && proposal->answer.outcome == OUTCOME_DONE)
+        audit_deletion(pending);
     if (publisher == NULL) {
         free(pending);
         return;
@@ -129,6 +151,11 @@ static enum publish_progress submit(struct shard *shard, const struct sender *se
     pending->proposal.done = on_answered;
     pending->publisher = publisher;
     pending->hidden = hidden;
+    if (change->kind == CHANGE_ERASE) {
+        pending->from = *sender->from;
+        if (sender->token_label != NULL)
+            (void)str_copy(str_of(sender->token_label), pending->token_label, sizeof pending->token_label);
+    }
     pending->command = request->command;
     pending->number = publisher_count(publisher, request->command);
     DL_APPEND(publisher->pending, pending);

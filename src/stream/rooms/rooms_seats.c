@@ -229,6 +229,7 @@ static bool note_change(const struct logged *logged, void *context) {
             seats->changed = seats->all_changed = logged->clock;
         break;
     case FAMILY_GROUP:
+        if (room_is_general(&logged->group)) seats->changed = seats->all_changed = logged->clock;
         if (logged->kind != CHANGE_GROUP_ADD) note_room_changed(seats, logged);
         break;
     case FAMILY_USER_ROOM: // The member of this event is the creator of a new room.

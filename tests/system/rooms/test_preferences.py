@@ -49,7 +49,7 @@ def test_moderators_and_admins_set_the_topic_and_members_are_notified(start, sch
     school.ask("PUT", "/v1/topic?to=@general", {"topic": "Welcome"})
     assert outsider.event() == ("changed", "rooms")
     assert entry(school, "z", "to=@general")["topic"] == "Welcome"
-    assert school.server.wait_log("event=topic_changed").fields["group"] == "@general"
+    assert school.server.wait_log("event=topic_changed.* token=").fields["group"] == "@general"
 
     assert request(school, "x", "PUT", "/v1/topic?to=7b", {"topic": ""}).status == 204
     assert "topic" not in entry(school, "y", "to=7b")

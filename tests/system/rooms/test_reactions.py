@@ -295,7 +295,8 @@ def test_a_blocked_user_neither_types_nor_reacts_towards_the_blocker(start, scho
         assert answer.code == "blocked"
     done(typing(school, "x", "to=@general"), typing(school, "z", "to=@general"))
     assert (other.event()[1]["author"], blocker.event()[1]["author"]) == (school["x"].uuid, school["z"].uuid)
-    done(react(school, "x", direct, method="DELETE"), react(school, "x", message))
+    done(react(school, "x", direct, method="DELETE"), react(school, "x", post(school, "x", "to=7b")))
+    assert react(school, "x", message).code == "blocked"
 
 
 @needs_etcd

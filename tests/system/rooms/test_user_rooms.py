@@ -201,7 +201,8 @@ def test_only_moderators_manage_a_room_and_a_mute_or_a_removal_cannot_be_evaded(
     for actor in ("cy", "dee"):
         assert refusal(answer := lunch.put(actor, "cy")) == (403, "forbidden") and "removed" in answer.json["detail"]
     school.set("herald.direct", "off")
-    assert lunch.put("bob", "cy").status == 204
+    assert "no longer banned" in lunch.put("bob", "cy").json["detail"]
+    lunch.join("cy")
     assert lunch.members() == {"ann": {"moderator"}, "bob": {"moderator"}, "dee": set(), "cy": {"muted"}}
     assert lunch.put(None, "bob", muted=True).status == 204
     assert refusal(lunch.put("bob", "bob", muted=False)) == (403, "forbidden")
@@ -310,15 +311,15 @@ def test_rooms_survive_a_crash_and_a_restore(start, school, tmp_path):
 
 
 @pytest.mark.long
-def test_only_the_actions_of_admins_are_audited(school):
+def test_the_actions_of_admins_are_audited(school):
     plot = UserRoom.create(school, "ann", "plot", "bob", private=True)
     assert plot.put("ann", "bob", muted=True).status == 204 and plot.get("ann", "/members").status == 200
-    assert "room" not in "".join(line for line in school.server.log_text().splitlines() if "event=" in line)
+    assert school.server.count_log("event=room") == school.server.count_log("event=room.* by=ann") == 3
     for answer in (create(school, None, "news"), ask_as(school, None, "GET", "/v1/rooms?all=true"), plot.get(None, "/members"),
                    plot.put(None, "cy", moderator=True), plot.remove(None, "bob"), plot.change(None, archived=True),
                    ask_as(school, None, "DELETE", plot.path), ask_as(school, None, "DELETE", "/v1/room-names/plot")):
         assert answer.status < 300, answer
-    lines = [line for line in school.server.log_text().splitlines() if "event=room" in line]
+    lines = [line for line in school.server.log_text().splitlines() if "event=room" in line][3:]
     expected = [("room_made", "room=@news", "private=no"), ("rooms_viewed", "room=all"), ("rooms_viewed", "room=@plot"),
                 ("room_member_set", "login=cy", "moderator=yes"), ("room_member_removed", "login=bob", f"room_uuid={plot.uuid}"),
                 ("room_changed", "archived=yes"), ("room_deleted", "room=@plot"), ("room_name_released", "room=@plot")]

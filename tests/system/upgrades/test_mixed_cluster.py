@@ -22,6 +22,7 @@ from herald_harness.forward import Site as ProtectedSite
 from herald_harness.lifetimes import DAY, Sessions
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
+from herald_harness.moderation import GENERAL, READ_ONLY, Dispute
 from herald_harness.network import network
 from herald_harness.places import WallClock
 from herald_harness.push import PushService
@@ -36,7 +37,7 @@ from herald_harness.webhooks import UNUSED_URL, add_incoming, listed
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
-UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details"]
+UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation"]
 EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
 
 
@@ -469,9 +470,75 @@ def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start,
         restart(cluster, number)
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
-            expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details"]
+            expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details", "moderation"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def write_moderation(node):
+    """Tries each rule of moderation. Returns whether each was in force, and a room that an admin has archived."""
+    dispute = Dispute(node, private=True)
+    room, school, files = dispute.room, dispute.school, Files(node, dispute.school["owner"])
+    direct, file = dispute.post("member", f"with={school['owner'].uuid}"), files.upload(b"evidence")
+    files.attach(room.to, file)
+    own, warning, pinned, complaint = map(dispute.post, ("owner", "admin", "friend", "member"))
+    rules = {"joins": bool(room.get("member", "/joins", check=False).json.get("joins"))}
+
+    def attempt(rule, *answers):
+        """The last request breaks the rule, and the others prepare it."""
+        assert all(answer.status < 300 for answer in answers[:-1]) and answers[-1].status in (200, 204, 403, 404), answers
+        rules[rule] = answers[-1].status >= 400
+    attempt("block", dispute.react("friend", complaint), dispute.ask("member", "PUT", f"/v1/blocks/{school['admin'].uuid}"),
+            dispute.react("admin", complaint))
+    attempt("moderator's pin", dispute.ask("friend", "PUT", f"{pinned}/pin"), dispute.ask("member", "DELETE", f"{pinned}/pin"))
+    attempt("admin's pin", dispute.ask("admin", "PUT", f"{own}/pin"), dispute.ask("owner", "DELETE", f"{own}/pin"))
+    assert dispute.ask(None, "DELETE", f"/v1/messages?by={school['friend'].uuid}").status == 204
+    rules["purge"] = dispute.count_reactions() == 0
+    rules["emoji"] = dispute.react("member", own).status == dispute.clear("owner", own).status
+    rules["speakers"] = dispute.ask(None, "PATCH", GENERAL, READ_ONLY).status == 200
+    attempt("mute in General", dispute.set_in_general(None, "owner", moderator=True),
+            dispute.set_in_general(None, "friend", muted=True), dispute.set_in_general("owner", "friend", muted=False))
+    attempt("admin's message", dispute.ask("owner", "DELETE", warning))
+    attempt("muting an admin", room.put("owner", "admin", muted=True))
+    attempt("removing an admin", room.remove("owner", "admin"))
+    attempt("muted moderator", room.put(None, "friend", muted=True), dispute.ask("friend", "DELETE", complaint))
+    attempt("mute", room.put("owner", "friend", muted=False))
+    attempt("demotion", room.put(None, "friend", moderator=False), room.put("owner", "friend", moderator=True))
+    attempt("removal", room.remove(None, "friend"), room.put("owner", "friend"))
+    attempt("appointment", room.put(None, "stranger", moderator=True), room.remove("owner", "stranger"))
+    school.set("herald.direct", "off")
+    attempt("ban", room.remove("owner", "member"), room.put("owner", "member"))
+    attempt("direct reaction", dispute.react("owner", direct))
+    school.set("herald.direct", "anyone")
+    attempt("name", room.change(None, name=new_name("room")), room.change("owner", name=room.name))
+    attempt("archive", room.change(None, archived=True), room.change("owner", archived=False))
+    attempt("archived message", room.change(None, archived=True), dispute.ask("owner", "DELETE", own))
+    attempt("archived file", files.delete(file))
+    return rules, room
+
+
+def test_the_rules_of_moderation_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    restart(cluster, 0)
+    for node in cluster.members[1], cluster.members[0]:
+        rules, room = write_moderation(node)
+        assert not any(rules.values()) and "moderation" not in features_of(node), rules
+    assert "runs Herald 0.2.0" in ask_as(room.school, None, "PATCH", GENERAL, READ_ONLY).json["detail"]
+    await_equal_tables(cluster)
+
+    for number in 1, 2:
+        restart(cluster, number)
+    eventually(lambda: "moderation" in features_of(cluster.members[0]), "the feature is listed")
+    rules, _ = write_moderation(cluster.members[0])
+    assert all(rules.values()), rules
+    assert room.change("owner", archived=False).status == 200  # No node has recorded who archived this room.
+    restart(cluster, 0)
+    assert len({report["digest"] for report in reports(cluster.members[0])}) == 1
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 

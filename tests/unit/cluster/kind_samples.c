@@ -260,6 +260,11 @@ const struct kind_sample kind_samples[] = {
       .author = {{0x42}}, .origin = "o", .id = 0x46}},
      "031a0001000000000000000041000000000000004200000000000000000000000000000013000000000000000001006f4600"
      "0000000000000100000045"},
+    {16, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_EMOJI_CLEAR, .at_ms = 1, .credential = 0x13, .value = BYTES("E"), .message = {.now_us = 0x41,
+      .author = {{0x42}}, .origin = "o", .id = 0x46}},
+     "03390001000000000000000041000000000000004200000000000000000000000000000013000000000000000001006f4600"
+     "0000000000000100000045"},
     {11, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
      {.kind = CHANGE_PIN, .at_ms = 1, .credential = 0x13, .message = {.now_us = 0x41,
       .author = {{0x42}}, .origin = "o", .id = 0x46, .restricted = true}},

@@ -3,6 +3,7 @@
 
 #include "../store/user_room_changes.h"
 #include "sides.h"
+#include "store/messages/room_joins.h"
 
 enum { ANN = 1, BOB, CY = 10, DEE, LUNCH = 20, NEW, OTHER };
 enum { MEMBER = 1, MUTED = 2, MODERATOR = 4, REMOVED = 8 };
@@ -52,6 +53,7 @@ static bool merge_one(const struct logged *logged, void *context) {
     bool whole = advice == MERGE_NOTHING || advice == MERGE_PROPOSE;
     assert_true(advice >= 0);
     if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
+        change.moderation.enforced = change_has_moderation_rules(&change);
         assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
         whole &= try_apply(split->cluster, &change) == OUTCOME_DONE;
     }
@@ -210,6 +212,102 @@ static void a_merge_dismisses_a_moderator_but_neither_promotes_nor_unmutes(void 
     assert_int_equal(standing(split, LUNCH, CY), MEMBER | MUTED);
 }
 
+// --- admins and moderators -----------------------------------------------------------------------------------
+
+static struct change enforcing(struct change change, unsigned locks) {
+    change.moderation = (struct moderation_fields){.enforced = true, .locks = locks};
+    return change;
+}
+
+static unsigned locks_of(const struct split *split, unsigned account) {
+    struct room_member member;
+    struct uuid room = id_of(LUNCH), uuid = id_of(account);
+    assert_int_equal(store_room_member(split->cluster, &room, &uuid, &member, NULL), 0);
+    return member.locks;
+}
+
+static void an_admins_decisions_win_over_a_moderators_and_stay_locked(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, enforcing(flagging_member(LUNCH, BOB, USER_ROOM_SETS_MUTED, true), LOCK_MUTED));
+    apply(split->abandoned,
+          enforcing(flagging_member(LUNCH, ANN, USER_ROOM_SETS_MODERATOR, false), LOCK_DEMOTED));
+    apply(split->abandoned, enforcing(about_member(CHANGE_ROOM_MEMBER_REMOVE, 0, LUNCH, CY), LOCK_REMOVED));
+    apply(split->abandoned, enforcing(renaming_room(LUNCH, "polite"), LOCK_RENAMED));
+    apply(split->abandoned, enforcing(flagging_room(LUNCH, USER_ROOM_SETS_ARCHIVED), LOCK_ARCHIVED));
+    apply(split->abandoned, creating_room(ANN, NEW, "tea", false));
+    apply(split->abandoned, enforcing(flagging_room(NEW, USER_ROOM_SETS_ARCHIVED), LOCK_ARCHIVED));
+    apply(split->cluster, flagging_member(LUNCH, BOB, USER_ROOM_SETS_MUTED, true));
+    apply(split->cluster, renaming_room(LUNCH, "rude"));
+    merge(split, 0);
+    assert_string_equal(room_of(split, LUNCH).name, "@polite");
+    assert_int_equal(room_of(split, LUNCH).locks, LOCK_ARCHIVED | LOCK_RENAMED);
+    assert_int_equal(room_of(split, NEW).locks, LOCK_ARCHIVED);
+    assert_int_equal(locks_of(split, ANN), LOCK_DEMOTED);
+    assert_int_equal(locks_of(split, BOB), LOCK_MUTED);
+    assert_int_equal(locks_of(split, CY), LOCK_REMOVED);
+}
+
+static void a_moderators_decisions_do_not_gain_an_admins_weight(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, about_member(CHANGE_ROOM_MEMBER_REMOVE, ANN, LUNCH, BOB));
+    apply(split->abandoned, about_member(CHANGE_ROOM_MEMBER_REMOVE, ANN, LUNCH, CY));
+    apply(split->abandoned, flagging_room(LUNCH, USER_ROOM_SETS_ARCHIVED));
+    apply(split->cluster,
+          enforcing(flagging_member(LUNCH, BOB, USER_ROOM_SETS_MODERATOR, true), LOCK_PROMOTED));
+    merge(split, 1);
+    assert_int_equal(standing(split, LUNCH, BOB), MEMBER | MODERATOR);
+    assert_true(standing(split, LUNCH, CY) == REMOVED && locks_of(split, CY) == 0);
+    assert_true(room_of(split, LUNCH).archived && room_of(split, LUNCH).locks == 0);
+}
+
+static bool copy_join(const struct room_join *join, void *copy) {
+    *(struct room_join *)copy = *join;
+    return true;
+}
+
+static void a_join_is_recorded_once_although_the_user_has_left(void **state) {
+    struct split *split = *state;
+    struct room_join join = {0};
+    const struct uuid bob = id_of(BOB), cy = id_of(CY);
+    const struct room_join_query query = {.room = room_of(split, LUNCH).created, .limit = 9};
+    apply(split->abandoned, enforcing(about_member(CHANGE_ROOM_MEMBER_SET, BOB, LUNCH, CY), 0));
+    apply(split->abandoned, about_member(CHANGE_ROOM_MEMBER_LEAVE, CY, LUNCH, CY));
+    merge(split, 0);
+    assert_int_equal(standing(split, LUNCH, CY), 0);
+    assert_int_equal(store_room_joins(split->cluster, &query, copy_join, &join, NULL), 1);
+    assert_true(join.kind == JOIN_BY_MEMBER && uuid_equal(&join.account, &cy) &&
+                uuid_equal(&join.added_by, &bob));
+
+    apply(split->cluster, change_of(CHANGE_DELETE, CY));
+    apply(split->cluster, change_of(CHANGE_DELETE, BOB));
+    assert_int_equal(store_room_joins(split->cluster, &query, copy_join, &join, NULL), 1);
+    assert_true(uuid_is_nil(&join.account) && uuid_is_nil(&join.added_by));
+    apply(split->cluster, about_member(CHANGE_USER_ROOM_DELETE, 0, LUNCH, 0));
+    assert_int_equal(store_room_joins(split->cluster, &query, copy_join, &join, NULL), 0);
+}
+
+static void the_speakers_and_mutes_of_general_are_merged(void **state) {
+    struct split *split = *state;
+    struct group general;
+    struct membership flags;
+    const struct change modification = {.kind = CHANGE_GROUP_MODIFY,
+                                        .uuid = room_general,
+                                        .sets = CHANGE_SETS_SPEAKERS,
+                                        .speakers = id_of(OTHER)};
+    const struct change mute = {.kind = CHANGE_MEMBER_ADD,
+                                .machine = true,
+                                .uuid = room_general,
+                                .member = id_of(BOB),
+                                .muted = true};
+    apply(split->abandoned, enforcing(modification, 0));
+    apply(split->abandoned, enforcing(mute, LOCK_MUTED));
+    merge(split, 0);
+    assert_int_equal(store_group_or_general(split->cluster, &room_general, &general, NULL), 1);
+    assert_true(uuid_equal(&general.speakers, &modification.speakers));
+    assert_int_equal(store_member_flags(split->cluster, &room_general, &mute.member, &flags, NULL), 1);
+    assert_true(flags.muted && flags.locks == LOCK_MUTED);
+}
+
 #define SPLIT(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -224,6 +322,10 @@ int main(void) {
         SPLIT(a_removal_on_either_side_wins),
         SPLIT(a_user_who_has_left_on_either_side_stays_out_and_muted),
         SPLIT(a_merge_dismisses_a_moderator_but_neither_promotes_nor_unmutes),
+        SPLIT(an_admins_decisions_win_over_a_moderators_and_stay_locked),
+        SPLIT(a_moderators_decisions_do_not_gain_an_admins_weight),
+        SPLIT(a_join_is_recorded_once_although_the_user_has_left),
+        SPLIT(the_speakers_and_mutes_of_general_are_merged),
     };
     return cmocka_run_group_tests_name("merge of user rooms", tests, NULL, NULL);
 }

@@ -285,6 +285,37 @@ static void a_revised_deletion_announces_only_the_newest_messages(void **state) 
     assert_int_equal(history_of(store).last_id, before + DELETION_NOTICES_MAX + 2);
 }
 
+static void a_purge_removes_the_reactions_in_its_scope_and_announces_only_the_newest_messages(void **state) {
+    struct store *store = store_of(state);
+    const int64_t count = DELETION_NOTICES_MAX + 2;
+    uint64_t id = post(store, BOB, general_room(), "a");
+    react(store, ANN, id, "x");
+    for (int64_t i = 0; i < count; i++) {
+        id = post(store, BOB, ROOM, "a");
+        react(store, ANN, id, "x");
+        react(store, BOB, id, "x");
+    }
+    struct change purge = erasing_all(ERASE_AUTHOR_IN_ROOM, ANN, ROOM);
+    done(store, purge);
+    assert_rows(store, count + 1, 2 * count + 1);
+
+    // A merge repeats a purge, which then spares the later reactions.
+    purge.message.id = history_of(store).last_id;
+    purge.moderation.enforced = true;
+    react(store, ANN, id, "y");
+    done(store, purge);
+    assert_rows(store, count + 1, count + 2);
+    assert_int_equal(ask(store, "SELECT count(*) FROM annotations, purges WHERE notice > until"),
+                     DELETION_NOTICES_MAX);
+
+    struct change clearing = annotating(CHANGE_EMOJI_CLEAR, ANN, id, "x");
+    react(store, ANN, id, "x");
+    expect(store, clearing, OUTCOME_MUTED);
+    clearing.machine = true;
+    done(store, clearing);
+    assert_rows(store, count + 1, count + 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(each_change_replaces_the_notice_and_a_repeat_does_not),
@@ -301,6 +332,7 @@ int main(void) {
         CHAT_TEST(deleting_an_account_removes_its_reactions_and_keeps_its_pins),
         CHAT_TEST(the_notices_of_a_deleted_account_have_ids_of_that_time),
         CHAT_TEST(a_revised_deletion_announces_only_the_newest_messages),
+        CHAT_TEST(a_purge_removes_the_reactions_in_its_scope_and_announces_only_the_newest_messages),
     };
     return cmocka_run_group_tests_name("annotations", tests, NULL, NULL);
 }

@@ -127,8 +127,20 @@ static inline void request(struct change *change, unsigned scope, const char *ke
     snprintf(change->request.key, sizeof change->request.key, "%s", key);
 }
 
-// The caller then sets an earlier user_version, and reopens the database.
+// After these two functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_18(struct store *store) {
+    assert_int_equal(
+        store_exec(store,
+                   "DROP TABLE general; DROP TABLE room_joins;"
+                   "ALTER TABLE user_rooms DROP COLUMN locks; ALTER TABLE membership DROP COLUMN locks;"
+                   "ALTER TABLE user_room_members DROP COLUMN locks;"
+                   "ALTER TABLE annotations DROP COLUMN pinner",
+                   NULL),
+        0);
+}
+
 static inline void undo_migrations_after_14(struct store *store) {
+    undo_migrations_after_18(store);
     assert_int_equal(
         store_exec(store,
                    "DROP INDEX credentials_app;"

@@ -359,6 +359,7 @@ static void app_passwords_of_schema_15_belong_to_no_application(void **state) {
     struct stored_credential stored;
     old.value = STR("s");
     expect(store_of(state), old, DONE);
+    undo_migrations_after_18(store_of(state));
     assert_int_equal(
         store_exec(store_of(state), "DROP INDEX credentials_app; PRAGMA user_version = 15", NULL), 0);
     place_reopen(*state);

@@ -1,0 +1,51 @@
+// Checks what a moderator may do to admins and their decisions. See moderation.h.
+#include "store/messages/moderation.h"
+
+#include "store/messages/messages_private.h"
+
+bool moderation_restricts(const struct change *change) {
+    return change->moderation.enforced && !admin_allows(change);
+}
+
+unsigned moderation_new_locks(const struct change *change, unsigned decided) {
+    if (!change->moderation.enforced || !admin_allows(change)) return 0;
+    return change->machine ? change->moderation.locks : decided;
+}
+
+static const char *refusal_of(const struct account *account, const struct room_member *before,
+                              const struct room_member *after) {
+    bool restricts = (after->muted && !before->muted) || (after->removed && !before->removed) ||
+                     (before->moderator && !after->moderator);
+    if (restricts && account->admin) return "only an admin can mute, demote or remove an admin";
+    if (restricts && before->locks & LOCK_PROMOTED)
+        return "an admin has appointed this moderator, so only an admin can mute, demote or remove the user";
+    if (before->locks & LOCK_MUTED && !after->muted)
+        return "an admin has muted this user, so only an admin can unmute the user";
+    if (before->locks & LOCK_DEMOTED && after->moderator)
+        return "an admin has demoted this user, so only an admin can make the user a moderator again";
+    return NULL;
+}
+
+enum outcome moderation_permit_member(const struct change *change, const struct account *account,
+                                      const struct room_member *before, const struct room_member *after,
+                                      struct answer *answer) {
+    const char *refusal = moderation_restricts(change) ? refusal_of(account, before, after) : NULL;
+    return refusal == NULL ? OUTCOME_DONE : answer_refuse(answer, OUTCOME_FORBIDDEN, refusal);
+}
+
+enum outcome moderation_permit_deletion(struct store *store, const struct change *change, uint64_t message,
+                                        struct answer *answer, struct err *err) {
+    int64_t locks = 0;
+    if (!moderation_restricts(change)) return OUTCOME_DONE;
+    struct row row = row_begin(store, STATEMENT_MESSAGE_ROOM_LOCKS);
+    row_put_natural(&row, message);
+    if (row_take_number(&row, &locks, err) < 0) return OUTCOME_FAILED;
+    return locks & LOCK_ARCHIVED ? answer_refuse(answer, OUTCOME_FORBIDDEN, ARCHIVED_BY_ADMIN) : OUTCOME_DONE;
+}
+
+int moderation_find_author(struct store *store, const struct uuid *author, struct answer *answer,
+                           struct err *err) {
+    int found = store_find_uuid(store, author, &answer->account, NULL, err);
+    if (found == 0) answer->account = (struct account){.uuid = *author};
+    return found < 0 ? -1 : 0;
+}
