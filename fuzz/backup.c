@@ -61,7 +61,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static struct backup_seal seal;
     const struct str bytes = {(const char *)data, size};
     char trailer[BACKUP_SEAL_SIZE];
+    struct backup_list list;
     unpack(bytes);
+    check(!backup_list_decode(bytes, &list) || strchr(list.folder, '/') == NULL);
     if (size < BACKUP_RECORD_SIZE) return 0;
     memset(&seal, 0, sizeof seal);
     backup_seal_add(&seal, bytes);

@@ -19,6 +19,7 @@ services:
       HERALD_PRIVATE: "yes"
       HERALD_ADDRESS: https://${DOMAIN:?write DOMAIN=herald.example.org into the file .env}
       HERALD_BACKUP_DIR: /backups
+      HERALD_BACKUP_FILES: shared # Copy the whole volume, because a single backup does not contain the uploaded files.
       # Caddy terminates TLS, and reports each client's address.
       HERALD_TLS: "off"
       HERALD_PLAINTEXT: "yes"

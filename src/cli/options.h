@@ -70,7 +70,8 @@
     X(exec, "--exec", NULL, "COMMAND", ONE, CLI_IN(mirror), "run this shell command after files change")     \
     X(with_key, "--with-key", NULL, NULL, NONE, CLI_IN(backup),                                              \
       "include the TLS key that the server generated")                                                       \
-    X(without_files, "--without-files", NULL, NULL, NONE, CLI_IN(backup), "leave out the uploaded files")    \
+    X(without_files, "--without-files", NULL, NULL, NONE, CLI_IN(backup) | CLI_IN(restore),                  \
+      "leave out the uploaded files")                                                                        \
     X(deadline, "--timeout", NULL, "TIME", ONE, CLI_IN(backup),                                              \
       "time limit, such as 1h; the default is no limit")                                                     \
     X(patience, "--timeout", NULL, "TIME", ONE, CLI_IN_ROLL & ~(CLI_IN(backup) | CLI_IN_OFFLINE),            \

@@ -11,6 +11,7 @@
 #include "store/store.h"
 #include "stream/links/server_id.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,9 +63,11 @@ struct round {
     int64_t made_ms; // elapsed time of the last backup
     int64_t retry_ms;
     unsigned backoff_ms;
-    bool failed;        // An attempt has failed in this round.
-    bool empty;         // A backup is due, but the database has no accounts.
-    bool lacked_space;  // The last backup had to omit the files.
+    bool failed;       // An attempt has failed in this round.
+    bool empty;        // A backup is due, but the database has no accounts.
+    bool lacked_space; // This process took the last backup, and had no space for some files.
+    bool inspected;    // `health` is current.
+    struct backup_health health;
     const char *remedy; // NULL while all is well
     char text[BACKUP_REMEDY_SIZE];
     struct err err;
@@ -117,6 +120,7 @@ static int anchor(const char *data, struct round *round) {
         return -1;
     round->made_ms = elapsed_ms() - (round->last_ms < now_ms ? now_ms - round->last_ms : 0);
     round->anchored = true;
+    round->inspected = false;
     return 0;
 }
 
@@ -139,7 +143,8 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .name = round->name,
                                        .at_ms = clock_wall_ms(),
                                        .keep = round->options.keep,
-                                       .files = round->options.files == BACKUP_FILES_YES,
+                                       .files = round->options.files != BACKUP_FILES_NO,
+                                       .shared = round->options.files == BACKUP_FILES_SHARED,
                                        .stop = &schedule->stop,
                                        .watch = &schedule->watch};
     round->empty = is_empty(schedule->data);
@@ -148,8 +153,9 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
         if (!atomic_load(&schedule->stop)) return -1;
         return err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
     }
-    round->lacked_space = order.files && added.backup.omits_files;
-    backups_warn_of_missing(&added.backup.files);
+    round->lacked_space = added.backup.lacks_space;
+    round->inspected = false;
+    if (!round->lacked_space) backups_warn_of_missing(&added.backup.files);
     round->last_ms = order.at_ms / 1000 * 1000; // as in the file's name
     round->made_ms = began_ms;
     (void)snprintf(path, sizeof path, "%s/%s", round->options.directory, added.name);
@@ -173,10 +179,12 @@ static void run_round(struct backup_schedule *schedule, struct round *round) {
     }
     if (elapsed_ms() < round->retry_ms) return;
     if ((!round->anchored && anchor(schedule->data, round) != 0) ||
-        (remaining_ms(round) <= 0 && back_up(schedule, round) != 0)) {
+        (remaining_ms(round) <= 0 && back_up(schedule, round) != 0) ||
+        (!round->inspected && backup_files_health(&round->series, &round->health, &round->err) != 0)) {
         fail(round);
         return;
     }
+    round->inspected = true;
     round->remedy = NULL;
     round->backoff_ms = 0;
 }
@@ -190,7 +198,48 @@ static void take_options(struct backup_schedule *schedule, struct round *round) 
     memcpy(round->name, schedule->name, sizeof round->name);
     round->retry_ms = 0;
     round->backoff_ms = 0;
+    round->inspected = false;
     schedule->reloaded = false;
+}
+
+#define SPACE_ADVICE                                                                                         \
+    "free some disk space, lower backup_keep, use backup_files = shared, or set backup_dir to another disk"
+
+static void report_health(const struct round *round) {
+    char cause[LISTED_TEXT_SIZE];
+    const struct backup_health *health = &round->health;
+    if (health->newest != BACKUP_COMPLETE && round->options.files != BACKUP_FILES_NO) {
+        (void)snprintf(cause, sizeof cause, "the last backup omits %s uploaded files%s",
+                       health->newest == BACKUP_INCOMPLETE ? "some" : "the",
+                       round->lacked_space ? ", because disk space is short" : "");
+        problem_list_set(
+            LISTED_BACKUP, cause,
+            round->lacked_space
+                ? "before the next backup, " SPACE_ADVICE
+                : "keep your earlier backups until the next complete backup; repair any missing files that "
+                  "herald status reports; if the files did not fit, " SPACE_ADVICE);
+    } else if (health->lost_copies > 0) {
+        (void)snprintf(cause, sizeof cause,
+                       "%" PRIu64 " %s missing or damaged in the folder " BACKUP_FOLDER_PREFIX "%s-%" PRIu64
+                       " of backup_dir",
+                       health->lost_copies, health->lost_copies == 1 ? "file is" : "files are",
+                       round->series.node, round->series.epoch);
+        problem_list_set(
+            LISTED_BACKUP, cause,
+            "check the disk of backup_dir; each backup replaces the files that the server still has; get the "
+            "others from your copy of backup_dir and reload the server, or wait until rotation has deleted "
+            "the backups that need them");
+    } else if (health->unreadable[0] != '\0') {
+        (void)snprintf(cause, sizeof cause,
+                       "the backup %s is unreadable, so rotation deletes no shared files",
+                       health->unreadable);
+        problem_list_set(
+            LISTED_BACKUP, cause,
+            "check the owner of that backup and the disk of backup_dir; replace or delete a damaged backup; "
+            "then reload the server");
+    } else {
+        problem_list_clear(LISTED_BACKUP);
+    }
 }
 
 static void report(struct backup_schedule *schedule, const struct round *round) {
@@ -204,13 +253,8 @@ static void report(struct backup_schedule *schedule, const struct round *round) 
     schedule->progress_ms = clock_monotonic_ms();
     if (round->remedy)
         problem_list_set(LISTED_BACKUP, round->err.text, round->remedy);
-    else if (round->lacked_space && round->options.files == BACKUP_FILES_YES)
-        problem_list_set(
-            LISTED_BACKUP, "the last backup omits the uploaded files, because disk space is short",
-            "before the next backup, free some disk space, lower backup_keep or set backup_dir to another "
-            "disk; or set backup_files = no, and copy the folder files of the data directory yourself");
     else
-        problem_list_clear(LISTED_BACKUP);
+        report_health(round);
 }
 
 static void pause_for(struct backup_schedule *schedule, int64_t ms) {

@@ -7,6 +7,9 @@
 // returns, and in a new epoch. Backups that are dated in the future do not count, so a clock that was ahead
 // cannot stop the schedule. From then on the thread measures elapsed time, so a clock that jumps neither adds
 // nor skips a backup, and another program may move the files away. A database without accounts gets no backup.
+//
+// At the same moments, after each backup and at each reload, the thread reads from the directory whether backups lack
+// files, so a restart hides no such problem.
 #pragma once
 
 #include "auth/serving.h"

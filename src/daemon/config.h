@@ -54,7 +54,7 @@ struct config_backup {
     char directory[CONFIG_PATH_MAX + 1]; // empty if scheduled backups are off
     uint64_t every_ms;
     unsigned keep;
-    enum backup_files { BACKUP_FILES_NO, BACKUP_FILES_YES } files;
+    enum backup_files { BACKUP_FILES_NO, BACKUP_FILES_YES, BACKUP_FILES_SHARED } files;
 };
 
 // As it was told: a 0 that means "as the machine allows" is still 0 here (config_settings decides it).

@@ -138,8 +138,10 @@ static const char *const more[OPTION_COUNT] = {
         "Backups of other nodes and epochs are neither counted nor deleted. The newest backup that has all "
         "uploaded files is always kept.",
     [OPTION_backup_files] =
-        "With `no`, copy the folder `files` of the data directory yourself. With `yes`, a backup still omits "
-        "the files if disk space is short, and the server then reports the problem `backup`.",
+        "With `yes`, each scheduled backup contains all files. With `shared`, the backups share a folder in "
+        "`backup_dir`, so copy that directory as a whole. With `no`, copy the folder `files` of the data "
+        "directory "
+        "yourself.",
     [OPTION_plaintext] = "On the command line, `--plaintext` without a value means yes.",
     [OPTION_announce_interval] =
         "A server that sends no announcement for three intervals is considered gone. Use the same interval "

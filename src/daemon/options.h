@@ -104,8 +104,8 @@
       "directory for scheduled backups; empty: no backups")                                                  \
     X(backup_every, DURATION, backup.every_ms, "24h", "1s", "720h", NULL, RELOAD, SERVER,                    \
       "interval between scheduled backups, such as 1d")                                                      \
-    X(backup_files, CHOICE, backup.files, "yes", "no|yes", NULL, NULL, RELOAD, SERVER,                       \
-      "include uploaded files in scheduled backups")                                                         \
+    X(backup_files, CHOICE, backup.files, "yes", "no|yes|shared", NULL, NULL, RELOAD, SERVER,                \
+      "back up uploaded files; shared: store each once")                                                     \
     X(backup_keep, COUNT, backup.keep, "7", "1", "10000", NULL, RELOAD, SERVER,                              \
       "number of scheduled backups to keep")                                                                 \
     X(cluster, TEXT, cluster.address, "", "0", "127", NULL, RESTART, CLUSTER,                                \

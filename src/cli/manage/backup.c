@@ -197,6 +197,8 @@ struct restoring {
 static bool go_on(void *context, uint64_t copied, const char *doing) {
     struct restoring *restoring = context;
     struct progress *progress = &restoring->progress;
+    // The count starts again for the files of a shared backup, whose total is unknown.
+    if (!doing && copied < progress->done) progress->total = 0;
     if (!doing) progress->done = copied;
     progress->count = progress->done >> 20;
     progress->note = doing;
@@ -209,6 +211,15 @@ static bool go_on(void *context, uint64_t copied, const char *doing) {
 static void report_files(const char *directory, const struct store_restored *restored) {
     if (restored->files > 0)
         say("the data directory has %" PRIu64 " uploaded file%s", restored->files, plural(restored->files));
+    if (restored->has_wrong_owner)
+        say("warning: some files in the data directory have another owner, so the server may be unable to "
+            "use them; check where any links lead, and run as root: chown -R --reference=%s %s %s/files/",
+            directory, directory, directory);
+    if (restored->lost_copies > 0)
+        say("warning: %" PRIu64
+            " file%s missing or damaged in the folder beside the backup; if you have another copy "
+            "of backup_dir, restore from that copy instead",
+            restored->lost_copies, restored->lost_copies == 1 ? " is" : "s are");
     if (restored->missing_files > 0)
         say("warning: %" PRIu64
             " uploaded file%s missing; before you start the server, copy your folder files into "
@@ -229,6 +240,7 @@ static void report(const char *directory, const struct store_restored *restored)
     buf_free(&accounts);
     report_files(directory, restored);
     say("later changes and messages are lost, and messages that were deleted later are back");
+    say("all sessions have ended, so users must sign in again");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64
             " to %d, so earlier releases cannot open it; "
@@ -262,11 +274,12 @@ static void report(const char *directory, const struct store_restored *restored)
             directory);
 }
 
-static enum exits restore(int from, const char *path, const char *directory) {
+static enum exits restore(int from, const char *path, const char *directory, bool without_files) {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
     struct restoring restoring = {.signals = signals_open(signals, sizeof signals / sizeof *signals)};
     struct store_restore how = {.from = from,
                                 .path = path,
+                                .without_files = without_files,
                                 .directory = directory,
                                 .now_ms = clock_wall_ms(),
                                 .on = go_on,
@@ -300,7 +313,8 @@ static enum exits restore_run(struct args *args) {
         say("cannot open %s: %s", path, strerror(errno));
         return EXIT_USAGE;
     }
-    enum exits outcome = restore(from, from == STDIN_FILENO ? NULL : path, args->data ? args->data : usual);
+    enum exits outcome = restore(from, from == STDIN_FILENO ? NULL : path, args->data ? args->data : usual,
+                                 args->without_files);
     if (from != STDIN_FILENO) close(from);
     return outcome;
 }
@@ -313,9 +327,12 @@ const struct cli_row restore_command = {
     .does = "create a data directory from a backup",
     .section = CLI_ADMINISTRATION,
     .run = restore_run,
-    .more = "The command contacts no server and never overwrites an existing database. Changes and messages "
-            "after the backup are lost. Clients and other servers need no reconfiguration.",
-    .manual = "An existing directory keeps its owner. It also keeps its uploaded files, and the command "
-              "reports how many files are still missing. The restored server is standalone, even if the "
-              "backup came from a cluster node.",
+    .more =
+        "The command contacts no server and never overwrites an existing database. Changes and messages "
+        "after the backup are lost, and all sessions end. Clients and other servers need no "
+        "reconfiguration.\n"
+        "A backup that was taken with backup_files = shared needs its folder files-NODE-EPOCH beside FILE.",
+    .manual = "An existing directory keeps its owner. It also keeps its uploaded files, which root gives to "
+              "that owner. The command reports how many files are still missing. The restored server is "
+              "standalone, even if the backup came from a cluster node.",
 };

@@ -4,6 +4,7 @@
 #include "base/atomic_file.h"
 #include "base/clock.h"
 #include "store/backup/image.h"
+#include "store/backup/shared_copies.h"
 #include "store/damage.h"
 #include "store/files/file_check.h"
 #include "store/files/file_unlink.h"
@@ -109,7 +110,7 @@ void backup_watch_release(struct backup_watch *watch) {
     if (atomic_exchange(&watch->holds_files, false)) file_unlink_release();
 }
 
-static int note_progress(const struct backup_request *request, struct err *err) {
+int backup_note_progress(const struct backup_request *request, struct err *err) {
     atomic_fetch_add(&request->watch->progress, 1);
     if (request->stop == NULL || !atomic_load(request->stop)) return 0;
     return err_set(err, ERR_BUSY, "the backup was cancelled");
@@ -117,6 +118,37 @@ static int note_progress(const struct backup_request *request, struct err *err) 
 
 static int report_no_space(struct err *err) {
     return err_set(err, ERR_LIMIT, "disk space ran short while the backup was being written");
+}
+
+// SQLite copies indexes without comparing them with their tables, so a snapshot can inherit damage.
+static int check_integrity(const char *path, const atomic_bool *stop, struct err *err) {
+    struct store image = {.directory = (char *)path, .lock = -1};
+    int rc = sqlite3_open_v2(path, &image.db,
+                             SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
+    rc = rc == SQLITE_OK ? store_check_integrity(&image, stop, err) : store_refused(&image, rc, err);
+    if (rc != 0 && strncmp(err->text, STORE_DAMAGED, strlen(STORE_DAMAGED)) == 0)
+        (void)err_set(err, ERR_INVALID,
+                      "the new backup fails SQLite's integrity check, so the database is probably damaged");
+    (void)sqlite3_close(image.db);
+    return rc;
+}
+
+static bool fits(const struct backup_request *request, uint64_t growth) {
+    return store_image_spare(request->directory, request->path) >= (int64_t)growth;
+}
+
+// Asks the caller for space if `growth` bytes of files would fill the disk. A damaged database must cost no old backup.
+static int request_space(const struct backup_request *request, uint64_t database, uint64_t growth,
+                         struct err *err) {
+    const int64_t spare = store_image_spare(request->directory, request->path);
+    // Deleting shared backups frees so little that a margin for uploads could cost all of them.
+    const uint64_t margin = database + database / 4 + (request->shared ? 0 : growth / 4);
+    const int64_t needed = (int64_t)growth, wanted = (int64_t)(growth + margin);
+    if (growth == 0 || spare >= wanted || request->free_space == NULL) return 0;
+    if (check_integrity(request->path, request->stop, err) != 0) return -1;
+    request->free_space(request->context, spare < needed ? (uint64_t)(needed - spare) : 0,
+                        (uint64_t)(wanted - spare));
+    return 0;
 }
 
 // Writes the part of the stream that follows the database to `fd`, which is the snapshot itself.
@@ -128,12 +160,11 @@ static int append_stream(const struct backup_request *request, struct backup_str
     int rc = 0;
     for (; rc == 0 && at < contents->size; at += piece.len) {
         buf_truncate(&piece, 0);
-        if (note_progress(request, err) != 0 || backup_stream_read(stream, &piece, err) != 1) rc = -1;
+        if (backup_note_progress(request, err) != 0 || backup_stream_read(stream, &piece, err) != 1) rc = -1;
         if (rc != 0 || at < contents->database) continue;
         if (at >= check_at) {
             check_at = at + SPACE_CHECK_BYTES;
-            if (!store_image_can_grow(request->directory, request->path, contents->size - at))
-                rc = report_no_space(err);
+            if (!fits(request, contents->size - at)) rc = report_no_space(err);
         }
         if (rc == 0 && atomic_file_write_all(fd, buf_str(&piece)) != 0)
             rc = file_error_is_full(errno) ? report_no_space(err)
@@ -150,7 +181,9 @@ static int complete(const struct backup_request *request, bool with_files, int f
         backup_stream_open(request->path, with_files ? request->directory : NULL, request->stop, err);
     if (stream == NULL) return -1;
     const struct backup_contents *contents = backup_stream_contents(stream);
-    int rc = append_stream(request, stream, fd, err);
+    const uint64_t growth = contents->size - contents->database - BACKUP_SEAL_SIZE;
+    int rc = request_space(request, contents->database, growth, err);
+    if (rc == 0) rc = append_stream(request, stream, fd, err);
     if (rc != 0 && err->code == ERR_LIMIT && ftruncate(fd, (off_t)contents->database) != 0)
         (void)err_system(err, errno, "cannot write %s", request->path);
     made->bytes = contents->size;
@@ -158,6 +191,43 @@ static int complete(const struct backup_request *request, bool with_files, int f
     if (rc == 0 && with_files) made->omits_files = false;
     backup_stream_close(stream);
     return rc;
+}
+
+// Turns the snapshot into a shared backup. Unless all new files fit, it lists only the existing copies, because a disk
+// that is full of copies would have no space for later snapshots.
+static int complete_shared(const struct backup_request *request, int fd, struct store_backup *made,
+                           struct err *err) {
+    struct shared_run run = {.request = request};
+    struct buf records = {0};
+    struct backup_stream *stream = backup_stream_open(request->path, NULL, request->stop, err);
+    if (stream == NULL) return -1;
+    const struct backup_contents *contents = backup_stream_contents(stream);
+    shared_folder_locate(&run.folder, request->backup_dir, request->node, made->epoch);
+    int rc = backup_stream_records(stream, &records, err);
+    const uint64_t count = records.len / BACKUP_RECORD_SIZE,
+                   growth = shared_copies_growth(&run, buf_str(&records));
+    if (rc == 0) rc = request_space(request, contents->database, growth, err);
+    run.lacks_space = growth > 0 && !fits(request, growth);
+    if (rc == 0) rc = shared_copies_save(&run, &records, err);
+    if (rc == 0 && records.len > 0)
+        rc = backup_stream_set_list(stream, &(struct backup_list){run.folder.name, buf_str(&records)}, err);
+    if (rc == 0) rc = append_stream(request, stream, fd, err);
+    made->bytes = contents->size;
+    made->files.saved = records.len / BACKUP_RECORD_SIZE;
+    made->files.missing = count - made->files.saved;
+    made->omits_files = false;
+    made->lacks_space = run.lacks_space;
+    buf_free(&records);
+    backup_stream_close(stream);
+    return rc;
+}
+
+static int add_files(const struct backup_request *request, int fd, struct store_backup *made,
+                     struct err *err) {
+    if (request->files && request->shared) return complete_shared(request, fd, made, err);
+    int rc = complete(request, request->files, fd, made, err);
+    made->lacks_space = rc != 0 && request->files && err->code == ERR_LIMIT;
+    return made->lacks_space ? complete(request, false, fd, made, err) : rc;
 }
 
 static int read_back(const struct backup_request *request, int fd, struct err *err) {
@@ -170,7 +240,7 @@ static int read_back(const struct backup_request *request, int fd, struct err *e
     } *reading = calloc(1, sizeof *reading);
     if (reading == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     int rc;
-    while ((rc = note_progress(request, err)) == 0) {
+    while ((rc = backup_note_progress(request, err)) == 0) {
         ssize_t got = pread(fd, reading->block, BACKUP_BLOCK, (off_t)reading->check.size);
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) rc = err_system(err, errno, "the backup cannot be read");
@@ -186,24 +256,10 @@ static int read_back(const struct backup_request *request, int fd, struct err *e
 static int write_rest(const struct backup_request *request, struct store_backup *made, struct err *err) {
     int fd = open(request->path, O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) return err_system(err, errno, "cannot open %s", request->path);
-    int rc = complete(request, request->files, fd, made, err);
-    if (rc != 0 && request->files && err->code == ERR_LIMIT) rc = complete(request, false, fd, made, err);
+    int rc = add_files(request, fd, made, err);
     backup_watch_release(request->watch);
     if (rc == 0) rc = read_back(request, fd, err);
     close(fd);
-    return rc;
-}
-
-// SQLite copies indexes without comparing them with their tables, so a snapshot can inherit damage.
-static int check_integrity(const char *path, const atomic_bool *stop, struct err *err) {
-    struct store image = {.directory = (char *)path, .lock = -1};
-    int rc = sqlite3_open_v2(path, &image.db,
-                             SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
-    rc = rc == SQLITE_OK ? store_check_integrity(&image, stop, err) : store_refused(&image, rc, err);
-    if (rc != 0 && strncmp(err->text, STORE_DAMAGED, strlen(STORE_DAMAGED)) == 0)
-        (void)err_set(err, ERR_INVALID,
-                      "the new backup fails SQLite's integrity check, so the database is probably damaged");
-    (void)sqlite3_close(image.db);
     return rc;
 }
 

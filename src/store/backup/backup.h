@@ -1,4 +1,5 @@
 // Backup and restore. A backup is one file that holds a server's database and its uploaded files (backup_format.h).
+// A shared backup only lists the files, whose copies are in a folder beside it (shared_copies.h).
 //
 //   store_backup_open     database ──store_image_make──► snapshot ──► stream, which adds the files and the checksum
 //   store_restore         FILE ──► DIRECTORY/restoring ──verify, new epoch──► DIRECTORY/files, DIRECTORY/state.db
@@ -33,18 +34,30 @@ struct backup_watch {
 void backup_watch_release(struct backup_watch *watch);
 
 struct backup_request {
-    const char *directory;      // the data directory
-    const char *path;           // for the snapshot; it must not exist
-    bool files;                 // Include the uploaded files.
-    bool papers;                // Include the TLS key and certificate. ERR_ABSENT: they do not exist.
-    const atomic_bool *stop;    // may be NULL
-    struct backup_watch *watch; // only for store_backup_verified
+    const char *directory;   // the data directory
+    const char *path;        // for the snapshot; it must not exist
+    bool files;              // Include the uploaded files.
+    bool papers;             // Include the TLS key and certificate. ERR_ABSENT: they do not exist.
+    const atomic_bool *stop; // may be NULL
+    // Only store_backup_verified uses the rest.
+    struct backup_watch *watch;
+    bool shared;                   // With `files`, write a shared backup.
+    const char *backup_dir, *node; // They locate the folder of shared copies.
+    uint64_t number; // It selects the shared copies to verify, and grows by one with each backup.
+    // Called if space for the files is short and the new snapshot is intact. The files fit if it frees `needed` bytes,
+    // which can be 0. Freeing `wanted` bytes also leaves space for uploads and for the next snapshot. It may be NULL.
+    void (*free_space)(void *context, uint64_t needed, uint64_t wanted);
+    void *context;
 };
+// Advances the request's progress. Returns -1 with ERR_BUSY if the backup must stop.
+int backup_note_progress(const struct backup_request *request, struct err *err);
+
 struct store_backup {
     uint64_t epoch, clock, bytes;
     // Only store_backup_verified sets the rest.
     struct backup_summary files;
     bool omits_files; // The server has files, but they were not requested, or the disk has no space for them.
+    bool lacks_space; // Some or all files did not fit. A shared backup counts them as missing.
 };
 
 // Takes a snapshot under the conditions of store_image_make, and returns the stream of a backup, or NULL. The snapshot
@@ -64,8 +77,9 @@ int store_backup_verified(const struct backup_request *request, struct store_bac
 struct store_restore {
     int from; // descriptor from which the whole backup is read; may be a pipe
     // The path of the backup file, or NULL if it has none. If the file is a copy of state.db and a
-    // write-ahead log lies next to it, that log is restored too.
+    // write-ahead log lies next to it, that log is restored too. A shared backup needs its folder there.
     const char *path;
+    bool without_files;    // Restore only the database.
     const char *directory; // created if missing; its parent must exist
     // Unix time, from which the restored database derives a history number (epoch) that no server has used.
     int64_t now_ms;
@@ -81,7 +95,9 @@ struct store_restored {
     int64_t apps, credentials; // numbers of applications, and of second factors and app passwords
     int64_t incoming_webhooks, paused_webhooks; // The restore has paused this many outgoing webhooks.
     uint64_t files, missing_files; // uploaded files that the data directory now has, and that it lacks
-    bool papers;                   // the backup contained a TLS key and certificate
+    uint64_t lost_copies; // files that a shared backup needs, but that are missing or damaged in its folder
+    bool has_wrong_owner; // Some kept files could not be given to the owner of the data directory.
+    bool papers;          // the backup contained a TLS key and certificate
     // The data directory already had a TLS key and certificate, which were kept.
     bool stay;
 };
@@ -93,5 +109,6 @@ struct store_restored {
 //   ERR_EXISTS   the directory already has a database
 //   ERR_BUSY     a server is using the directory or the source file, or `on` cancelled the restore
 //   ERR_INVALID  the file is damaged, truncated or not a backup
+//   ERR_ABSENT   the folder of a shared backup was not found
 //   ERR_VERSION  a newer Herald created the backup
 int store_restore(const struct store_restore *how, struct store_restored *restored, struct err *err);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
+#include "store/backup/shared_copies.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -93,20 +94,22 @@ const char *backup_files_check(const char *directory, const char *data, char tex
 
 // --- names -------------------------------------------------------------------------------------------------
 
-enum completeness { WITHOUT_FILES, INCOMPLETE, COMPLETE };
-static const char *const suffixes[] = {
-    [WITHOUT_FILES] = ".nofiles.backup", [INCOMPLETE] = ".incomplete.backup", [COMPLETE] = ".backup"};
+static const char *const suffixes[] = {[BACKUP_WITHOUT_FILES] = ".nofiles.backup",
+                                       [BACKUP_INCOMPLETE] = ".incomplete.backup",
+                                       [BACKUP_COMPLETE] = ".backup"};
 
-static enum completeness completeness_of(const struct store_backup *backup) {
-    if (backup->omits_files || (backup->files.missing > 0 && backup->files.saved == 0)) return WITHOUT_FILES;
-    return backup->files.missing > 0 ? INCOMPLETE : COMPLETE;
+static enum backup_completeness completeness_of(const struct store_backup *backup) {
+    if (backup->omits_files || (backup->files.missing > 0 && backup->files.saved == 0))
+        return BACKUP_WITHOUT_FILES;
+    return backup->files.missing > 0 ? BACKUP_INCOMPLETE : BACKUP_COMPLETE;
 }
 
 struct file {
     char name[BACKUP_NAME_SIZE];
     int64_t at_ms;
-    uint64_t number;
-    enum completeness completeness;
+    uint64_t number, size;
+    bool is_deleted;
+    enum backup_completeness completeness;
 };
 
 static void format_name(const struct backup_series *series, const struct backup_order *order, uint64_t number,
@@ -129,8 +132,8 @@ static bool parse_name(const struct backup_series *series, const char *name, str
     if (len <= head || len >= sizeof file->name || strncmp(name, PREFIX, strlen(PREFIX)) != 0) return false;
     const char *stamp = name + strlen(PREFIX), *number = strrchr(name, '-') + 1;
     const char *suffix = number + strcspn(number, ".");
-    file->completeness = WITHOUT_FILES;
-    while (file->completeness < COMPLETE && strcmp(suffix, suffixes[file->completeness]) != 0)
+    file->completeness = BACKUP_WITHOUT_FILES;
+    while (file->completeness < BACKUP_COMPLETE && strcmp(suffix, suffixes[file->completeness]) != 0)
         file->completeness++;
     int owner_len = snprintf(owner, sizeof owner, "-%s-%" PRIu64 "-", series->node, series->epoch);
     if (strcmp(suffix, suffixes[file->completeness]) != 0 || number - (name + head) < owner_len ||
@@ -182,11 +185,13 @@ static int list(const struct backup_series *series, struct listing *listing, str
         if (!entry && errno != 0) rc = err_system(err, errno, "cannot read %s", series->directory);
         if (!entry) break;
         (void)snprintf(path, sizeof path, "%s/%s", series->directory, entry->d_name);
-        if (strncmp(entry->d_name, unfinished, (size_t)len) == 0)
+        if (strncmp(entry->d_name, unfinished, (size_t)len) == 0) {
             (void)unlink(path);
-        else if (parse_name(series, entry->d_name, &file) && lstat(path, &found) == 0 &&
-                 S_ISREG(found.st_mode))
+        } else if (parse_name(series, entry->d_name, &file) && lstat(path, &found) == 0 &&
+                   S_ISREG(found.st_mode)) {
+            file.size = (uint64_t)found.st_size;
             rc = append(listing, &file, err);
+        }
     }
     closedir(directory);
     if (listing->count > 1) qsort(listing->files, listing->count, sizeof *listing->files, compare_files);
@@ -206,25 +211,129 @@ int backup_files_latest(const struct backup_series *series, int64_t until_ms, in
     return rc;
 }
 
+// --- shared copies -----------------------------------------------------------------------------------------
+
+// Collects the records of all copies that the files in the directory list.
+static int read_lists(const struct backup_series *series, const struct shared_folder *folder,
+                      struct buf *records, char unreadable[BACKUP_NAME_SIZE], struct err *err) {
+    char path[PATH_SIZE + NAME_MAX];
+    int rc = 0;
+    DIR *directory = opendir(series->directory);
+    if (directory == NULL) return err_system(err, errno, "cannot read %s", series->directory);
+    while (rc >= 0) {
+        struct file file;
+        errno = 0;
+        const struct dirent *entry = readdir(directory);
+        if (entry == NULL && errno != 0) rc = err_system(err, errno, "cannot read %s", series->directory);
+        if (entry == NULL) break;
+        if (strstr(entry->d_name, ".backup") == NULL) continue;
+        (void)snprintf(path, sizeof path, "%s/%s", series->directory, entry->d_name);
+        rc = shared_lists_read(folder, path, records, err);
+        if (rc == 0 && parse_name(series, entry->d_name, &file))
+            (void)str_copy(str_of(file.name), unreadable, BACKUP_NAME_SIZE);
+    }
+    closedir(directory);
+    return rc < 0 ? -1 : 0;
+}
+
+int backup_files_health(const struct backup_series *series, struct backup_health *health, struct err *err) {
+    struct listing listing;
+    struct shared_folder folder;
+    struct buf records = {0};
+    int rc = list(series, &listing, err);
+    *health = (struct backup_health){
+        .newest = listing.count > 0 ? listing.files[listing.count - 1].completeness : BACKUP_COMPLETE};
+    free(listing.files);
+    shared_folder_locate(&folder, series->directory, series->node, series->epoch);
+    if (rc == 0) rc = read_lists(series, &folder, &records, health->unreadable, err);
+    if (rc == 0) health->lost_copies = shared_lists_count_lost(&folder, buf_str(&records));
+    if (access(folder.path, F_OK) != 0) health->unreadable[0] = '\0';
+    buf_free(&records);
+    return rc;
+}
+
+// Deletes the unused copies, and verifies those that the new backup `name` does not list. This continues after
+// `backup_files` has changed, until the last shared backup is gone.
+static int rotate_copies(const struct backup_series *series, const struct backup_request *request,
+                         const char *name, struct err *err) {
+    char path[PATH_SIZE], unreadable[BACKUP_NAME_SIZE] = "";
+    struct shared_run run = {.request = request};
+    struct buf records = {0}, verified = {0};
+    shared_folder_locate(&run.folder, series->directory, series->node, series->epoch);
+    if (access(run.folder.path, F_OK) != 0) return 0;
+    (void)snprintf(path, sizeof path, "%s/%s", series->directory, name);
+    // A power failure must not bring back a deleted backup without its copies.
+    if (atomic_file_sync_name(path) != 0) return err_system(err, errno, "cannot sync %s", series->directory);
+    int rc = read_lists(series, &run.folder, &records, unreadable, err);
+    if (rc == 0 && unreadable[0] == '\0') rc = shared_lists_prune(&run.folder, buf_str(&records), err);
+    if (rc == 0 && shared_lists_read(&run.folder, path, &verified, err) < 0) rc = -1;
+    shared_lists_subtract(&records, buf_str(&verified));
+    if (rc == 0) rc = shared_copies_maintain(&run, buf_str(&records), err);
+    buf_free(&records);
+    buf_free(&verified);
+    return rc;
+}
+
 // --- adding and rotating -----------------------------------------------------------------------------------
 
-// `older` does not contain the backup that was just added, whose completeness is `best`.
-static unsigned rotate(const char *directory, const struct listing *older, unsigned keep,
-                       enum completeness best) {
-    unsigned deleted = 0;
-    for (size_t i = older->count; i-- > 0;) {
-        char path[PATH_SIZE];
-        bool is_best = older->files[i].completeness > best;
-        if (is_best) best = older->files[i].completeness;
-        if (is_best || i + keep > older->count) continue;
-        (void)snprintf(path, sizeof path, "%s/%s", directory, older->files[i].name);
-        if (unlink(path) == 0)
-            deleted++;
-        else if (errno != ENOENT)
-            log_warn(L_MSG("cannot delete an old backup"), L_STR("why", strerror(errno)), L_STR("file", path),
-                     L_STR("cure", "delete the file, or give it to the user that runs heraldd"));
+struct adding {
+    const struct backup_series *series;
+    struct listing older; // without the new backup
+    struct backup_added *added;
+};
+
+static bool delete_backup(struct adding *adding, struct file *file) {
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof path, "%s/%s", adding->series->directory, file->name);
+    file->is_deleted = unlink(path) == 0;
+    if (!file->is_deleted && errno != ENOENT)
+        log_warn(L_MSG("cannot delete an old backup"), L_STR("why", strerror(errno)), L_STR("file", path),
+                 L_STR("cure", "delete the file, or give it to the user that runs heraldd"));
+    adding->added->deleted += file->is_deleted;
+    return file->is_deleted;
+}
+
+// Returns true if the backup has files, and a newer backup is at least as complete.
+static bool is_superseded(const struct listing *older, size_t index) {
+    if (older->files[index].completeness == BACKUP_WITHOUT_FILES) return false;
+    for (size_t i = index + 1; i < older->count; i++)
+        if (older->files[i].completeness >= older->files[index].completeness) return true;
+    return false;
+}
+
+// Deletes nothing if the files would still not fit.
+static void free_space(void *context, uint64_t needed, uint64_t wanted) {
+    struct adding *adding = context;
+    struct listing *older = &adding->older;
+    uint64_t available = 0, freed = 0;
+    for (size_t i = 0; i < older->count; i++)
+        if (is_superseded(older, i)) available += older->files[i].size;
+    if (available < needed || adding->added->backup.epoch != adding->series->epoch) return;
+    for (size_t i = 0; i < older->count && freed < wanted; i++) {
+        if (!is_superseded(older, i) || !delete_backup(adding, &older->files[i])) continue;
+        freed += older->files[i].size;
+        log_warn(L_MSG("deleted an old backup early, because disk space is short"),
+                 L_STR("file", older->files[i].name),
+                 L_STR("cure", "free some disk space, lower backup_keep, or use backup_files = shared"));
     }
-    return deleted;
+}
+
+static void rotate(struct adding *adding, unsigned keep) {
+    enum backup_completeness best = completeness_of(&adding->added->backup);
+    unsigned count = 1;
+    for (size_t i = adding->older.count; i-- > 0;) {
+        struct file *file = &adding->older.files[i];
+        if (file->is_deleted) continue;
+        count++;
+        if (file->completeness > best)
+            best = file->completeness;
+        else if (count > keep)
+            (void)delete_backup(adding, file);
+    }
+}
+
+static uint64_t next_number(const struct listing *older) {
+    return older->count > 0 ? older->files[older->count - 1].number + 1 : 1;
 }
 
 static int publish(const char *unfinished, const char *directory, const char *name, struct err *err) {
@@ -240,27 +349,37 @@ static int publish(const char *unfinished, const char *directory, const char *na
 int backup_files_add(struct backup_series *series, const struct backup_order *order,
                      struct backup_added *added, struct err *err) {
     char unfinished[PATH_SIZE];
-    const struct store_backup *made = &added->backup;
+    struct adding adding = {.series = series, .added = added};
+    *added = (struct backup_added){0};
+    (void)snprintf(unfinished, sizeof unfinished, "%s/" UNFINISHED "%016" PRIx64, series->directory,
+                   series->node, secret_random_u64());
+    int rc = list(series, &adding.older, err);
     const struct backup_request request = {.directory = order->data,
                                            .path = unfinished,
                                            .files = order->files,
                                            .stop = order->stop,
-                                           .watch = order->watch};
-    struct listing older;
-    (void)snprintf(unfinished, sizeof unfinished, "%s/" UNFINISHED "%016" PRIx64, series->directory,
-                   series->node, secret_random_u64());
-    int rc = list(series, &older, err);
+                                           .watch = order->watch,
+                                           .shared = order->shared,
+                                           .backup_dir = series->directory,
+                                           .node = series->node,
+                                           .number = next_number(&adding.older),
+                                           .free_space = free_space,
+                                           .context = &adding};
     if (rc == 0) rc = store_backup_verified(&request, &added->backup, err);
     if (rc == 0) {
-        if (made->epoch != series->epoch) older.count = 0;
-        series->epoch = made->epoch;
-        format_name(series, order, older.count > 0 ? older.files[older.count - 1].number + 1 : 1, added);
+        if (added->backup.epoch != series->epoch) adding.older.count = 0;
+        series->epoch = added->backup.epoch;
+        format_name(series, order, next_number(&adding.older), added);
         rc = publish(unfinished, series->directory, added->name, err);
     }
     if (rc == 0)
-        added->deleted = rotate(series->directory, &older, order->keep, completeness_of(made));
+        rotate(&adding, order->keep);
     else
         (void)unlink(unfinished);
-    free(older.files);
+    free(adding.older.files);
+    // The backup exists, so this is no failure. Retries would quickly rotate all older backups away.
+    if (rc == 0 && rotate_copies(series, &request, added->name, err) != 0 && err->code != ERR_BUSY)
+        log_warn(L_MSG("cannot verify or delete the files of older shared backups"), L_STR("why", err->text),
+                 L_STR("cure", "check the disk and the permissions of backup_dir"));
     return rc;
 }

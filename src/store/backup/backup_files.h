@@ -3,12 +3,14 @@
 //   herald-20270131T031500Z-mail.example.org-3fa9c2d1-1798506123456-17.backup
 //          time (UTC)       server name      node     epoch         number
 //
-// A server owns only the regular files that have its node and its epoch, and never touches another file. The
-// server name is for humans and decides nothing, because a container may get a new host name at each start.
-// The number orders a server's backups, because the times are wrong if the clock was.
+// A server owns only the backups and the folder of shared copies that have its node and its epoch, and changes
+// nothing else. The server name is for humans and decides nothing, because a container may get a new host name
+// at each start. The number orders a server's backups, because the times are wrong if the clock was.
 //
 // The name ends with ".incomplete.backup" if some uploaded files were missing, and with ".nofiles.backup" if all were
-// left out. Rotation spares a backup until a newer one is at least as complete.
+// left out. Rotation spares a backup until a newer one is at least as complete. It deletes a shared copy only if
+// no file with ".backup" in its name lists the copy, so a renamed backup stays whole. It deletes no copy while a backup
+// of the series is unreadable.
 #pragma once
 
 #include "store/backup/backup.h"
@@ -42,12 +44,23 @@ const char *backup_files_check(const char *directory, const char *data, char tex
 int backup_files_latest(const struct backup_series *series, int64_t until_ms, int64_t *at_ms,
                         struct err *err);
 
+enum backup_completeness { BACKUP_WITHOUT_FILES, BACKUP_INCOMPLETE, BACKUP_COMPLETE };
+struct backup_health {
+    enum backup_completeness newest; // BACKUP_COMPLETE if the series has no backup
+    uint64_t lost_copies; // shared copies that backups list, but that are absent or known to be damaged
+    // The name of a backup that prevents the deletion of shared copies, or empty.
+    char unreadable[BACKUP_NAME_SIZE];
+};
+// Derives the state of a series from its directory alone, without reading databases or copies. No backup may be in
+// progress. Returns 0 or -1.
+int backup_files_health(const struct backup_series *series, struct backup_health *health, struct err *err);
+
 struct backup_order {
     const char *data; // the data directory
     const char *name; // the server's name
     int64_t at_ms;
-    unsigned keep; // at least 1
-    bool files;    // These three fields are as in struct backup_request.
+    unsigned keep;      // at least 1
+    bool files, shared; // These four fields are as in struct backup_request.
     const atomic_bool *stop;
     struct backup_watch *watch;
 };
@@ -58,6 +71,9 @@ struct backup_added {
 };
 // Writes a backup under a temporary name, verifies it, and gives it its name durably. Only then does it delete
 // all but the newest `keep` backups of the series. If the database has meanwhile begun a new epoch, it updates
-// series->epoch. A failure deletes no backup, and has the error codes of store_backup_verified.
+// series->epoch. The error codes are those of store_backup_verified.
+//
+// If the files fit only without some older backups, it deletes those first, but never one that rotation would spare.
+// Otherwise a failure deletes no backup.
 int backup_files_add(struct backup_series *series, const struct backup_order *order,
                      struct backup_added *added, struct err *err);

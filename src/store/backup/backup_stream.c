@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 struct backup_stream {
-    enum { PART_DATABASE, PART_MARK, PART_RECORD, PART_CONTENTS, PART_SEAL, PART_END } part;
+    enum { PART_DATABASE, PART_LIST, PART_MARK, PART_RECORD, PART_CONTENTS, PART_SEAL, PART_END } part;
     struct backup_contents contents;
     char path[FILE_PATH_SIZE], directory[FILE_PATH_SIZE];
     struct store snapshot; // Only `db` and `directory` are in use.
@@ -23,6 +23,8 @@ struct backup_stream {
     // The IDs of the files that were absent when the size was computed, and the offset of the next of them.
     struct buf absent;
     size_t absent_at;
+    struct buf list; // the encoded list of a shared backup
+    size_t list_at;
     // The database or the file that is being read. `fd` is -1 once a file has proved unreadable.
     struct backup_record record;
     int fd;
@@ -69,16 +71,21 @@ static int list_files(struct backup_stream *stream, struct err *err) {
     return rc == SQLITE_OK ? 0 : store_refused(snapshot, rc, err);
 }
 
-static int plan_files(struct backup_stream *stream, const atomic_bool *stop, struct err *err) {
+static int open_snapshot(struct backup_stream *stream, struct err *err) {
     struct store *snapshot = &stream->snapshot;
-    struct backup_record record;
-    int64_t count;
     int rc = sqlite3_open_v2(stream->path, &snapshot->db,
                              SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
     if (rc != SQLITE_OK) return store_refused(snapshot, rc, err);
     // In one transaction, SQLite does not look at the file's name or size again.
-    if (store_exec(snapshot, "PRAGMA cache_size = 16; BEGIN", err) != 0 ||
-        store_ask(snapshot, "SELECT count(*) FROM files", &count, err) != 0)
+    return store_exec(snapshot, "PRAGMA cache_size = 16; BEGIN", err);
+}
+
+static int plan_files(struct backup_stream *stream, const atomic_bool *stop, struct err *err) {
+    struct backup_record record;
+    int64_t count;
+    int rc;
+    if (open_snapshot(stream, err) != 0 ||
+        store_ask(&stream->snapshot, "SELECT count(*) FROM files", &count, err) != 0)
         return -1;
     if (count == 0) return 0;
     stream->has_files = true;
@@ -116,6 +123,27 @@ struct backup_stream *backup_stream_open(const char *path, const char *directory
     return NULL;
 }
 
+int backup_stream_records(struct backup_stream *stream, struct buf *records, struct err *err) {
+    char encoded[BACKUP_RECORD_SIZE];
+    struct backup_record record;
+    int found;
+    if (open_snapshot(stream, err) != 0 || list_files(stream, err) != 0) return -1;
+    while ((found = next_record(stream, &record, err)) == 1) {
+        backup_record_encode(&record, encoded);
+        if (buf_append(records, encoded, sizeof encoded) != 0)
+            return err_set(err, ERR_MEMORY, "out of memory");
+    }
+    return found;
+}
+
+int backup_stream_set_list(struct backup_stream *stream, const struct backup_list *list, struct err *err) {
+    if (backup_list_encode(list, &stream->list) != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    if (stream->list.len > BACKUP_LIST_MAX)
+        return err_set(err, ERR_SYSTEM, "the server has too many files for backup_files = shared");
+    stream->contents.size += stream->list.len;
+    return 0;
+}
+
 static void close_source(struct backup_stream *stream) {
     if (stream->fd >= 0) close(stream->fd);
     stream->fd = -1;
@@ -127,6 +155,7 @@ void backup_stream_close(struct backup_stream *stream) {
     (void)sqlite3_finalize(stream->files.statement);
     (void)sqlite3_close(stream->snapshot.db);
     buf_free(&stream->absent);
+    buf_free(&stream->list);
     free(stream);
 }
 
@@ -156,9 +185,17 @@ static ssize_t read_database(struct backup_stream *stream, char *bytes, struct e
     stream->at += (uint64_t)got;
     if (stream->at == stream->record.size) {
         close_source(stream);
-        stream->part = stream->has_files ? PART_MARK : PART_SEAL;
+        stream->part = stream->has_files ? PART_MARK : stream->list.len > 0 ? PART_LIST : PART_SEAL;
     }
     return got;
+}
+
+static ssize_t read_list(struct backup_stream *stream, char *bytes) {
+    size_t left = stream->list.len - stream->list_at, len = left < BACKUP_BLOCK ? left : BACKUP_BLOCK;
+    memcpy(bytes, stream->list.data + stream->list_at, len);
+    stream->list_at += len;
+    if (len == left) stream->part = PART_SEAL;
+    return (ssize_t)len;
 }
 
 static bool pass_absent(struct backup_stream *stream, const struct uuid *id) {
@@ -212,6 +249,7 @@ static ssize_t read_piece(struct backup_stream *stream, char *bytes, struct err 
     const struct str mark = STR(BACKUP_FILES_MARK);
     switch (stream->part) {
     case PART_DATABASE: return read_database(stream, bytes, err);
+    case PART_LIST: return read_list(stream, bytes);
     case PART_MARK:
         memcpy(bytes, mark.ptr, mark.len);
         stream->part = PART_RECORD;

@@ -16,6 +16,11 @@ struct backup_stream *backup_stream_open(const char *path, const char *directory
                                          struct err *err);
 void backup_stream_close(struct backup_stream *stream); // accepts NULL
 
+// These two turn an unread stream that was opened without a directory into a shared backup. Both return 0 or -1.
+// The first appends the encoded record of each file that has any bytes, in byte order.
+int backup_stream_records(struct backup_stream *stream, struct buf *records, struct err *err);
+int backup_stream_set_list(struct backup_stream *stream, const struct backup_list *list, struct err *err);
+
 struct backup_contents {
     uint64_t size, database; // bytes of the whole backup, and of the database at its start
     // `files.missing` grows while the stream is read, because damage shows only then. Each missing file is also

@@ -175,13 +175,13 @@ static int plan_space(struct making *making, uint64_t bytes, struct err *err) {
                    shared ? " for the database on the same disk" : "", target.free / MIB);
 }
 
-bool store_image_can_grow(const char *directory, const char *path, uint64_t growth) {
+int64_t store_image_spare(const char *directory, const char *path) {
     struct store_room data, target;
-    if (!store_room(path, &target)) return true;
-    if (target.free < growth + reserve_of(&target)) return false;
-    if (!store_room(directory, &data) || !share_space(directory, &data, path, &target)) return true;
+    if (!store_room(path, &target) || target.free > INT64_MAX) return INT64_MAX;
+    const int64_t spare = (int64_t)target.free - (int64_t)reserve_of(&target);
+    if (!store_room(directory, &data) || !share_space(directory, &data, path, &target)) return spare;
     const struct file_space space = file_space_measure(directory);
-    return file_space_spare(&space) >= (int64_t)growth;
+    return file_space_spare(&space) < spare ? file_space_spare(&space) : spare;
 }
 
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,

@@ -24,9 +24,9 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,
                              atomic_uint *progress, struct err *err);
 
-// Returns false if the lasting snapshot at `path` cannot grow by `growth` bytes. On the disk of `directory`,
-// it must leave the space that uploads need. Returns true if the free space is unknown.
-bool store_image_can_grow(const char *directory, const char *path, uint64_t growth);
+// Returns the number of bytes that a backup may still write to the disk of `path`, which can be negative. On the disk
+// of `directory`, it must leave the space that uploads need. Returns INT64_MAX if the free space is unknown.
+int64_t store_image_spare(const char *directory, const char *path);
 
 // Returns false if the disk would have no space for a snapshot after the database has grown by `growth` bytes.
 // Free pages of the database do not count, so deleting rows helps. Returns true if the sizes are unknown.

@@ -26,6 +26,7 @@ struct restoring {
     struct store_restored *restored;
     int directory, lock;
     struct restore_files files;
+    struct buf list; // the encoded list of a shared backup, or empty
     // When restoring a copy of state.db: `log` is its write-ahead log, and `quiet` is its lock file, held so
     // that no server writes to the copy.
     int log, quiet;
@@ -134,8 +135,23 @@ static int take_log(const struct restoring *restoring, struct restore_input *inp
     return rc;
 }
 
-// Copies the database and the trailer to `fd`, and unpacks the uploaded files between them. Returns 1 if there are such
-// files, 0 if not, or -1.
+// Reads the rest of a shared backup, and copies its trailer to `fd`.
+static int take_list(struct buf *list, struct restore_input *input, int fd, struct err *err) {
+    struct str bytes;
+    do {
+        if (restore_read(input, RESTORE_PIECE, &bytes, err) != 0) return -1;
+        if (buf_append_str(list, bytes) != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    } while (bytes.len > 0 && list->len <= BACKUP_LIST_MAX + BACKUP_SEAL_SIZE);
+    if (bytes.len > 0 || list->len <= BACKUP_SEAL_SIZE) return err_set(err, ERR_INVALID, BACKUP_INVALID);
+    if (atomic_file_write_all(fd,
+                              (struct str){list->data + list->len - BACKUP_SEAL_SIZE, BACKUP_SEAL_SIZE}) != 0)
+        return restore_write_failed(input->how, errno, err);
+    buf_truncate(list, list->len - BACKUP_SEAL_SIZE);
+    return 0;
+}
+
+// Copies the database and the trailer to `fd`, and takes the uploaded files or their list from between them. Returns 1
+// if there are files or a list, 0 if not, or -1.
 static int split_input(struct restoring *restoring, struct restore_input *input, int fd, struct err *err) {
     char head[BACKUP_HEAD_SIZE] = {0};
     struct str bytes;
@@ -145,6 +161,8 @@ static int split_input(struct restoring *restoring, struct restore_input *input,
     if (copy_until(input, backup_database_size(head), fd, err) != 0 ||
         restore_read(input, BACKUP_MARK_SIZE, &bytes, err) != 0)
         return -1;
+    if (str_equal_text(bytes, BACKUP_LIST_MARK))
+        return take_list(&restoring->list, input, fd, err) == 0 ? 1 : -1;
     bool has_files = str_equal_text(bytes, BACKUP_FILES_MARK);
     if (has_files && restore_files_unpack(&restoring->files, input, err) != 0) return -1;
     if (!has_files && atomic_file_write_all(fd, bytes) != 0)
@@ -193,6 +211,14 @@ static int check_image(const struct restoring *restoring, struct err *err) {
                        "the backup was created by a newer Herald: restore it with that version");
     if (why.code == ERR_MEMORY) return err_set(err, ERR_MEMORY, "out of memory");
     return err_set(err, ERR_INVALID, BACKUP_INVALID);
+}
+
+static int take_shared_files(struct restoring *restoring, struct err *err) {
+    struct backup_list list;
+    if (restoring->list.len == 0 || restoring->how->without_files) return 0;
+    if (!backup_list_decode(buf_str(&restoring->list), &list))
+        return err_set(err, ERR_INVALID, BACKUP_INVALID);
+    return restore_files_fetch(&restoring->files, &list, restoring->restored, err);
 }
 
 // --- the TLS key and certificate ---------------------------------------------------------------------------
@@ -335,6 +361,7 @@ static int settle(const struct restoring *restoring, struct err *err) {
             restored->stay = true;
     for (size_t i = 0; i < STORE_PAPERS && restored->papers && !restored->stay; i++)
         if (move(restoring, store_papers[i], err) != 0) return -1;
+    restored->has_wrong_owner = !restore_owner_set(restoring->directory);
     if (give(restoring, "lock", err) != 0 || move(restoring, STORE_FILE, err) != 0) return -1;
     if (fsync(restoring->directory) == 0) return 0;
     return err_system(err, errno, "cannot sync the data directory %s", restoring->how->directory);
@@ -350,10 +377,12 @@ int store_restore(const struct store_restore *how, struct store_restored *restor
     if (rc == 0) rc = take_file(&restoring, err);
     if (rc == 0) rc = restore_report(how, 0, "checking the database's integrity", err);
     if (rc == 0) rc = check_image(&restoring, err);
+    if (rc == 0) rc = take_shared_files(&restoring, err);
     if (rc == 0) rc = restore_report(how, 0, "starting a new epoch", err);
     if (rc == 0) rc = make_roll(&restoring, err);
     if (rc == 0) rc = settle(&restoring, err);
     if (entered) clear(&restoring);
+    buf_free(&restoring.list);
     if (restoring.directory >= 0) close(restoring.directory);
     if (restoring.lock >= 0) close(restoring.lock);
     if (restoring.log >= 0) close(restoring.log);

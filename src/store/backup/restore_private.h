@@ -37,7 +37,17 @@ void restore_files_clear(struct restore_files *files);
 // Reads the records that follow BACKUP_FILES_MARK, up to and including the summary. It skips damaged files, and files
 // that the data directory already has.
 int restore_files_unpack(struct restore_files *files, struct restore_input *input, struct err *err);
+// Does the same for the copies that a shared backup lists, and counts the missing and damaged ones in `restored`.
+// Fails with ERR_ABSENT if their folder is not beside the backup.
+int restore_files_fetch(struct restore_files *files, const struct backup_list *list,
+                        struct store_restored *restored, struct err *err);
 // Moves the files that the restored database names into DATA/files durably, and counts the files in `restored`. Only a
 // file with the database's size and CRC is moved. It replaces only a damaged or shorter file.
 int restore_files_place(struct restore_files *files, struct store *store, struct store_restored *restored,
                         struct err *err);
+
+// --- restore_owner.c -----------------------------------------------------------------------------------------
+
+// Gives the uploaded files and the server's other files to the owner of the data directory, which only root can do.
+// Returns false if any of them still has another owner.
+bool restore_owner_set(int directory);

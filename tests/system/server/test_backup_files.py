@@ -5,23 +5,20 @@ import os
 import shutil
 import signal
 import subprocess
+import uuid
 
 import pytest
-from herald_harness import Http, admin, control, eventually
+from herald_harness import Http, admin, eventually
 from herald_harness.avatars import avatar_path, png
+from herald_harness.backups import backup_problem, restore, uploader
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.earlier import LEVEL_6, earlier
-from herald_harness.files import Files, bytes_on_disk, contents, path_on_disk
+from herald_harness.files import bytes_on_disk, contents, path_on_disk
 from herald_harness.places import Tmpfs, Volume, need_root
-from herald_harness.rooms import School
 
 PICTURE = contents(200_000)
 MIB = 1 << 20
-
-
-def uploader(server):
-    return Files(server, School(server, {"team": ["ann"]})["ann"])
 
 
 def share(ann, data=PICTURE):
@@ -39,20 +36,10 @@ def back_up(home, server, path, *options):
     return done
 
 
-def restore(home, path, directory):
-    done = herald_run(home, "restore", path, "--data", directory)
-    assert done.returncode == DONE, done
-    return done.stderr
-
-
 def begin_download(http, server):
     """Requests a backup, and reads only the head of the response."""
     http.send(f"GET /v1/backup HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer {admin(server)}\r\n\r\n")
     assert http.head().status == 200
-
-
-def backup_problem(server):
-    return next((one for one in control(server, command="status")["status"]["problems"] if one["name"] == "backup"), None)
 
 
 def test_a_restored_server_serves_its_files_and_avatars_and_resumes_uploads(start, home, tmp_path):
@@ -63,6 +50,7 @@ def test_a_restored_server_serves_its_files_and_avatars_and_resumes_uploads(star
     assert back_up(home, ann.server, tmp_path / "all.backup").stderr == ""
     printed = restore(home, tmp_path / "all.backup", tmp_path / "restored")
     assert "the data directory has 3 uploaded files" in printed and "missing" not in printed
+    assert "3 uploaded files are missing" in restore(home, tmp_path / "all.backup", tmp_path / "bare", "--without-files")
     ann = ann.at(start(data=tmp_path / "restored"))
     assert ann.write(unfinished, 4, b"more") == 8
     assert (ann.download(picture).body, ann.download(unfinished).body) == (PICTURE, b"halfmore")
@@ -184,6 +172,28 @@ def test_root_gives_the_files_to_the_owner_of_the_data_directory(start, home, tm
     restore(home, tmp_path / "all.backup", directory)
     found = [path.stat() for path in (directory / "files", directory / "files" / picture)]
     assert [(one.st_uid, one.st_mode & 0o777) for one in found] == [(1234, 0o700), (1234, 0o600)]
+
+    def restore_in_place():
+        (directory / "state.db").unlink()
+        return restore(home, tmp_path / "all.backup", directory)
+    kept = [directory / name for name in ("files", f"files/{picture}", f"files/{uuid.uuid4()}", "tls_key.pem", "reel")]
+    for path in kept:
+        path.touch()
+        os.chown(path, 0, 0)
+    assert "warning" not in restore_in_place() and {path.stat().st_uid for path in kept} == {1234}
+
+    # The directory's owner must not gain other files through links.
+    outside = tmp_path / "outside"
+    outside.mkdir()
+    shutil.copy(directory / "files" / picture, outside)
+    for link in (os.symlink, os.link):
+        link(outside / picture, directory / "node.id")
+        assert "have another owner" in restore_in_place()
+        (directory / "node.id").unlink()
+    shutil.rmtree(directory / "files")
+    (directory / "files").symlink_to(outside)
+    assert "have another owner" in restore_in_place()
+    assert outside.stat().st_uid == (outside / picture).stat().st_uid == 0
 
 
 def test_scheduled_backups_include_files_unless_they_are_turned_off(start, home, tmp_path):

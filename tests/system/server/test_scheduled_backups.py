@@ -12,6 +12,7 @@ from datetime import datetime
 
 import pytest
 from herald_harness import Http, admin, control, eventually
+from herald_harness.backups import age
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run
 from herald_harness.files import Files, bytes_on_disk
@@ -145,12 +146,6 @@ def settled(server):
 
 def seconds_of(time):
     return datetime.fromisoformat(time).timestamp()
-
-
-def age(folder):
-    """Moves the dates of all backups into the past, so that the next start finds a backup due."""
-    for path in list(folder.glob("herald-*.backup")):
-        path.rename(folder / re.sub(r"^herald-\d{4}", "herald-2020", path.name))
 
 
 def reload(server, file, text):

@@ -2,6 +2,7 @@
 #include "backup_file.h"
 #include "file_changes.h"
 #include "store/backup/backup_files.h"
+#include "store/backup/shared_copies.h"
 #include "store/files/file_bytes.h"
 #include "store/files/file_unlink.h"
 #include "store/files/missing_files.h"
@@ -14,7 +15,7 @@ enum { SMALL = 50, LARGE = 51, PARTIAL = 52, EMPTY = 53 };
 #define LARGE_SIZE (3 * FILE_CHUNK_MAX + 5)
 
 static struct scratch target;
-static char path[128], large[LARGE_SIZE + 1];
+static char path[400], large[LARGE_SIZE + 1];
 
 static int setup(void **state) {
     if (chat_setup(state) != 0 || scratch_make(&target) != 0) return -1;
@@ -87,7 +88,8 @@ static struct backup_summary back_up(const struct place *place, bool files) {
 
 static int try_restore(bool (*on)(void *, uint64_t, const char *), struct store_restored *restored,
                        struct err *err) {
-    const struct store_restore how = {.from = open(path, O_RDONLY), .directory = target.directory, .on = on};
+    const struct store_restore how = {
+        .from = open(path, O_RDONLY), .path = path, .directory = target.directory, .on = on};
     int rc = store_restore(&how, restored, err);
     close(how.from);
     return rc;
@@ -269,34 +271,173 @@ static void a_killed_restore_leaves_no_database_and_can_be_repeated(void **state
 
 // --- scheduled backups ---------------------------------------------------------------------------------------
 
-// Adds a backup to a series that keeps one, and checks the end of its name and the number of backups that remain.
-static void add(const struct place *place, bool files, const char *suffix, unsigned count) {
-    char folder[140];
+enum kind { NO_FILES, OWN_FILES, SHARED_FILES };
+static char backup_dir[140];
+static struct shared_folder shared;
+static struct backup_health health;
+
+// Adds a backup to the series, and sets `path`, `shared` and `health`.
+static void add_keeping(const struct place *place, enum kind kind, unsigned keep) {
     static struct backup_watch watch;
     struct backup_added added;
     struct store_meta meta;
     struct err err = {0};
-    (void)snprintf(folder, sizeof folder, "%s/scheduled", target.root);
-    assert_int_equal(atomic_file_directory(folder, NULL) | store_meta(place->store, &meta, NULL), 0);
-    struct backup_series series = {.directory = folder, .node = "0123abcd", .epoch = meta.epoch};
-    const struct backup_order order = {
-        .data = place->scratch.directory, .name = "a", .keep = 1, .files = files, .watch = &watch};
-    if (backup_files_add(&series, &order, &added, &err) != 0) fail_msg("%s", err.text);
-    assert_string_equal(strrchr(added.name, '-'), suffix);
-    assert_int_equal(count_entries(folder, "."), count);
+    (void)snprintf(backup_dir, sizeof backup_dir, "%s/scheduled", target.root);
+    assert_int_equal(atomic_file_directory(backup_dir, NULL) | store_meta(place->store, &meta, NULL), 0);
+    struct backup_series series = {.directory = backup_dir, .node = "0123abcd", .epoch = meta.epoch};
+    const struct backup_order order = {.data = place->scratch.directory,
+                                       .name = "a",
+                                       .keep = keep,
+                                       .files = kind != NO_FILES,
+                                       .shared = kind == SHARED_FILES,
+                                       .watch = &watch};
+    if (backup_files_add(&series, &order, &added, &err) != 0 ||
+        backup_files_health(&series, &health, &err) != 0)
+        fail_msg("%s", err.text);
     assert_false(file_unlink_is_held());
+    (void)snprintf(path, sizeof path, "%s/%s", backup_dir, added.name);
+    shared_folder_locate(&shared, backup_dir, series.node, series.epoch);
+}
+
+// Adds a backup to a series that keeps one, and checks the end of its name and the number of entries that remain.
+static void add(const struct place *place, enum kind kind, const char *suffix, unsigned count) {
+    add_keeping(place, kind, 1);
+    assert_string_equal(strrchr(path, '-'), suffix);
+    assert_int_equal(count_entries(backup_dir, "."), count);
 }
 
 static void rotation_spares_a_backup_until_a_newer_one_is_as_complete(void **state) {
     struct place *place = *state;
-    add(place, true, "-1.backup", 1);
-    add(place, false, "-2.nofiles.backup", 2);
-    add(place, false, "-3.nofiles.backup", 2);
+    add(place, OWN_FILES, "-1.backup", 1);
+    add(place, NO_FILES, "-2.nofiles.backup", 2);
+    add(place, NO_FILES, "-3.nofiles.backup", 2);
     overwrite(place->scratch.directory, SMALL, "smXll");
-    add(place, true, "-4.incomplete.backup", 2);
-    add(place, false, "-5.nofiles.backup", 3);
+    add(place, OWN_FILES, "-4.incomplete.backup", 2);
+    add(place, NO_FILES, "-5.nofiles.backup", 3);
     overwrite(place->scratch.directory, SMALL, "small");
-    add(place, true, "-6.backup", 1);
+    add(place, OWN_FILES, "-6.backup", 1);
+}
+
+// --- shared backups ------------------------------------------------------------------------------------------
+
+static const char *copy_of(unsigned number, const char *bytes) {
+    static struct shared_copy copy;
+    char encoded[BACKUP_RECORD_SIZE];
+    backup_record_encode(
+        &(struct backup_record){uuid_of(number), strlen(bytes), file_crc_add(0, str_of(bytes))}, encoded);
+    (void)shared_copy_find(&shared, encoded, &copy);
+    return copy.path;
+}
+
+static void write_text(const char *name, const char *text) {
+    assert_int_equal(atomic_file_write(name, 0600, str_of(text), NULL), 0);
+}
+
+static unsigned count_copies(void) {
+    return count_entries(backup_dir, shared.name);
+}
+
+static void a_copy_stays_while_any_backup_lists_it(void **state) {
+    struct place *place = *state;
+    char renamed[sizeof path], foreign[sizeof path];
+    add_keeping(place, SHARED_FILES, 1);
+    (void)snprintf(renamed, sizeof renamed, "%s/before-upgrade.backup", backup_dir);
+    assert_int_equal(rename(path, renamed), 0);
+    done(place->store, writing(ANN, PARTIAL, 4, "more"));
+    done(place->store, file_change(CHANGE_FILE_DELETE, ANN, SMALL));
+    add_keeping(place, SHARED_FILES, 1);
+    assert_int_equal(count_copies(), 4);
+    memcpy(path, renamed, sizeof path);
+    restore(4, 0);
+    assert_file(target.directory, SMALL, "small");
+    assert_file(target.directory, LARGE, large);
+    assert_file(target.directory, PARTIAL, "half");
+    (void)snprintf(foreign, sizeof foreign, "%s/%s/notes", backup_dir, shared.name);
+    assert_int_equal(rename(renamed, foreign), 0);
+    add_keeping(place, SHARED_FILES, 1);
+    assert_int_equal(unlink(foreign), 0);
+    assert_int_equal(count_copies(), 2);
+}
+
+static void no_copy_is_deleted_while_a_backup_is_unreadable(void **state) {
+    struct place *place = *state;
+    struct buf bytes = {0};
+    add_keeping(place, SHARED_FILES, 2);
+    done(place->store, file_change(CHANGE_FILE_DELETE, ANN, SMALL));
+    add_keeping(place, SHARED_FILES, 2);
+    size_t list = read_backup(&bytes);
+    assert_refused_without_a_trace((struct str){bytes.data, list});
+    assert_refused_without_a_trace((struct str){bytes.data, bytes.len - 1});
+    bytes.data[list + BACKUP_FOLDER_SIZE + BACKUP_RECORD_SIZE - 1] ^= 1;
+    assert_refused_without_a_trace(buf_str(&bytes));
+    add_keeping(place, SHARED_FILES, 2);
+    assert_non_null(strstr(health.unreadable, "-2.backup"));
+    assert_int_equal(count_copies(), 3);
+    add_keeping(place, SHARED_FILES, 2);
+    assert_string_equal(health.unreadable, "");
+    assert_int_equal(count_copies(), 2);
+    buf_free(&bytes);
+}
+
+static void a_damaged_copy_is_replaced_only_with_verified_bytes(void **state) {
+    struct place *place = *state;
+    const char *directory = place->scratch.directory;
+    char first[sizeof path];
+    upload(place->store, ANN, 60, "both");
+    upload(place->store, ANN, 61, "live");
+    add_keeping(place, SHARED_FILES, 100);
+    memcpy(first, path, sizeof path);
+    done(place->store, writing(ANN, PARTIAL, 4, "more"));
+    write_text(copy_of(SMALL, "small"), "smXll");
+    write_text(copy_of(PARTIAL, "half"), "hXlf"); // Only the first backup lists this copy.
+    write_text(copy_of(60, "both"), "bXth");
+    overwrite(directory, 60, "boXh");
+    overwrite(directory, 61, "lXve");
+    for (unsigned i = 0; i < SHARED_PARTS; i++) add_keeping(place, SHARED_FILES, 100);
+    assert_true(health.lost_copies == 1 && health.newest == BACKUP_INCOMPLETE);
+    assert_int_equal(missing_files_count(NULL), 2);
+    memcpy(path, first, sizeof path);
+    restore(5, 1);
+    assert_file(target.directory, SMALL, "small");
+    assert_file(target.directory, PARTIAL, "half");
+    assert_file(target.directory, 61, "live");
+
+    char damaged[SHARED_PATH_SIZE + sizeof SHARED_DAMAGED];
+    (void)snprintf(damaged, sizeof damaged, "%s" SHARED_DAMAGED, copy_of(60, "both"));
+    write_text(damaged, "both"); // The read error was temporary.
+    add_keeping(place, SHARED_FILES, 100);
+    assert_true(health.lost_copies == 0 && health.newest == BACKUP_COMPLETE);
+    assert_int_equal(count_copies(), 6);
+}
+
+static void the_folder_is_deleted_with_the_last_shared_backup(void **state) {
+    struct place *place = *state;
+    add(place, OWN_FILES, "-1.backup", 1);
+    add(place, SHARED_FILES, "-2.backup", 2);
+    add(place, NO_FILES, "-3.nofiles.backup", 3);
+    assert_true(count_copies() == 3 && health.newest == BACKUP_WITHOUT_FILES && health.unreadable[0] == '\0');
+    add(place, OWN_FILES, "-4.backup", 1);
+}
+
+static void a_list_is_refused_if_it_is_damaged_or_names_a_path(void **state) {
+    (void)state;
+    static const char folders[][BACKUP_FOLDER_SIZE] = {"files-0123abcd-7", "files-0/../..", "..", ""};
+    char record[BACKUP_RECORD_SIZE];
+    backup_record_encode(&(struct backup_record){uuid_of(1), 5, 7}, record);
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        struct buf out = {0};
+        struct backup_list list = {folders[i], {record, sizeof record}};
+        assert_int_equal(backup_list_encode(&list, &out), 0);
+        buf_consume(&out, BACKUP_MARK_SIZE);
+        assert_int_equal(backup_list_decode(buf_str(&out), &list), i == 0);
+        for (size_t at = 0; at < out.len; at++) {
+            assert_false(backup_list_decode((struct str){out.data, at}, &list));
+            out.data[at] ^= 1;
+            assert_false(backup_list_decode(buf_str(&out), &list));
+            out.data[at] ^= 1;
+        }
+        buf_free(&out);
+    }
 }
 
 int main(void) {
@@ -310,6 +451,11 @@ int main(void) {
         TEST(only_files_that_the_database_describes_are_restored),
         TEST(a_killed_restore_leaves_no_database_and_can_be_repeated),
         TEST(rotation_spares_a_backup_until_a_newer_one_is_as_complete),
+        TEST(a_copy_stays_while_any_backup_lists_it),
+        TEST(no_copy_is_deleted_while_a_backup_is_unreadable),
+        TEST(a_damaged_copy_is_replaced_only_with_verified_bytes),
+        TEST(the_folder_is_deleted_with_the_last_shared_backup),
+        cmocka_unit_test(a_list_is_refused_if_it_is_damaged_or_names_a_path),
     };
     if (secret_init(NULL) != 0) return 1;
     for (size_t i = 0; i < LARGE_SIZE; i++) large[i] = (char)('a' + i % 23);
