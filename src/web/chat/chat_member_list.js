@@ -42,8 +42,8 @@ export class MemberList {
       members = this.#members,
       rows = [...members.rows.values()];
     if (isPublic) {
-      const logins = [...new Set(recent.map(({ login }) => login))];
-      return [["Recent senders", logins.map((login) => this.#state.people.authorOf({ author: "", login })).sort(byDisplayName)]];
+      const senders = new Map(recent.map((message) => [message.login, this.#state.people.authorOf(message)]));
+      return [["Recent senders", [...senders.values()].sort(byDisplayName)]];
     }
     // A part of the members in alphabetical order would look complete.
     if (isLarge && members.text) return [["Matching members", rows]];

@@ -136,7 +136,7 @@ async function copy(text) {
 /** @param {ChatMessage} message @param {MessageContext} context */
 function toolbar(message, { state, room, actions }) {
   const { me } = state.herald,
-    own = state.isOwn(message),
+    own = state.people.authorOf(message).uuid === me?.uuid,
     stored = message.id > 0,
     open = Boolean(room.info?.can_post);
   const moderates = !room.isDirect && Boolean(me?.admin || room.info?.moderator);

@@ -119,13 +119,14 @@ export class People {
     this.#changed = changed;
   }
 
-  // A bot stays a bot, although member lists omit the flag.
-  /** @param {ChatUser} user */
-  learn({ uuid, login, name = "", bot, avatar }) {
+  // Member lists omit the flag of a bot and the time of creation. The UUIDs that Herald assigns (version 7) start with that time.
+  /** @param {ChatUser & {created_at?: string}} user */
+  learn({ uuid, login, name = "", bot, avatar, created_at = "" }) {
     const before = this.#byUuid.get(uuid),
-      user = { uuid, login, name, avatar, bot: bot ?? before?.bot };
+      created = uuid[14] === "7" ? parseInt(uuid.replace("-", ""), 16) : Date.parse(created_at) || before?.created,
+      user = { uuid, login, name, avatar, bot: bot ?? before?.bot, created };
     this.#doubted.delete(uuid);
-    if (before?.login === login && before.name === name && before.bot === user.bot && before.avatar === avatar) return;
+    if (JSON.stringify(before) === JSON.stringify(user)) return;
     this.#forget(uuid);
     this.#byUuid.set(uuid, user);
     this.#byLogin.set(login.toLowerCase(), user);
@@ -229,15 +230,16 @@ export class People {
   }
 
   // Returns a message's author. Room messages are matched by UUID, so that a reused username does not inherit them.
-  /** @param {{author: string, login: string, activity?: ChatMessage["activity"]}} message @returns {ChatUser} */
-  authorOf({ author, login, activity }) {
+  // A public message has only a username, and cannot be from an account that is newer than the message.
+  /** @param {{author: string, login: string, at?: number, activity?: ChatMessage["activity"]}} message @returns {ChatUser} */
+  authorOf({ author, login, at = Infinity, activity }) {
     const known = author ? this.#byUuid.get(author) : this.named(login);
     // Any sender can set the field `webhook`, so it is only a reason to ask the server whether the author is a bot.
-    const isIncomplete = !known || (activity?.webhook && !known.bot);
+    const isIncomplete = !known || !(author || known.created) || (activity?.webhook && !known.bot);
     if (isIncomplete && login && login !== "anonymous")
       this.#lookUp(author ? `/${author}` : `?login=${encodeURIComponent(login)}`);
     if (known) this.#want(known.uuid);
-    return known ?? { uuid: author, login, name: "" };
+    return known && (author || at >= (known.created ?? 0)) ? known : { uuid: author, login, name: "" };
   }
 
   // Repeats the lookups that got no response.

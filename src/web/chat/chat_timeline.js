@@ -40,7 +40,7 @@ const isWatched = (element) =>
   !document.querySelector("dialog[open]");
 
 /** @param {ChatMessage} a @param {ChatMessage} b */
-const sameSender = (a, b) => a.author === b.author && a.login === b.login && a.actor === b.actor;
+const sameSender = (a, b) => a.login === b.login && a.actor === b.actor;
 
 export class Timeline {
   /** @type {ChatMessage[]} */
@@ -418,6 +418,7 @@ export class Timeline {
         newDay ||
         isFirstNew ||
         !sameSender(before, message) ||
+        people.authorOf(before).uuid !== people.authorOf(message).uuid ||
         message.at - before.at > RUN_MS ||
         repliedId(message) > 0;
       const user = people.authorOf(message),

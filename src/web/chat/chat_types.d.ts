@@ -7,6 +7,7 @@ interface ChatUser {
   name: string;
   bot?: true;
   avatar?: number;
+  created?: number; // milliseconds since 1970
 }
 interface ChatMember extends ChatUser {
   muted?: boolean;
