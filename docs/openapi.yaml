@@ -4868,7 +4868,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users.
       security: []
       responses:
         "200":
@@ -6352,6 +6352,97 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/erasure:
+    get:
+      operationId: previewErasure
+      tags: [identities]
+      summary: Show what erasing a user would remove
+      description: >-
+        Accepts the UUID of a deleted account, and refuses an admin's. It needs the feature `erasure`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erasure'}
+              example: {uuid: 019b7a2e-5c41-7d3a-9f06-2b8e41c7d905, login: alice, name: Alice Smith, account: true, messages: 214, reactions: 31, files: 4, public_messages: 2, public_messages_left: 0, predecessors: []}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: eraseIdentity
+      tags: [identities]
+      summary: Erase a user
+      description: >-
+        Deletes the account with its messages, reactions and files, and blanks its `login` and `name` in the change feed and in stored responses. A session needs a sign-in within the last ten minutes. Repeat the request to finish an interrupted erasure; it needs no idempotency key.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erasure'}
+              example: {uuid: 019b7a2e-5c41-7d3a-9f06-2b8e41c7d905, login: alice, name: Alice Smith, account: true, messages: 214, reactions: 31, files: 4, public_messages: 2, public_messages_left: 0, predecessors: []}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -7371,7 +7462,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -7678,6 +7769,28 @@ components:
         count: {type: integer, format: int64}
         uploaders: {type: array, items: {$ref: '#/components/schemas/Uploader'}}
         next: {type: [string, 'null'], description: The value of `after` for the next page.}
+    Erasure:
+      description: What the server held about the user when the request arrived.
+      type: object
+      required: [uuid, login, name, account, messages, reactions, files, public_messages,
+        public_messages_left, predecessors]
+      properties:
+        uuid: {$ref: '#/components/schemas/Uuid'}
+        login: {type: string, description: It is empty after an erasure.}
+        name: {type: string}
+        account: {type: boolean, description: The account still existed.}
+        messages: {type: integer, format: int64, description: Room and direct messages.}
+        reactions: {type: integer, format: int64}
+        files: {type: integer, format: int64}
+        public_messages: {type: integer, format: int64}
+        public_messages_left:
+          type: integer
+          format: int64
+          description: Public messages under this login that may be a federated or earlier user's.
+        predecessors:
+          type: array
+          items: {type: string}
+          description: The accounts LOGIN.formerN, from which an import took this login. They stay.
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

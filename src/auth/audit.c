@@ -354,6 +354,10 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, answer, what); break;
     case CHANGE_MODIFY: audit_account(AUDIT_account_changed, change, answer, what); break;
     case CHANGE_DELETE: audit_account(AUDIT_account_deleted, change, answer, what); break;
+    case CHANGE_USER_ERASE:
+        what.uuid = &change->uuid;
+        audit(AUDIT_account_erased, &what);
+        break;
     case CHANGE_GROUP_ADD: audit_group(AUDIT_group_made, change, answer, what); break;
     case CHANGE_GROUP_MODIFY: audit_group(AUDIT_group_changed, change, answer, what); break;
     case CHANGE_GROUP_DELETE: audit_group(AUDIT_group_deleted, change, answer, what); break;

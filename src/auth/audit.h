@@ -22,6 +22,7 @@
     X(account_made, "account created")                                                                       \
     X(account_changed, "account changed")                                                                    \
     X(account_deleted, "account deleted")                                                                    \
+    X(account_erased, "account erased")                                                                      \
     X(link_made, "password reset link created")                                                              \
     X(reset_requested, "password reset requested")                                                           \
     X(mail_queued, "e-mail queued")                                                                          \

@@ -4,6 +4,7 @@
 #include "http/api_section.h"
 #include "http/apps/app_routes.h"
 #include "http/call_answer.h"
+#include "http/directory/erasure_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/files/avatar_routes.h"
 #include "http/files/download.h"
@@ -294,7 +295,7 @@ static const struct api_section *const sections[] = {
     &core_api,      &backup_api,  &oauth_api,      &apps_api,         &link_check_api,  &credentials_api,
     &mail_api,      &history_api, &user_rooms_api, &read_markers_api, &preferences_api, &features_api,
     &reactions_api, &typing_api,  &status_api,     &privacy_api,      &forward_api,     &webhooks_api,
-    &incoming_api,  &push_api,    &files_api,      &download_api,     &avatars_api,
+    &incoming_api,  &push_api,    &files_api,      &download_api,     &avatars_api,     &erasure_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -56,6 +56,7 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_CREATE: return apply_create;
     case CHANGE_MODIFY: return apply_modify;
     case CHANGE_DELETE: return apply_delete;
+    case CHANGE_USER_ERASE: return apply_user_erase;
     case CHANGE_SETTING_PUT: return apply_setting_put;
     case CHANGE_SETTING_DELETE: return apply_setting_delete;
     case CHANGE_TOKEN_ADD:

@@ -96,6 +96,7 @@ typedef enum outcome apply_function(struct store *store, const struct change *ch
 apply_function apply_create, apply_modify, apply_delete, apply_renew; // apply_account.c
 apply_function apply_setting_put, apply_setting_delete;               // apply_setting.c
 apply_function apply_token_add, apply_token_revoke;                   // apply_setting.c
+apply_function apply_user_erase;                                      // erasure.c
 apply_function apply_group_add, apply_group_modify, apply_group_delete, apply_member_add,
     apply_member_remove;                             // groups.c
 apply_function apply_session_add, apply_session_end; // sessions.c

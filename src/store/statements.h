@@ -2,6 +2,7 @@
 #pragma once
 
 #include "store/directory/attributes_sql.h"
+#include "store/directory/erasure_sql.h"
 #include "store/directory/groups_sql.h"
 #include "store/directory/privacy_sql.h"
 #include "store/files/avatars_sql.h"
@@ -61,6 +62,7 @@ enum {
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
+    ERASURE_STATEMENTS(X)                                                                                    \
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \
     JOURNAL_STATEMENTS(X)                                                                                    \

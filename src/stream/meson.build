@@ -1,6 +1,7 @@
 stream_lib = static_library('herald-stream',
   files(
     'hub.c',
+    'public_erasure.c',
     'publish.c',
     'say.c',
     'stream.c',

@@ -101,8 +101,7 @@ uint64_t shard_rest_ms(const struct shard *shard, uint64_t paid_us) {
 
 // --- the public stream -------------------------------------------------------------------------------------
 
-// Returns the short form of an account that the ring buffer stores with each message.
-static uint64_t author_of(const struct uuid *account) {
+uint64_t publish_author_of(const struct uuid *account) {
     uint64_t halves[2];
     static_assert(sizeof halves == sizeof *account, "a UUID has 16 bytes");
     memcpy(halves, account, sizeof halves);
@@ -151,7 +150,7 @@ static enum publish_progress publish_public(struct shard *shard, const struct se
     if (key == KEY_REUSED || key == KEY_NO_MEMORY)
         return publish_finish(sender, request, key == KEY_REUSED ? PUBLISH_KEY_REUSED : PUBLISH_NO_MEMORY);
     uint64_t sequence =
-        key == KEY_NEW ? append_public(shard, sender, author_of(&sender->account)) : claim.sequence;
+        key == KEY_NEW ? append_public(shard, sender, publish_author_of(&sender->account)) : claim.sequence;
     if (key == KEY_NEW && request->key.len > 0) recent_keys_finish(hub->recent_keys, &claim, sequence);
     if (sequence == 0) return PUBLISH_RETRY;
     return publish_report(
@@ -162,26 +161,33 @@ static enum publish_progress publish_public(struct shard *shard, const struct se
 // A message from a server outside the cluster has no author here, and can be deleted only at that server.
 static bool may_delete(const struct reel_frame *frame, const struct sender *sender) {
     if (frame->author == 0 || frame->author == REEL_DELETES) return false;
-    return sender->admin || (!uuid_is_nil(&sender->account) && frame->author == author_of(&sender->account));
+    return sender->admin ||
+           (!uuid_is_nil(&sender->account) && frame->author == publish_author_of(&sender->account));
+}
+
+int publish_deletion(struct shard *shard, const struct sender *sender, const struct message_run *name,
+                     const struct reel_frame *frame) {
+    buf_truncate(&shard->frame, 0);
+    if (buf_append_text(&shard->frame, ACTIVITY_FRAME_PREFIX) != 0 ||
+        activity_write_gone(&shard->frame, name, sender->user, false) != 0)
+        return -1;
+    if (append_public(shard, sender, REEL_DELETES) == 0) return 0;
+    reel_take_back(shard->hub->reel, frame);
+    return 1;
 }
 
 static enum publish_progress delete_public(struct shard *shard, const struct sender *sender,
                                            const struct message *request) {
     struct hub *hub = shard->hub;
     struct reel_frame frame;
-    enum publish_status status = PUBLISH_NO_MESSAGE;
-    bool busy = false;
     reel_pos tail = listeners_enter(&shard->listeners);
-    if (known_find(&hub->known, hub->reel, tail, &request->name, &frame) && may_delete(&frame, sender)) {
-        buf_truncate(&shard->frame, 0);
-        bool written = buf_append_text(&shard->frame, ACTIVITY_FRAME_PREFIX) == 0 &&
-                       activity_write_gone(&shard->frame, &request->name, sender->user, false) == 0;
-        status = written ? PUBLISH_DONE : PUBLISH_NO_MEMORY;
-        busy = written && append_public(shard, sender, REEL_DELETES) == 0;
-        if (written && !busy) reel_take_back(hub->reel, &frame);
-    }
+    bool found =
+        known_find(&hub->known, hub->reel, tail, &request->name, &frame) && may_delete(&frame, sender);
+    int deleted = found ? publish_deletion(shard, sender, &request->name, &frame) : 0;
     listeners_leave(&shard->listeners);
-    return busy ? PUBLISH_RETRY : publish_finish(sender, request, status);
+    if (!found) return publish_finish(sender, request, PUBLISH_NO_MESSAGE);
+    if (deleted == 0) return PUBLISH_RETRY;
+    return publish_finish(sender, request, deleted == 1 ? PUBLISH_DONE : PUBLISH_NO_MEMORY);
 }
 
 // --- dispatching -------------------------------------------------------------------------------------------

@@ -24,3 +24,10 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
 // if the sender is a member, 0 if not, and -1 on error.
 int room_find_seat(struct shard *shard, const struct sender *sender, struct str group,
                    const struct seat **seat);
+
+// Returns the short form of an account that the ring buffer stores with each public message.
+uint64_t publish_author_of(const struct uuid *account);
+// Deletes a public message and appends the notice, within a pass over the ring buffer. Returns 1, or 0 if the ring buffer
+// is busy, or -1 if out of memory.
+int publish_deletion(struct shard *shard, const struct sender *sender, const struct message_run *name,
+                     const struct reel_frame *frame);

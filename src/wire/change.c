@@ -376,6 +376,7 @@ static void code_kind_with_event(struct coder *coder, struct change *change, boo
         change->credential = code_natural(coder, change->credential, 8);
         break;
     case CHANGE_RENEW: code_renew(coder, change, secret); break;
+    case CHANGE_USER_ERASE: code_uuid(coder, &change->uuid); break;
     case CHANGE_SETTING_PUT:
     case CHANGE_SETTING_DELETE: code_setting(coder, change); break;
     case CHANGE_TOKEN_ADD:

@@ -35,6 +35,8 @@
     X(SCOPED_TOKEN_ADD,  24, "token_add",         TOKEN,       7, ACCOUNTS, EVERYONE, PLAIN)                 \
     /* Replaces an imported password hash with Herald's own hash of the same password. */                    \
     X(RENEW,              8, "renew",             ACCOUNT,     2, ACCOUNTS, NOBODY,   PLAIN)                 \
+    /* store/directory/erasure.h describes this kind. */                                                     \
+    X(USER_ERASE,        90, "user_erase",        ERASURE,    16, ACCOUNTS, NOBODY,   PLAIN)                 \
     /* Reserves a login while federated servers are asked whether it is free. */                             \
     X(RESERVE,            9, "reserve",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
     X(RELEASE,           10, "release",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
@@ -131,6 +133,7 @@ enum change_family {
     FAMILY_ROOM_MEMBER, // the membership of a user room
     FAMILY_PREFERENCE,  // a room's topic, or a user's notification level or block
     FAMILY_AVATAR,      // an account's avatar, or the site's logo
+    FAMILY_ERASURE,     // the data of a deleted account
     // The families from here on have no events.
     FAMILY_RESERVATION,
     FAMILY_CURSOR, // a position of the sender, on which no permission depends

@@ -158,6 +158,7 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
         SKIP_KINDS_WITHOUT_EVENT;
     case CHANGE_MODIFY: return logged->sets & CHANGE_SETS_ENDING ? &logged->uuid : NULL;
     case CHANGE_DELETE:
+    case CHANGE_USER_ERASE:
     case CHANGE_TOKEN_REVOKE: return &logged->uuid;
     // Enabling TOTP and removing an app password end connections. The event does not record the type of the
     // credential, so any type counts here. Clients whose credentials are still valid can reconnect.

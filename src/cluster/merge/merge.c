@@ -275,6 +275,16 @@ static int advise_whole_account(const struct merge *merge, const struct logged *
     return appended == 0 ? advice : err_set(err, ERR_MEMORY, "out of memory");
 }
 
+// Rule 4. It spares an account that an import has created again under the same UUID.
+static int advise_erasure(const struct merge *merge, const struct logged *logged, struct change *change,
+                          struct err *err) {
+    int found = store_find_uuid(merge->had, &logged->uuid, &(struct account){0}, NULL, err);
+    if (found != 0) return found < 0 ? -1 : MERGE_NOTHING;
+    *change = (struct change){
+        .kind = CHANGE_USER_ERASE, .at_ms = logged->at_ms, .machine = true, .uuid = logged->uuid};
+    return MERGE_PROPOSE;
+}
+
 // --- groups -------------------------------------------------------------------------------------------------
 
 // Returns the ROOM_SETS_... bits of the options that differ.
@@ -448,6 +458,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_CREATE:
     case CHANGE_MODIFY:
     case CHANGE_DELETE: return advise_whole_account(merge, logged, change, value, err);
+    case CHANGE_USER_ERASE: return advise_erasure(merge, logged, change, err);
     case CHANGE_GROUP_ADD:
     case CHANGE_GROUP_MODIFY:
     case CHANGE_GROUP_DELETE: return advise_group(merge, logged, change, err);

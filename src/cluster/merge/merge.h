@@ -7,7 +7,7 @@
 //  2. An object that the cluster has not changed since the split takes its state from the abandoned side.
 //  3. An object that the cluster has changed or deleted since the split is left alone. Only rule 4 overwrites
 //     it.
-//  4. A restriction applies if either side made it: disabling an account, revoking admin rights, removing a
+//  4. A restriction applies if either side made it: disabling or erasing an account, revoking admin rights, removing a
 //     user from a group, muting or blocking a user, dismissing a moderator, or turning on herald.private.
 //     If both sides have changed a session lifetime, the shorter one applies.
 //  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,

@@ -18,7 +18,8 @@ static const struct {
                 {"session_lifetimes", BATCH_LIFETIMES},
                 {"site_passwords", BATCH_SITE_PASSWORDS},
                 {"details", BATCH_FEWER_UPDATES},
-                {"moderation", BATCH_MODERATION}};
+                {"moderation", BATCH_MODERATION},
+                {"erasure", BATCH_MODERATION}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -75,7 +76,8 @@ static const struct route routes[] = {
               "`site_passwords` stands for app passwords at protected sites. `details` stands for the event "
               "`details`, and for the parameters `details`, `begins` and `users` of member lists. "
               "`moderation` stands for the precedence of admins over moderators, the joins and creators of "
-              "user rooms, the removal of other users' reactions, and the speakers of General.",
+              "user rooms, the removal of other users' reactions, and the speakers of General. "
+              "`erasure` stands for erasing users.",
      .gives = "200 Features"},
 };
 
@@ -95,7 +97,7 @@ static const char *const schemas[] = {
     "        features:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords, details, moderation]}"),
+     "session_lifetimes, site_passwords, details, moderation, erasure]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

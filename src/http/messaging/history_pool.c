@@ -58,14 +58,6 @@ static void on_finished(struct mail *mail, void *context) {
 }
 
 static void respond(struct call *call, const struct history_job *job) {
-    if (job->result < 0 && call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
-        return;
-    }
-    if (job->result < 0) {
-        call_broken(call, &job->err);
-        return;
-    }
     call->saw = true;
     call->seen = job->clock;
     if (job->result == 0) {
@@ -78,10 +70,14 @@ static void respond(struct call *call, const struct history_job *job) {
     call_json(call, 200);
 }
 
-enum step_result step_history_job(struct call *call) {
+enum step_result step_history_query(struct call *call) {
     struct history_job *job = call->kept;
     if (job->call != NULL) {
-        respond(call, job);
+        if (job->result >= 0) return STEP_DONE;
+        if (call->worker->draining)
+            call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
+        else
+            call_broken(call, &job->err);
         return STEP_OVER;
     }
     job->job = (struct job){.home = call->worker->mailbox, .work = run_query, .mail.deliver = on_finished};
@@ -91,5 +87,12 @@ enum step_result step_history_job(struct call *call) {
     struct pool *pool = job->pool->threads[job->lane].pool;
     if (pool != NULL && pool_submit(pool, &job->job)) return STEP_WAITING;
     call_problem(call, PROBLEM_BUSY, "too many history requests are waiting; try again", NULL);
+    return STEP_OVER;
+}
+
+enum step_result step_history_job(struct call *call) {
+    enum step_result result = step_history_query(call);
+    if (result != STEP_DONE) return result;
+    respond(call, call->kept);
     return STEP_OVER;
 }

@@ -43,3 +43,5 @@ struct history_job {
 void *history_job_new(struct call *call, size_t size);
 // This step runs the job in call->kept and responds with its result.
 step_function step_history_job;
+// This step responds only if the job fails. A later step interprets its `result` and `body`.
+step_function step_history_query;

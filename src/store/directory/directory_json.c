@@ -137,6 +137,7 @@ int change_write_fields(struct buf *out, uint64_t epoch, const struct logged *lo
     case FAMILY_TOKEN: // The events of these families have no further fields.
     case FAMILY_PREFERENCE:
     case FAMILY_AVATAR:
+    case FAMILY_ERASURE:
     case FAMILY_EPOCH:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:

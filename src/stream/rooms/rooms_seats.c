@@ -250,6 +250,7 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_CREDENTIAL:
     case FAMILY_LOGIN:
     case FAMILY_AVATAR:
+    case FAMILY_ERASURE:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_FILE:

@@ -115,8 +115,8 @@ def disable_and_enable(site, held):
     site.change_user(held.user, disabled=False)
 
 
-def delete_and_create(site, held):
-    site.manage("DELETE", held.user.path)
+def delete_and_create(site, held, method="DELETE", action=""):
+    site.manage(method, held.user.path + action)
     as_chief(site, "DELETE", f"/v1/reserved-logins/{held.user.login}")
     site.manage("PUT", membership(held, site.add_user(held.user.login).uuid), {})
 
@@ -154,6 +154,7 @@ EVENTS = {
     "Reassign the login": reassign,
     "Disable, then enable": disable_and_enable,
     "Delete, then create the login again": delete_and_create,
+    "Erase, then create the login again": lambda site, held: delete_and_create(site, held, "POST", "/erasure"),
     "The user changes the password": change_password,
     "An admin sets the password": lambda site, held: site.change_user(held.user, password=new_secret()),
     "An import lists another password, which is ignored": import_password,

@@ -358,6 +358,9 @@ const struct kind_sample kind_samples[] = {
       .message = {.now_us = 0x41, .restricted = true}},
      "0352000100000000000000002100000000000000000000000000000028000000000000000000000000000000130000000000"
      "0000410000000000000001"},
+    {16, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NOBODY,
+     {.kind = CHANGE_USER_ERASE, .at_ms = 1, .uuid = {{0x21}}},
+     "035a0001000000000000000021000000000000000000000000000000"},
     {12, CHANGE_QUEUE_FILES, AUDIENCE_NOBODY,
      {.kind = CHANGE_AVATAR_PUT, .at_ms = 1, .uuid = {{0x21}}, .member = {{0x28}}, .credential = 0x13,
       .value = BYTES("a")},

@@ -1,9 +1,10 @@
 // Topics, notification levels and blocks: their limits, their removal, and their merge after a split. Avatars are merged
-// like topics.
+// like topics, and erasures like blocks.
 #include "cluster/merge/merge.h"
 
 #include "../store/signin_changes.h"
 #include "sides.h"
+#include "store/directory/erasure.h"
 #include "store/files/avatars.h"
 #include "store/files/file_bytes.h"
 #include "store/messages/room_preferences.h"
@@ -178,6 +179,22 @@ static void nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_de
     merge(split);
 }
 
+static void an_erasure_is_merged_unless_the_account_has_returned(void **state) {
+    struct split *split = *state;
+    struct erasure_extent extent;
+    struct buf predecessors = {0};
+    const struct uuid ann = id_of(ANN), bob = id_of(BOB);
+    apply(split->cluster, from_machine(change_of(CHANGE_DELETE, BOB)));
+    apply(split->abandoned, from_machine(change_of(CHANGE_USER_ERASE, BOB)));
+    apply(split->abandoned, from_machine(change_of(CHANGE_USER_ERASE, ANN)));
+    apply(split->abandoned, change_creating("anna", ANN));
+    merge(split);
+    assert_int_equal(store_erasure_extent(split->cluster, &bob, &extent, &predecessors, NULL), 1);
+    assert_string_equal(extent.login, "");
+    assert_int_equal(store_find_uuid(split->cluster, &ann, &(struct account){0}, NULL, NULL), 1);
+    buf_free(&predecessors);
+}
+
 static void deleting_a_group_or_an_account_removes_its_rows(void **state) {
     struct store *store = ((struct split *)*state)->cluster;
     apply(store, setting_topic(TEAM, "topic"));
@@ -226,6 +243,7 @@ int main(void) {
         SPLIT(an_avatar_is_merged_unless_the_cluster_has_changed_it),
         SPLIT(the_removal_of_an_avatar_is_merged_and_a_lost_image_is_not),
         SPLIT(nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_deleted),
+        SPLIT(an_erasure_is_merged_unless_the_account_has_returned),
         SPLIT(deleting_a_group_or_an_account_removes_its_rows),
         SPLIT(blocks_and_levels_stop_at_their_limits),
     };

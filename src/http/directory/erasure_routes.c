@@ -1,0 +1,188 @@
+// Previews and performs the erasure of a user. See erasure_routes.h.
+#include "http/directory/erasure_routes.h"
+
+#include "cluster/log/order_batch.h"
+#include "http/call_answer.h"
+#include "http/call_audit.h"
+#include "http/directory/edit.h"
+#include "http/messaging/features.h"
+#include "http/messaging/history_pool.h"
+#include "http/signin/credentials.h"
+#include "store/directory/erasure.h"
+#include "stream/public_erasure.h"
+#include "wire/json_writer.h"
+
+struct erasure {
+    struct history_job job; // Its body has the logins of the user's predecessors.
+    struct erasure_extent extent;
+    struct account account; // all zero if the account was deleted
+    struct public_erasure public;
+};
+
+// --- counting ------------------------------------------------------------------------------------------------
+
+static int count_rows(struct history_job *job, struct store *store) {
+    struct erasure *erasure = (struct erasure *)job;
+    const struct uuid *user = &erasure->public.account;
+    if (store_find_uuid(store, user, &erasure->account, NULL, &job->err) < 0) return -1;
+    return store_erasure_extent(store, user, &erasure->extent, &job->body, &job->err);
+}
+
+static enum step_result step_begin(struct call *call) {
+    if (!features_require_level(call, BATCH_MODERATION)) return STEP_OVER;
+    struct erasure *erasure = history_job_new(call, sizeof *erasure);
+    if (erasure == NULL) return STEP_OVER;
+    erasure->job.lane = HISTORY_SEARCHES;
+    erasure->job.query = count_rows;
+    erasure->public = (struct public_erasure){.account = call->target, .login = erasure->extent.login};
+    return STEP_DONE;
+}
+
+static enum step_result step_check_user(struct call *call) {
+    const struct erasure *erasure = call->kept;
+    if (erasure->job.result == 0 || uuid_is_nil(&call->target))
+        call_problem(call, PROBLEM_NO_IDENTITY, "no current or deleted account has this UUID", NULL);
+    else if (erasure->account.admin)
+        call_problem(call, PROBLEM_FORBIDDEN, ERASURE_OF_ADMIN, NULL);
+    else
+        return call->route->method == METHOD_POST ? STEP_JUMP : STEP_DONE;
+    return STEP_OVER;
+}
+
+static enum step_result step_public_messages(struct call *call) {
+    struct erasure *erasure = call->kept;
+    if (call->worker->draining) {
+        call_problem(call, PROBLEM_STOPPING, "repeat the request at another server, or later", NULL);
+        return STEP_OVER;
+    }
+    int more = public_erasure_step(call->worker->stream, call->worker->index, &erasure->public);
+    if (more < 0) call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    if (more > 0) call_again(call);
+    return more > 0 ? STEP_WAITING : step_done_if(more == 0);
+}
+
+static enum step_result step_respond(struct call *call) {
+    const struct erasure *erasure = call->kept;
+    call->secret = true;
+    if (call->edit != NULL)
+        call_begin_answer(call, &call->edit->proposal.answer);
+    else
+        call_fresh(call);
+    struct json_writer json = json_begin(&call->worker->body);
+    json_put_uuid(&json, "uuid", &call->target);
+    json_put_text(&json, "login", erasure->extent.login);
+    json_put_text(&json, "name", erasure->extent.name);
+    json_put_bool(&json, "account", erasure->account.created != 0);
+    json_put_int(&json, "messages", erasure->extent.messages);
+    json_put_int(&json, "reactions", erasure->extent.reactions);
+    json_put_int(&json, "files", erasure->extent.files);
+    json_put_int(&json, "public_messages", erasure->public.own);
+    json_put_int(&json, "public_messages_left", erasure->public.namesakes);
+    json_put_words(&json, "predecessors", erasure->job.body.data);
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, 200);
+    return STEP_OVER;
+}
+
+// --- erasing -------------------------------------------------------------------------------------------------
+
+// The version keeps the change from disabling a user who has just become an admin.
+static bool prepare_disabling(struct call *call) {
+    struct erasure *erasure = call->kept;
+    if (!permit_recent(call) || !edit_new(call, CHANGE_MODIFY)) return false;
+    erasure->public.deleter = call->asker == ASKER_ACCOUNT ? call->account.login : LOGIN_ANONYMOUS;
+    call->edit->proposal.change = (struct change){.kind = CHANGE_MODIFY,
+                                                  .uuid = call->target,
+                                                  .sets = CHANGE_SETS_DISABLED,
+                                                  .disabled = true,
+                                                  .expects = true,
+                                                  .expected = erasure->account.version};
+    return true;
+}
+
+// The disabling of a deleted account is ABSENT.
+static enum step_result step_check_outcome(struct call *call) {
+    const struct answer *answer = &call->edit->proposal.answer;
+    call_audit_change(call);
+    if (answer->outcome == OUTCOME_DONE || answer->outcome == OUTCOME_ABSENT) return STEP_DONE;
+    if (answer->outcome == OUTCOME_VERSION)
+        call_problem(call, PROBLEM_BUSY, "the account was changed during the request; try again", NULL);
+    else
+        call_changed(call, answer);
+    return STEP_OVER;
+}
+
+static enum step_result step_prepare_erasure(struct call *call) {
+    call->edit->proposal = (struct proposal){.change = {.kind = CHANGE_USER_ERASE, .uuid = call->target}};
+    return STEP_DONE;
+}
+
+// clang-format off
+static const struct step erasing_steps[] = {
+    STEP(step_change),          STEP(step_propose), STEP(step_check_outcome), STEP(step_public_messages),
+    STEP(step_prepare_erasure), STEP(step_propose), STEP(step_check_outcome), STEP(step_copies),
+    STEP(step_public_messages), STEP(step_respond),
+};
+
+static const struct step steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session),       STEP(step_who),
+    STEP(step_may),     STEP(step_current), STEP(step_begin), STEP(step_history_query),
+    STEP_OR(step_check_user, erasing_steps),
+    STEP(step_public_messages), STEP(step_respond),
+};
+// clang-format on
+
+// --- the routes ----------------------------------------------------------------------------------------------
+
+#define ERASURE "/v1/identities/{uuid}/erasure"
+
+static const struct route routes[] = {
+    {METHOD_GET, ERASURE, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .steps = steps, .operation = "previewErasure",
+     .tag = "identities", .summary = "Show what erasing a user would remove",
+     .about =
+         "Accepts the UUID of a deleted account, and refuses an admin's. It needs the feature `erasure`.",
+     .gives = "200 Erasure,404,503"},
+    {METHOD_POST, ERASURE, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = prepare_disabling, .steps = steps,
+     .operation = "eraseIdentity", .tag = "identities", .summary = "Erase a user",
+     .about =
+         "Deletes the account with its messages, reactions and files, and blanks its `login` and `name` in "
+         "the change feed and in stored responses. A session needs a sign-in within the last ten minutes. "
+         "Repeat the request to finish an interrupted erasure; it needs no idempotency key.",
+     .gives = "200 Erasure,404"},
+};
+
+static const char *const schemas[] = {
+    "    Erasure:",
+    "      description: What the server held about the user when the request arrived.",
+    "      type: object",
+    "      required: [uuid, login, name, account, messages, reactions, files, public_messages,",
+    "        public_messages_left, predecessors]",
+    "      properties:",
+    "        uuid: {$ref: '#/components/schemas/Uuid'}",
+    "        login: {type: string, description: It is empty after an erasure.}",
+    "        name: {type: string}",
+    "        account: {type: boolean, description: The account still existed.}",
+    "        messages: {type: integer, format: int64, description: Room and direct messages.}",
+    "        reactions: {type: integer, format: int64}",
+    "        files: {type: integer, format: int64}",
+    "        public_messages: {type: integer, format: int64}",
+    "        public_messages_left:",
+    "          type: integer",
+    "          format: int64",
+    "          description: Public messages under this login that may be a federated or earlier user's.",
+    "        predecessors:",
+    "          type: array",
+    "          items: {type: string}",
+    "          description: The accounts LOGIN.formerN, from which an import took this login. They stay.",
+    NULL,
+};
+
+static const struct openapi_example examples[] = {
+    {"Erasure", NULL,
+     "{uuid: 019b7a2e-5c41-7d3a-9f06-2b8e41c7d905, login: alice, name: Alice Smith, account: true, "
+     "messages: 214, reactions: 31, files: 4, public_messages: 2, public_messages_left: 0, predecessors: "
+     "[]}"},
+    {0},
+};
+
+const struct api_section erasure_api = {routes, sizeof routes / sizeof routes[0], NULL, schemas, examples};

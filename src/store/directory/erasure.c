@@ -1,0 +1,73 @@
+// Applies USER_ERASE. See erasure.h.
+#include "store/directory/erasure.h"
+
+#include "store/messages/messages_private.h"
+
+int store_erasure_extent(struct store *store, const struct uuid *user, struct erasure_extent *extent,
+                         struct buf *predecessors, struct err *err) {
+    struct str logins;
+    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_NAMES, user);
+    int found = row_next(&row, err);
+    if (found == 1 && (!row_text(&row, 0, extent->login, sizeof extent->login) ||
+                       !row_text(&row, 1, extent->name, sizeof extent->name)))
+        found = row_damaged(&row, err);
+    row_end(&row);
+    if (found != 1) return found;
+
+    row = row_begin_with_id(store, STATEMENT_ERASURE_COUNTS, user);
+    found = row_next(&row, err);
+    if (found == 1) {
+        extent->messages = row_number(&row, 0);
+        extent->reactions = row_number(&row, 1);
+        extent->files = row_number(&row, 2);
+        if (!row_str(&row, 3, &logins) || buf_append_str(predecessors, logins) != 0 ||
+            buf_append(predecessors, "", 1) != 0)
+            found = err_set(err, ERR_MEMORY, "out of memory");
+    }
+    row_end(&row);
+    return found;
+}
+
+// Only the end of the account's connections passes into the answer, which must not carry the user's names.
+static enum outcome delete_account(struct store *store, const struct change *erasure, struct answer *answer,
+                                   struct err *err) {
+    struct answer deleted;
+    const struct change deletion = {.kind = CHANGE_DELETE,
+                                    .at_ms = erasure->at_ms,
+                                    .uuid = erasure->uuid,
+                                    .strict = true,
+                                    .revised = true};
+    // This deletion has no admin behind it, so it refuses an admin's account.
+    enum outcome outcome = store_apply(store, &deletion, &deleted, err);
+    if (outcome == OUTCOME_FORBIDDEN) return answer_refuse(answer, outcome, ERASURE_OF_ADMIN);
+    answer->ended = deleted.ended;
+    answer->whose = deleted.whose;
+    return outcome == OUTCOME_ABSENT ? OUTCOME_DONE : outcome;
+}
+
+static enum outcome purge_messages(struct store *store, const struct change *erasure, struct err *err) {
+    const struct change purge = {.kind = CHANGE_ERASE,
+                                 .at_ms = erasure->at_ms,
+                                 .machine = true,
+                                 .message = {.scope = ERASE_AUTHOR,
+                                             .author = erasure->uuid,
+                                             .now_us = (uint64_t)erasure->at_ms * 1000}};
+    return store_apply(store, &purge, &(struct answer){0}, err);
+}
+
+static int blank_names(struct store *store, const struct uuid *user, struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_OF_RESPONSES, user);
+    row_put_number(&row, (int64_t)store->meta.clock - (int64_t)store->changes_kept);
+    if (row_run(&row, err) != 0 || store_run_with_id(store, STATEMENT_ERASURE_OF_EVENTS, user, err) != 0)
+        return -1;
+    return store_run(store, STATEMENT_ERASURE_OF_WORDS, err);
+}
+
+enum outcome apply_user_erase(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
+    enum outcome outcome = delete_account(store, change, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = purge_messages(store, change, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    return blank_names(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}

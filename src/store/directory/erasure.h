@@ -1,0 +1,25 @@
+// Erases what the database holds about one user.
+//
+// The change USER_ERASE reads `uuid`, and needs an admin (`admin`, `person` or `machine`). It does all of this at once:
+//   1. It deletes the account, if that still exists. The deletion has its own revision and its usual event.
+//   2. It purges the user's messages with their files, like an ERASE of that author.
+//   3. It blanks the user's values in the change log and in stored responses. The events and the UUID stay.
+//      A response cannot have an empty login, so it gets the digits of the UUID.
+// The outcome is FORBIDDEN for an admin's account, and DONE even for an unknown UUID. Reserved logins stay reserved.
+#pragma once
+
+#include "store/store.h"
+
+#define ERASURE_OF_ADMIN "an admin cannot be erased; take away the admin role first"
+
+// What an erasure would remove.
+struct erasure_extent {
+    // A deleted account has the names of its last event, which are empty after an erasure.
+    char login[LOGIN_MAX_BYTES + 1], name[CHANGE_NAME_MAX + 1];
+    int64_t messages, reactions, files;
+};
+
+// Returns 1, or 0 if the database has no trace of the user, or -1. Appends to `predecessors` the logins of the form
+// LOGIN.formerN, separated by spaces and terminated. The call reads all of the user's messages, so it can take long.
+int store_erasure_extent(struct store *store, const struct uuid *user, struct erasure_extent *extent,
+                         struct buf *predecessors, struct err *err);

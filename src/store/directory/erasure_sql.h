@@ -1,0 +1,41 @@
+// The SQL statements of an erasure (erasure.h). Only statements.h includes this file.
+//
+// An erasure is rare, so it scans the change log and the stored responses. Indexes would slow down every change.
+#pragma once
+
+// The kinds of FAMILY_ACCOUNT and FAMILY_CREDENTIAL. Other events of a member have the name of a group or a room.
+#define EVENT_IS_OF_ACCOUNT    "(uuid = ?1 AND kind IN (1, 2, 3, 8))"
+#define EVENT_IS_OF_CREDENTIAL "kind IN (36, 37, 38)"
+
+// The messages that readers can see. The query continues with further conditions on `m`, `r` and `u`.
+#define VISIBLE_MESSAGES                                                                                     \
+    "messages m JOIN rooms r ON r.id = m.room JOIN usage u ON u.author = m.author "                          \
+    "WHERE m.kind = 1 AND m.id > max(r.cleared, r.expired) AND NOT " MESSAGE_IS_PURGED " "
+
+// The logins of the accounts from which an import took the login of account ?1. It shortens a login to 55 characters.
+#define PREDECESSOR_LOGINS                                                                                   \
+    "(SELECT group_concat(p.login, ' ') FROM accounts a JOIN accounts p "                                    \
+    "ON p.fold > substr(a.fold, 1, 55) || '.former' AND p.fold < substr(a.fold, 1, 55) || '.former:' "       \
+    "WHERE a.uuid = ?1 AND p.uuid <> ?1)"
+
+#define ERASURE_STATEMENTS(X)                                                                                \
+    X(ERASURE_NAMES, true,                                                                                   \
+      "SELECT login, name FROM accounts WHERE uuid = ?1 UNION ALL SELECT * FROM "                            \
+      "(SELECT ifnull(login, ''), name FROM changes WHERE " EVENT_IS_OF_ACCOUNT " "                          \
+      "ORDER BY clock DESC LIMIT 1) "                                                                        \
+      "UNION ALL SELECT '', '' FROM usage WHERE uuid = ?1")                                                  \
+    X(ERASURE_COUNTS, true,                                                                                  \
+      "SELECT (SELECT count(*) FROM " VISIBLE_MESSAGES "AND u.uuid = ?1), "                                  \
+      "(SELECT count FROM reaction_totals JOIN accounts ON created = account WHERE uuid = ?1), "             \
+      "(SELECT count FROM file_usage WHERE uploader = ?1), " PREDECESSOR_LOGINS)                             \
+    X(ERASURE_OF_EVENTS, false,                                                                              \
+      "UPDATE changes SET login = NULL, "                                                                    \
+      "name = iif(member IS NULL OR " EVENT_IS_OF_CREDENTIAL ", '', name) "                                  \
+      "WHERE " EVENT_IS_OF_ACCOUNT " OR member = ?1")                                                        \
+    /* Nodes trim the change log at different times, so only its rows after ?2 may decide anything. */       \
+    X(ERASURE_OF_RESPONSES, false,                                                                           \
+      "UPDATE requests SET login = lower(hex(?1)), name = iif(uuid = ?1, '', name), email = '', "            \
+      "created_from = '', attributes = '' WHERE login <> '' AND "                                            \
+      "(uuid = ?1 OR clock IN (SELECT clock FROM changes WHERE clock > ?2 AND member = ?1))")                \
+    /* The name index keeps deleted words until its segments are merged. This merges up to 4,096 pages. */   \
+    X(ERASURE_OF_WORDS, false, "INSERT INTO found (found, rank) VALUES ('merge', -4096)")
