@@ -8,7 +8,7 @@
 #include "base/secret.h"
 #include "cli/args.h"
 #include "cli/local/place.h"
-#include "cli/manage/api.h"
+#include "cli/manage/backup_download.h"
 #include "cli/manage/progress.h"
 #include "cli/signals.h"
 #include "store/store.h"
@@ -26,9 +26,10 @@
 #define TICK_MS   250
 
 struct saving {
-    struct api api;
+    struct api *api;
     struct ask ask;
-    struct atomic_file out;
+    struct atomic_file *out;
+    const char *name;
     struct progress progress;
     struct backup_check check;
     uint64_t until_ms; // the deadline, or 0 for none
@@ -41,9 +42,9 @@ static bool begin_anew(struct saving *saving) {
     if (saving->progress.done == 0) return true;
     saving->progress.done = saving->progress.count = 0;
     memset(&saving->check, 0, sizeof saving->check);
-    if (!saving->out.path[0])
+    if (!saving->out->path[0])
         saving->wrong = "the connection was lost during the download";
-    else if (lseek(saving->out.fd, 0, SEEK_SET) != 0 || ftruncate(saving->out.fd, 0) != 0)
+    else if (lseek(saving->out->fd, 0, SEEK_SET) != 0 || ftruncate(saving->out->fd, 0) != 0)
         saving->wrong = strerror(errno);
     return !saving->wrong;
 }
@@ -52,7 +53,7 @@ static bool take(struct ask *ask, struct str bytes) {
     struct saving *saving = ask->context;
     struct progress *progress = &saving->progress;
     if (ask->request.taken == 0 && !begin_anew(saving)) return false;
-    if (say_raw(saving->out.fd, bytes)) {
+    if (say_raw(saving->out->fd, bytes)) {
         saving->wrong = errno == ENOSPC || errno == EDQUOT ? "the disk is full" : strerror(errno);
         return false;
     }
@@ -67,15 +68,15 @@ static bool take(struct ask *ask, struct str bytes) {
 
 static enum exits give_up(struct saving *saving, const char *why) {
     struct ask *ask = &saving->ask;
-    servers_drop(&saving->api.servers, ask);
+    servers_drop(&saving->api->servers, ask);
     progress_hide(&saving->progress);
     bool asked = ask->why.len > 0 && buf_append(&ask->why, "", 1) == 0;
     say("%s%s%s", why, asked ? ": " : "", asked ? ask->why.data : "");
-    return saving->api.interrupted || ask->status || saving->progress.done ? EXIT_REFUSED : EXIT_UNREACHABLE;
+    return saving->api->interrupted || ask->status || saving->progress.done ? EXIT_REFUSED : EXIT_UNREACHABLE;
 }
 
 static enum exits fetch(struct saving *saving) {
-    struct api *api = &saving->api;
+    struct api *api = saving->api;
     struct ask *over = NULL;
     servers_start(&api->servers, &saving->ask, 0);
     while (!over) {
@@ -90,8 +91,7 @@ static enum exits fetch(struct saving *saving) {
     }
     progress_hide(&saving->progress);
     if (saving->wrong) {
-        say("cannot write %s: %s", saving->out.path[0] ? api->args->words[0] : "to standard output",
-            saving->wrong);
+        say("cannot write %s: %s", saving->out->path[0] ? saving->name : "to standard output", saving->wrong);
         return EXIT_REFUSED;
     }
     return over->end == ASK_ANSWERED && over->status == 200 ? EXIT_DONE : refusal_say(api, over);
@@ -107,14 +107,14 @@ static enum exits check(struct saving *saving, struct backup_summary *files) {
     struct err err = {0};
     int sealed = backup_check_end(&saving->check, files, &err);
     if (sealed == 1) return EXIT_DONE;
-    say("%s: %s", saving->api.args->words[0],
+    say("%s: %s", saving->name,
         sealed < 0 ? err.text : "the response is not a backup; check that this is a Herald server");
     return EXIT_REFUSED;
 }
 
 // A backup that lacks nothing prints only to a terminal, so that cron sends no mail.
 static void report_saved(const struct saving *saving, const struct backup_summary *files) {
-    const char *name = saving->api.args->words[0];
+    const char *name = saving->name;
     char count[48] = "";
     if (files->saved > 0)
         (void)snprintf(count, sizeof count, ", %" PRIu64 " file%s", files->saved, plural(files->saved));
@@ -135,7 +135,7 @@ static const char *path_for(const struct args *args) {
 }
 
 static enum exits save(struct saving *saving, struct backup_summary *files) {
-    struct api *api = &saving->api;
+    struct api *api = saving->api;
     const struct args *args = api->args;
     uint64_t now = clock_monotonic_ms();
     api_fill(api, &saving->ask, "GET", path_for(args), (struct str){0});
@@ -150,22 +150,31 @@ static enum exits save(struct saving *saving, struct backup_summary *files) {
     return outcome == EXIT_DONE ? check(saving, files) : outcome;
 }
 
+enum exits backup_download(struct api *api, struct atomic_file *out, const char *name) {
+    struct saving saving = {.api = api, .out = out, .name = name};
+    enum exits outcome = save(&saving, &(struct backup_summary){0});
+    ask_fini(&saving.ask);
+    return outcome;
+}
+
 static enum exits backup_run(struct args *args) {
-    static struct saving saving;
+    struct api api;
+    struct atomic_file out = {0};
+    struct saving saving = {.api = &api, .out = &out, .name = args->words[0]};
     struct backup_summary files = {0};
     enum exits outcome;
     if (strcmp(args->words[0], "-") == 0 && isatty(STDOUT_FILENO)) {
         say("refusing to write a backup to a terminal; name a FILE, or redirect standard output");
         return EXIT_USAGE;
     }
-    if (!api_open(&saving.api, args, &outcome)) return outcome;
-    outcome = api_identify(&saving.api, NULL, false) ? place_output(&saving.out, args->words[0]) : EXIT_USAGE;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = api_identify(&api, NULL, false) ? place_output(&out, args->words[0]) : EXIT_USAGE;
     if (outcome == EXIT_DONE) {
-        outcome = place_deliver(&saving.out, true, save(&saving, &files));
+        outcome = place_deliver(&out, true, save(&saving, &files));
         if (outcome == EXIT_DONE) report_saved(&saving, &files);
         ask_fini(&saving.ask);
     }
-    api_close(&saving.api);
+    api_close(&api);
     return outcome;
 }
 

@@ -35,7 +35,15 @@ static const struct cli_row subcommands[] = {
     {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
      .long_form = "--delete", .short_form = "-d",
      .more = "The command needs the user's password (it prompts if none is given), an admin token, or an "
-             "admin's --user and --password."},
+             "admin's --user and --password. The user's messages and files stay; herald user erase removes "
+             "them too."},
+    {"erase", "LOGIN | UUID", 1, 1, "delete a user with all messages, reactions, files and names",
+     .run = user_erase_run, .options = "--yes",
+     .more =
+         "The command shows what it will remove, and asks for a confirmation. Without a terminal, it erases "
+         "only "
+         "with --yes. Give the UUID to erase a deleted account's data, or to finish an interrupted erasure. "
+         "Admins cannot be erased.\n" NEEDS_ADMIN},
     {"link", "LOGIN", 1, 1, "create a link to set or reset a user's password", .run = account_link,
      .more = "The link works once and expires in 7 days. The command needs an admin token, or an admin's "
              "--user and --password. An admin token cannot create a link for an admin. --mail sends the link "
@@ -75,6 +83,16 @@ static const struct cli_row subcommands[] = {
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
          "email_verified, disabled, groups, first_name` and `last_name` if an account has a value for them. "
          "The command reports what the file leaves out. The file appears only when it is complete."},
+    {"export-data", "LOGIN|UUID DIR", 2, 2, "write one user's account, messages and files to a new folder",
+     .run = user_data_export_run,
+     .more = "The folder gets account.txt, messages.txt, the files, and all records as JSON in data.jsonl. "
+             "It includes "
+             "both sides of direct conversations. The command reads a temporary backup, so the disk of DIR "
+             "needs space "
+             "for all of the server's data.\n" NEEDS_ADMIN,
+     .manual = "The scope `backup` is enough for the token. DIR gets mode 0700, and is removed after a "
+               "failure. Files "
+               "that are missing on the server cause a warning, and the exit status is still 0."},
     {0},
 };
 

@@ -13,6 +13,8 @@ enum exits account_modify(struct args *args);
 enum exits account_delete(struct args *args);
 enum exits account_link(struct args *args);
 
-enum exits user_token_run(struct args *args); // user_token.c
-enum exits export_run(struct args *args);     // export.c
-enum exits import_run(struct args *args);     // ../import/file.c
+enum exits user_token_run(struct args *args);       // user_token.c
+enum exits user_erase_run(struct args *args);       // user_erase.c
+enum exits user_data_export_run(struct args *args); // user_data_export.c
+enum exits export_run(struct args *args);           // export.c
+enum exits import_run(struct args *args);           // ../import/file.c

@@ -123,7 +123,8 @@ def test_options_that_earlier_releases_ignored_are_still_accepted(site):
 def test_a_command_that_erases_a_message_history_asks_on_a_terminal(site):
     name = new_name()
     assert site.run("create", name, "Ida").returncode == site.run("group", "add", name).returncode == DONE
-    for line in [f"group delete {name}", f"group options {name} --max-age 1d", f"message purge --by {name}"]:
+    for line in [f"group delete {name}", f"group options {name} --max-age 1d", f"message purge --by {name}",
+                 f"user erase {name}"]:
         status, shown = site.on_terminal("\n", *line.split())
         assert status == REFUSED and QUESTION in shown and "nothing was changed; --yes" in shown, (line, shown)
     assert "max age default" in site.run("group", "options", name).stdout

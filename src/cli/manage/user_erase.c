@@ -1,0 +1,91 @@
+// `herald user erase` shows what the server holds about a user, asks for a confirmation, and erases it.
+#include "cli/manage/user.h"
+
+#include "cli/confirm.h"
+#include "cli/manage/exchange.h"
+#include "cli/manage/server_features.h"
+
+#include <stdio.h>
+
+// The two arguments for %.*s.
+#define FIELD(object, name) (int)value_member_text(object, name).len, value_member_text(object, name).ptr
+
+static enum exits find_uuid(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]) {
+    struct uuid parsed;
+    if (uuid_parse(str_of(user), &parsed)) {
+        uuid_format(&parsed, uuid);
+        return EXIT_DONE;
+    }
+    enum exits outcome = api_find_uuid(api, user, uuid);
+    if (outcome == EXIT_REFUSED)
+        say("if the account was deleted, give its UUID, which the server's log has with "
+            "event=account_deleted");
+    return outcome;
+}
+
+static void show_extent(const struct value *extent) {
+    bool has_login = value_member_text(extent, "login").len > 0;
+    bool has_name = value_member_text(extent, "name").len > 0;
+    say("%s %.*s%s%.*s%s, UUID %.*s",
+        value_is_true(value_member(extent, "account")) ? "user" : "deleted user", FIELD(extent, "login"),
+        has_name ? " (" : "", FIELD(extent, "name"),
+        has_name    ? ")"
+        : has_login ? ""
+                    : "without a name",
+        FIELD(extent, "uuid"));
+    say("to erase: room and direct messages %.*s, public messages %.*s, reactions %.*s, files %.*s",
+        FIELD(extent, "messages"), FIELD(extent, "public_messages"), FIELD(extent, "reactions"),
+        FIELD(extent, "files"));
+    struct value_walk predecessors = value_walk(value_member(extent, "predecessors"));
+    for (const struct value *login; (login = value_next(&predecessors)) != NULL;)
+        say("warning: this login belonged to another user before, whose account is now %.*s; if you mean "
+            "that "
+            "user, erase that account instead",
+            (int)value_text(login).len, value_text(login).ptr);
+}
+
+static void show_remains(const struct value *erased) {
+    say("the user's data can remain in backups, logs, other users' messages and quotations, room names and "
+        "topics, applications, federated servers and webhook receivers");
+    if (!str_equal_text(value_member_text(erased, "public_messages_left"), "0"))
+        say("public messages that remain under this login, because they may be a federated or earlier "
+            "user's: %.*s",
+            FIELD(erased, "public_messages_left"));
+    say("restoring a backup or a merge after a cluster split can bring data back; then run: herald user "
+        "erase %.*s",
+        FIELD(erased, "uuid"));
+}
+
+static bool is_confirmed(const struct api *api) {
+    if (api->args->yes || confirm_asks(api->args))
+        return confirm(api->args, api->signals,
+                       "this deletes the account and its data, and cannot be undone");
+    say("nothing was changed; add --yes to erase the account and this data");
+    return false;
+}
+
+static enum exits erase(struct api *api) {
+    const struct value *extent;
+    char uuid[UUID_TEXT_SIZE], path[128];
+    enum exits outcome = server_features_require(api, "erasure", "erasing users");
+    if (outcome == EXIT_DONE) outcome = find_uuid(api, api->args->words[0], uuid);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, "/v1/identities/%s/erasure", uuid);
+    outcome = exchange_get(api, path, "", &extent);
+    if (outcome != EXIT_DONE) return outcome;
+    show_extent(extent);
+    if (!is_confirmed(api)) return EXIT_REFUSED;
+
+    outcome = exchange_write(api, "POST", path, "", NULL, &extent);
+    if (outcome != EXIT_DONE) {
+        say("the erasure may be incomplete; to finish it, run: herald user erase %s", uuid);
+        return outcome;
+    }
+    outcome = output_field(api->args, api->parser, extent, "erased ", "uuid");
+    show_remains(extent);
+    return outcome;
+}
+
+enum exits user_erase_run(struct args *args) {
+    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, erase);
+}
