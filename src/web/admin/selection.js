@@ -228,7 +228,7 @@ export class Selection {
       `Delete ${people(users.length)}?`,
       nameList(users),
       note,
-      make("p", "soft", "This cannot be undone. To keep the accounts, disable them instead."),
+      make("p", "soft", "This cannot be undone. The users' messages and files stay. To keep the accounts, disable them instead."),
       when(confirm, (field) => users.length > 0 && field("typed").trim() === phrase),
     );
   }

@@ -4,6 +4,7 @@ import { box, button, closer, focusedCloser, form, inRow, make, name, toast, whe
 import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
+import { confirmErasure } from "./erasure.js";
 import { confirmRemoval } from "./room_options.js";
 import { avatarOf, called } from "../avatar.js";
 
@@ -308,6 +309,14 @@ export async function person({ herald, about }, uuid, groups, on) {
       },
       { hidden: entry.now.disabled },
     );
+    const removed = () => {
+      on.changed();
+      on.close();
+    };
+    const erase = button("Erase…", async () => {
+      await confirmErasure(herald, uuid, removed);
+      erase.closest("dialog")?.close();
+    });
     entry.remove(
       login,
       [
@@ -317,12 +326,11 @@ export async function person({ herald, about }, uuid, groups, on) {
           name(real || login),
           " will be signed out at once, and the username becomes available to others. This cannot be undone.",
         ),
+        make("p", {}, "The user's messages and files stay. To remove them too, erase the user."),
         make("p", "soft", "A disabled user cannot sign in, but the account is kept and can be enabled again."),
       ],
-      () => {
-        on.changed();
-        on.close();
-      },
+      removed,
+      erase,
       mild,
     );
   };

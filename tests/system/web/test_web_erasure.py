@@ -1,0 +1,57 @@
+"""Leavers in Chromium: the dialog that erases a user, and the public messages of a login that has a new owner."""
+
+import uuid
+
+import pytest
+from herald_harness import new_secret
+from herald_harness.admin_page import fits, look, show, signed_in, with_admin
+from herald_harness.browser import Driver
+from herald_harness.chat_page import ROW, Chat, Team
+from herald_harness.leaver import LEAVER, SchoolWithLeaver
+from herald_harness.rooms import Person
+
+
+@pytest.fixture(scope="module")
+def driver():
+    with Driver() as running:
+        yield running
+
+
+@pytest.mark.long
+def test_the_delete_dialog_offers_an_erasure_with_its_extent_and_its_limits(start, home, driver):
+    school = SchoolWithLeaver(with_admin(start()), home)
+    school.ask("POST", "/v1/identities", {"login": f"{LEAVER}.former1"})
+    window = signed_in(driver, school.server)
+    show(window, f"people?open={school.uuid}")
+
+    def shows(name, *texts):
+        for text in texts:
+            window.reads(text)
+        for width in 360, 1440:
+            window.look(width)
+            look(window, f"erasure-{name}-{width}")
+        fits(window)
+    window.click(".admin aside .alarm")
+    shows("offer", "The user's messages and files stay")
+    window.press("Erase…")
+    shows("extent", "Room and direct messages: 5", "Files: 2", f"erase {LEAVER}.former1 instead")
+    window.keys(LEAVER, "Enter")
+    shows("remains", "can remain in backups", f"herald user erase {school.uuid}")
+    window.press("Close")
+    window.wait("!document.querySelector('dialog, .admin aside') && !document.body.innerText.includes('Zelda')")
+    extent = school.ask("GET", f"/v1/identities/{school.uuid}/erasure")
+    assert (extent["account"], extent["name"], extent["messages"]) == (False, "", 0)
+
+
+@pytest.mark.parametrize("imported", [False, pytest.param(True, marks=pytest.mark.long)])
+def test_a_public_message_does_not_pass_to_the_next_owner_of_its_login(start, driver, imported):
+    team, password = Team(start()), new_secret()
+    team.post("bob", "public", "from the leaver")
+    team.change("bob", login="bob.former1")
+    fields = {"login": "bob", "name": "Jade Lin", "password": password} | ({"uuid": str(uuid.uuid4())} if imported else {})
+    team.people["bob"] = Person("bob", password, team.ask("POST", "/v1/identities", fields)["uuid"])
+    team.post("bob", "public", "from the successor")
+    page = Chat(driver.open("about:blank"), team).visit("bob", "public")
+    page.wait(f"{ROW}?.innerText.includes('Jade Lin')", "from the successor")
+    page.wait(f"{ROW}.innerText.includes('bob') && !{ROW}.innerText.includes('Jade')", "from the leaver")
+    assert "Delete" in page.actions("from the successor") and "Delete" not in page.actions("from the leaver")
