@@ -185,7 +185,7 @@ async function count(place, seconds) {
  */
 export function form(fields, button, send, ...more) {
   const labels = fields.map((one) => (one instanceof HTMLElement ? one : inputOf(one)));
-  const submit = make("button", { className: /^(Delete|Remove)/.test(button) ? "main alarm" : "main" }, button);
+  const submit = make("button", { className: /^(Delete|Erase|Remove)/.test(button) ? "main alarm" : "main" }, button);
   const wrong = make("p", { className: "wrong", role: "alert", id: `wrong-${Math.random()}` });
   const whole = make("form", "form", ...labels, wrong, inRow(submit, ...more));
 

@@ -45,7 +45,8 @@ static void show_extent(const struct value *extent) {
 }
 
 static void show_remains(const struct value *erased) {
-    say("the user's data can remain in backups, logs, other users' messages and quotations, room names and "
+    say("the user's data can remain in backups, a cluster's saved databases, logs, other users' messages and "
+        "quotations, room names and "
         "topics, applications, federated servers and webhook receivers");
     if (!str_equal_text(value_member_text(erased, "public_messages_left"), "0"))
         say("public messages that remain under this login, because they may be a federated or earlier "
@@ -56,7 +57,15 @@ static void show_remains(const struct value *erased) {
         FIELD(erased, "uuid"));
 }
 
-static bool is_confirmed(const struct api *api) {
+// With --yes, nobody would read the warning about a predecessor in time.
+static bool is_confirmed(const struct api *api, const struct value *extent) {
+    bool is_ambiguous = value_count(value_member(extent, "predecessors")) > 0 &&
+                        !uuid_parse(str_of(api->args->words[0]), &(struct uuid){0});
+    if (is_ambiguous && !confirm_asks(api->args)) {
+        say("nothing was changed; to erase the login's current owner, run: herald user erase %.*s --yes",
+            FIELD(extent, "uuid"));
+        return false;
+    }
     if (api->args->yes || confirm_asks(api->args))
         return confirm(api->args, api->signals,
                        "this deletes the account and its data, and cannot be undone");
@@ -74,7 +83,7 @@ static enum exits erase(struct api *api) {
     outcome = exchange_get(api, path, "", &extent);
     if (outcome != EXIT_DONE) return outcome;
     show_extent(extent);
-    if (!is_confirmed(api)) return EXIT_REFUSED;
+    if (!is_confirmed(api, extent)) return EXIT_REFUSED;
 
     outcome = exchange_write(api, "POST", path, "", NULL, &extent);
     if (outcome != EXIT_DONE) {

@@ -275,7 +275,8 @@ static int advise_whole_account(const struct merge *merge, const struct logged *
     return appended == 0 ? advice : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// Rule 4. It spares an account that an import has created again under the same UUID.
+// Rule 4. It spares an account that an import has created again under the same UUID. If the cluster has made the user an
+// admin, the erasure is refused, and its deletion is listed as a conflict.
 static int advise_erasure(const struct merge *merge, const struct logged *logged, struct change *change,
                           struct err *err) {
     int found = store_find_uuid(merge->had, &logged->uuid, &(struct account){0}, NULL, err);

@@ -54,11 +54,12 @@ static const char *const queries[] = {
     "SELECT 1 FROM saved.journal s, main.journal c WHERE s.identity IN (c.identity, '')",
 
     // A logged change is missing. The cluster may have trimmed old entries, but the newest must be there.
+    // An entry without its login belongs to a user whom the cluster has erased.
     "SELECT 1 FROM saved.changes s WHERE clock >= "
     "min(coalesce((SELECT min(clock) FROM main.changes), 0), (SELECT max(clock) FROM saved.changes)) "
     "AND NOT EXISTS (SELECT 1 FROM main.changes c WHERE c.clock = s.clock AND c.kind = s.kind "
     "AND c.sets = s.sets AND c.at_ms = s.at_ms AND c.uuid IS s.uuid AND c.member IS s.member "
-    "AND c.login IS s.login AND c.name = s.name)",
+    "AND ((c.login IS s.login AND c.name = s.name) OR (c.login IS NULL AND s.login NOT NULL)))",
 
     // An object is missing or differs, although the cluster has not changed it since.
     "SELECT 1 FROM saved.accounts s WHERE NOT EXISTS (SELECT 1 FROM main.accounts c "

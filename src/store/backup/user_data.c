@@ -12,7 +12,9 @@
 #define TIME(ms)     "strftime('%Y-%m-%dT%H:%M:%SZ', nullif(" ms ", 0) / 1000, 'unixepoch')"
 #define FLAG(value)  "json(iif(" value ", 'true', 'false'))"
 #define OWNER        "(SELECT created FROM accounts WHERE uuid = ?1)"
-#define LOGIN(uuid)  "coalesce((SELECT login FROM accounts WHERE uuid = " uuid "), '(deleted user)')"
+#define LAST_LOGIN   "(SELECT login FROM changes WHERE " EVENT_IS_OF_ACCOUNT " ORDER BY clock DESC LIMIT 1)"
+#define LOGIN(uuid)  "coalesce((SELECT login FROM accounts WHERE uuid = " uuid "), "                         \
+                     "iif(" uuid " = ?1, ifnull(" LAST_LOGIN ", '(this user)'), '(deleted user)'))"
 #define ROOM(uuid)   "coalesce((SELECT name FROM groups WHERE uuid = " uuid "), "                            \
                      "(SELECT name FROM user_rooms WHERE uuid = " uuid "), '" GENERAL_NAME "')"
 #define PLACE        "iif(r.id < 0, 'with', 'room'), "                                                       \

@@ -56,10 +56,14 @@ static enum outcome purge_messages(struct store *store, const struct change *era
 }
 
 static int blank_names(struct store *store, const struct uuid *user, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_OF_RESPONSES, user);
-    row_put_number(&row, (int64_t)store->meta.clock - (int64_t)store->changes_kept);
-    if (row_run(&row, err) != 0 || store_run_with_id(store, STATEMENT_ERASURE_OF_EVENTS, user, err) != 0)
-        return -1;
+    static const enum statement readers_of_events[] = {STATEMENT_ERASURE_OF_RESPONSES,
+                                                       STATEMENT_ERASURE_OF_RELEASES};
+    for (size_t i = 0; i < sizeof readers_of_events / sizeof *readers_of_events; i++) {
+        struct row row = row_begin_with_id(store, readers_of_events[i], user);
+        row_put_number(&row, (int64_t)store->meta.clock - (int64_t)store->changes_kept);
+        if (row_run(&row, err) != 0) return -1;
+    }
+    if (store_run_with_id(store, STATEMENT_ERASURE_OF_EVENTS, user, err) != 0) return -1;
     return store_run(store, STATEMENT_ERASURE_OF_WORDS, err);
 }
 

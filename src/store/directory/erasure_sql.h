@@ -37,5 +37,9 @@
       "UPDATE requests SET login = lower(hex(?1)), name = iif(uuid = ?1, '', name), email = '', "            \
       "created_from = '', attributes = '' WHERE login <> '' AND "                                            \
       "(uuid = ?1 OR clock IN (SELECT clock FROM changes WHERE clock > ?2 AND member = ?1))")                \
+    /* The event LOGIN_RELEASE has no UUID. */                                                               \
+    X(ERASURE_OF_RELEASES, false,                                                                            \
+      "UPDATE changes SET login = NULL WHERE kind = 41 AND "                                                 \
+      "login IN (SELECT login FROM changes WHERE clock > ?2 AND " EVENT_IS_OF_ACCOUNT ")")                   \
     /* The name index keeps deleted words until its segments are merged. This merges up to 4,096 pages. */   \
     X(ERASURE_OF_WORDS, false, "INSERT INTO found (found, rank) VALUES ('merge', -4096)")

@@ -15,7 +15,7 @@ function showRemains({ uuid, public_messages_left: left }) {
     make(
       "p",
       {},
-      "The user's data can remain in backups, logs, other users' messages and quotations, room names and topics, applications, federated servers and webhook receivers.",
+      "The user's data can remain in backups, a cluster's saved databases, logs, other users' messages and quotations, room names and topics, applications, federated servers and webhook receivers.",
     ),
     left > 0 &&
       make(
@@ -63,5 +63,4 @@ export async function confirmErasure(herald, uuid, done) {
       (field) => field("typed") === extent.login,
     ),
   );
-  dialog.querySelector(".main")?.classList.add("alarm");
 }

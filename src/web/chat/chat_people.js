@@ -239,7 +239,7 @@ export class People {
     if (isIncomplete && login && login !== "anonymous")
       this.#lookUp(author ? `/${author}` : `?login=${encodeURIComponent(login)}`);
     if (known) this.#want(known.uuid);
-    return known && (author || at >= (known.created ?? 0)) ? known : { uuid: author, login, name: "" };
+    return known && (author || at >= (known.created ?? Infinity)) ? known : { uuid: author, login, name: "" };
   }
 
   // Repeats the lookups that got no response.

@@ -111,14 +111,16 @@ def test_erasing_one_owner_of_a_login_spares_the_others(start, home):
     school.change(LEAVER, login=f"{LEAVER}.former1")
     school.people |= School(school.server, {}, LEAVER).people
     school.say(LEAVER, "", "from the successor")
-    assert f"is now {LEAVER}.former1" in school.run("user", "erase", LEAVER, status=REFUSED).stderr
+    refusal = school.run("user", "erase", LEAVER, "--yes", status=REFUSED).stderr
+    assert f"is now {LEAVER}.former1" in refusal and f"herald user erase {school[LEAVER].uuid} --yes" in refusal
     Directory(school.server).add_app("wiki", everyone=True)
-    assert "earlier user's: 1" in school.run("user", "erase", LEAVER, "--yes").stderr
+    assert "earlier user's: 1" in school.run("user", "erase", school[LEAVER].uuid, "--yes").stderr
     public = str(replayed(school, "?last=100"))
     assert "quorr wrote" in public and "from the successor" not in public
     assert "reserved" in ask_as(school, None, "POST", "/v1/identities", {"login": LEAVER}).json["detail"]
 
     school.run("user", "delete", f"{LEAVER}.former1")
+    school.run("app", "release", f"{LEAVER}.former1", "--data", school.server.directory)
     assert "give its UUID" in school.run("user", "erase", f"{LEAVER}.former1", "--yes", status=REFUSED).stderr
     assert f"deleted user {LEAVER}.former1 (Zelda" in school.run("user", "erase", school.uuid, "--yes").stderr
     assert routes_with_mark(everything_shown(start, school, school.server)) == set()

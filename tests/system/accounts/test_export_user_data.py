@@ -100,3 +100,4 @@ def test_a_deleted_account_is_exported_without_what_a_pending_purge_hides(school
     records = records_in(tmp_path / "export")
     assert records[0]["deleted"] and files_in(tmp_path / "export") == {}
     assert {record.get("room") for record in records if record["type"] == "message"} == {"General", "@chess", None}
+    assert {record["author"] for record in records if record.get("own")} == {LEAVER}

@@ -85,6 +85,7 @@ enum action {
     DROP_ROOM,
     IMPORT,
     RENAME,
+    ERASE_USER,
     DELETE,
     SET,
     LEAVE,
@@ -131,6 +132,9 @@ static void act(enum action action) {
     case IMPORT: done(store, old_import()); break;
     case RENAME: done(store, change_renaming(CEM, "kim")); break;
     case DELETE: done(store, change_of(CHANGE_DELETE, BOB)); break;
+    case ERASE_USER:
+        done(store, (struct change){.kind = CHANGE_USER_ERASE, .uuid = uuid_of(ANN), .machine = true});
+        break;
     case SET: set(store, "colour", "blue"); break;
     case LEAVE: done(store, leaving); break;
     case POST_IN_USER_ROOM: post(store, ANN, group_room(LUNCH), "more"); break;
