@@ -10,6 +10,7 @@ import zlib
 import pytest
 from herald_harness import eventually
 from herald_harness.backups import age, backup_problem, restore, uploader
+from herald_harness.clock import Deadline
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import REFUSED, herald_run
 from herald_harness.files import bytes_on_disk, contents
@@ -239,7 +240,8 @@ def test_a_file_that_is_deleted_during_a_backup_is_in_that_backup(site, home, tm
     last = max(site.upload(1000) for _ in range(2))  # Files are copied in the order of their IDs.
     paused = site.pause(COPYING)
     assert site.ann.delete(last).status == 204
-    site.ann.upload(b"a later write")
+    deadline = Deadline(2.5)  # The server unlinks deleted files once a second, and logs nothing when it waits.
+    eventually(lambda: bytes_on_disk(site.server, last) is None or deadline.left() <= 0, "two passes are over")
     paused.unlink()
     restore(home, site.server.wait_log(msg=MADE).fields["file"], tmp_path / "restored")
     assert checksums(tmp_path / "restored") == site.files
