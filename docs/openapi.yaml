@@ -191,7 +191,7 @@ paths:
         - name: verified
           in: query
           schema: {type: boolean, default: false}
-          description: "Mark the e-mail addresses as verified, except those that another user already has verified."
+          description: "Mark the e-mail addresses as verified, unless the file says otherwise or another user has already verified them."
         - name: preview
           in: query
           schema: {type: boolean, default: false}

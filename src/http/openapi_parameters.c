@@ -44,7 +44,8 @@ const struct openapi_parameter core_parameters[] = {
     {"codes", "query", "{type: boolean, default: false}",
      "Include `trouble_code`, and `code` in the rejected lines and notes that have a code."},
     {"verified", "query", "{type: boolean, default: false}",
-     "Mark the e-mail addresses as verified, except those that another user already has verified."},
+     "Mark the e-mail addresses as verified, unless the file says otherwise or another user has "
+     "already verified them."},
     {"options", "query", "{type: boolean, default: false}",
      "Also return the options `self_service`, `password_min` and `web`."},
     {"status", "query", "{type: boolean, default: false}",

@@ -19,6 +19,25 @@ bool line_is_admin(const struct list_record *record) {
     return find_field(record, ",\"admin\":true") != NULL;
 }
 
+bool line_is_bot(const struct list_record *record) {
+    return find_field(record, ",\"bot\":true") != NULL;
+}
+
+bool line_has_hash(const struct list_record *record) {
+    return find_field(record, ",\"password_hash\":") != NULL;
+}
+
+bool line_drop_verification(struct list_record *record) {
+    static const char field[] = ",\"email_verified\":true";
+    struct buf *body = &record->body;
+    const char *rest = find_field(record, field);
+    if (rest == NULL) return false;
+    size_t end = (size_t)(rest - body->data);
+    memmove(body->data + end - strlen(field), rest, body->len - end);
+    buf_truncate(body, body->len - strlen(field));
+    return true;
+}
+
 void line_columns(const struct list_record *record, struct parser *parser, char out[LINE_COLUMNS_SIZE]) {
     // The whole file has passed the check for digests, so a password that looks like one is confirmed. Other passwords
     // are not, because older servers do not know clear_password.
@@ -72,64 +91,15 @@ int line_check(const struct list_record *record, enum importer importer, struct 
     return importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);
 }
 
-static bool is_verified(const struct list_record *record) {
-    return find_field(record, ",\"email_verified\":true") != NULL;
-}
-
-int line_check_new(const struct list_record *record, enum importer importer, struct err *err) {
-    if (importer == IMPORTER_TOKEN && line_is_admin(record))
-        return err_set(err, ERR_INVALID,
-                       "an admin token cannot create an admin; import as an admin user (--user), or import "
-                       "admins as ordinary users (--columns admin=) and run herald admin add");
-    if (importer == IMPORTER_ANONYMOUS && (record->disabled || line_is_admin(record) || is_verified(record) ||
-                                           find_field(record, ",\"password_hash\":")))
-        return err_set(
-            err, ERR_INVALID,
-            "only an admin can import a password hash, a verified address, a disabled account or an "
-            "admin; use an admin token (herald help admin)");
-    return 0;
-}
-
-// Returns true if the server treats the account as moved from another server.
-static bool is_moved(const struct list_record *record) {
+bool line_is_moved(const struct list_record *record) {
     return find_field(record, ",\"uuid\":") || find_field(record, ",\"created_at\":") ||
            find_field(record, ",\"modified_at\":") || find_field(record, ",\"created_from\":");
 }
 
-static int check_once(struct seen *unique, struct str value, uint64_t line, const char *what,
-                      struct err *err) {
-    bool same;
-    if (unique->places == 0) seen_init(unique);
-    int64_t before = seen_add(unique, value, STR(""), line, &same);
-    if (before < 0) return err_set(err, ERR_MEMORY, "out of memory");
-    if (before == 0) return 0;
-    return err_set(err, ERR_EXISTS, "line %lld has the same %s", (long long)before, what);
-}
-
-// Returns false if the line has no valid UUID.
-static bool find_uuid(const struct list_record *record, struct uuid *uuid) {
+bool line_uuid(const struct list_record *record, struct uuid *uuid) {
     const char *text = find_field(record, ",\"uuid\":\""), *end = record->body.data + record->body.len;
     const char *quote = text ? memchr(text, '"', (size_t)(end - text)) : NULL;
     return quote && uuid_parse((struct str){text, (size_t)(quote - text)}, uuid);
-}
-
-bool line_has_other_uuid(const struct list_record *record, const struct uuid *held) {
-    struct uuid listed;
-    return find_uuid(record, &listed) && !uuid_equal(&listed, held);
-}
-
-int line_check_unique(const struct list_record *record, uint64_t line, struct seen *unique, struct err *err) {
-    struct uuid uuid;
-    struct email email;
-    struct login login;
-    if (!is_moved(record) && login_parse(buf_str(&record->login), &login, NULL) == 0 &&
-        seen_has(unique, str_of(login.fold)))
-        return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of an earlier line");
-    if (find_uuid(record, &uuid) &&
-        check_once(unique, (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, line, "uuid", err) != 0)
-        return -1;
-    if (!is_verified(record) || email_parse(buf_str(&record->email), &email, NULL) != 0) return 0;
-    return check_once(unique, str_of(email.fold), line, "verified e-mail address", err);
 }
 
 bool line_changes_username(const struct list *reader, const struct list_record *record, struct login *login) {
@@ -139,39 +109,6 @@ bool line_changes_username(const struct list *reader, const struct list_record *
         reader->format == LIST_LDIF || reader->format == LIST_HTPASSWD || reader->format == LIST_YAML;
     return moves && login_parse(buf_str(&record->login), login, NULL) == 0 &&
            !str_equal_text(buf_str(&record->login), login->fold);
-}
-
-bool line_renames(const struct list_record *record, struct str name) {
-    return record->name.len > 0 && !str_equal(buf_str(&record->name), name);
-}
-
-bool line_sets_attribute(const struct list_record *record, enum user_attribute attribute, struct str held,
-                         bool renames) {
-    struct str value = user_list_get(str_of(record->attributes), attribute);
-    if (renames && user_attributes[attribute].part_of_name && record->attributes[0]) return true;
-    return value.len > 0 && !str_equal(value, held);
-}
-
-bool line_enables(const struct list_record *record, bool enable_listed) {
-    return !record->disabled && (record->told || enable_listed);
-}
-
-static bool has_other_email(const struct list_record *record, struct str email) {
-    struct email listed, held;
-    if (email_parse(buf_str(&record->email), &listed, NULL) != 0) return false;
-    return email_parse(email, &held, NULL) != 0 || strcmp(held.fold, listed.fold) != 0;
-}
-
-// A disabled account usually belongs to someone who has left. For such an account, a changed name suggests a
-// new owner even if the import file has no e-mail addresses.
-bool line_changes_owner(const struct list_record *record, struct str name, struct str email, bool disabled,
-                        bool gains_access) {
-    return line_renames(record, name) && (has_other_email(record, email) || disabled) && gains_access;
-}
-
-bool line_takes_over_bot(const struct list_record *record, struct str name, struct str email) {
-    return find_field(record, ",\"bot\":true") == NULL &&
-           (line_renames(record, name) || has_other_email(record, email));
 }
 
 int line_former_login(const struct list_record *record, unsigned number, struct login *former) {
@@ -185,15 +122,4 @@ int line_former_login(const struct list_record *record, unsigned number, struct 
     }
     (void)snprintf(text, sizeof text, "%.*s.former%u", (int)len, login.name, number);
     return login_parse(str_of(text), former, NULL);
-}
-
-static bool is_address(struct str text, const struct email *held) {
-    struct email listed;
-    return email_parse(text, &listed, NULL) == 0 && strcmp(held->fold, listed.fold) == 0;
-}
-
-bool line_needs_address(const struct list_record *record, struct str email) {
-    struct email held;
-    return email_parse(email, &held, NULL) == 0 &&
-           (is_address(buf_str(&record->email), &held) || is_address(buf_str(&record->login), &held));
 }

@@ -50,7 +50,17 @@ int64_t seen_add(struct seen *seen, struct str login, struct str record, uint64_
     return 0;
 }
 
+int64_t seen_put(struct seen *seen, struct str text, uint64_t line) {
+    bool same;
+    if (seen->places == 0) seen_init(seen);
+    return seen_add(seen, text, STR(""), line, &same);
+}
+
+uint64_t seen_line(const struct seen *seen, struct str login) {
+    if (seen->places == 0) return 0;
+    return place_of(seen->logins, seen->places, secret_table_hash(&seen->key, login))->line;
+}
+
 bool seen_has(const struct seen *seen, struct str login) {
-    return seen->places > 0 &&
-           place_of(seen->logins, seen->places, secret_table_hash(&seen->key, login))->line > 0;
+    return seen_line(seen, login) > 0;
 }

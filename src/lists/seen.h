@@ -24,3 +24,6 @@ void seen_fini(struct seen *seen);
 // identical.
 int64_t seen_add(struct seen *seen, struct str login, struct str record, uint64_t line, bool *same);
 bool seen_has(const struct seen *seen, struct str login);
+uint64_t seen_line(const struct seen *seen, struct str login); // Returns 0 if the login is unknown.
+// Like seen_add, for a set of any texts. Such a set needs no seen_init if it is zeroed.
+int64_t seen_put(struct seen *seen, struct str text, uint64_t line);

@@ -82,6 +82,12 @@ static enum exits import_file(struct import *import) {
     struct args *args = import->api.args;
     struct err err = {0};
     struct stat stat;
+    enum importer admin = import->api.is_token ? IMPORTER_TOKEN : IMPORTER_ADMIN;
+    import->rules = (struct line_options){.importer = import->api.is_admin ? admin : IMPORTER_ANONYMOUS,
+                                          .update = args->update,
+                                          .replace_groups = args->replace_groups,
+                                          .enable_listed = args->enable_listed,
+                                          .reassign = args->reassign};
     if (work_open(import, &err)) {
         say("%s", err.text);
         return EXIT_USAGE;
@@ -155,7 +161,7 @@ enum exits import_run(struct args *args) {
         buf_free(&import->groups);
         buf_free(&import->words);
         buf_free(&import->deferred);
-        seen_fini(&import->unique);
+        line_forecast_fini(&import->forecast);
         update_forget(import);
         secret_wipe(&import->key, sizeof import->key);
         secret_wipe(&import->mark.seed, sizeof import->mark.seed);

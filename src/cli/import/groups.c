@@ -44,44 +44,35 @@ static bool remember(struct import *import, const struct slot *slot) {
 void groups_ask(struct import *import, struct slot *slot, unsigned delay_ms) {
     char path[160];
     buf_truncate(&slot->change, 0);
-    if (slot->joins == JOINS_FINDS) {
+    if (slot->step == STEP_FIND_GROUP) {
         work_ask(import, slot, "GET", GROUPS "?name=", str_of(name_of(slot)), delay_ms);
         return;
     }
     int status = 0;
-    if (slot->joins == JOINS_MAKES)
+    if (slot->step == STEP_CREATE_GROUP)
         status = buf_append_text(&slot->change, "{\"name\":") ||
                  value_write_text(&slot->change, str_of(name_of(slot)));
     else
         status = buf_append_text(&slot->change, "{");
     if (status || buf_append_text(&slot->change, "}"))
         buf_truncate(&slot->change, 0); // the server will refuse the empty request
-    if (slot->joins == JOINS_MAKES)
+    if (slot->step == STEP_CREATE_GROUP)
         (void)snprintf(path, sizeof path, GROUPS);
     else
         (void)snprintf(path, sizeof path, GROUPS "/%s/members/%s", find_known(import, name_of(slot)),
-                       slot->made);
-    work_ask(import, slot, slot->joins == JOINS_MAKES ? "POST" : "PUT", path, (struct str){0}, delay_ms);
+                       slot->uuid);
+    work_ask(import, slot, slot->step == STEP_CREATE_GROUP ? "POST" : "PUT", path, (struct str){0}, delay_ms);
 }
 
 static bool join(struct import *import, struct slot *slot) {
-    if (slot->group_at >= slot->record.groups.len) {
-        slot->joins = JOINS_NOT;
-        return false;
-    }
-    slot->joins = find_known(import, name_of(slot)) ? JOINS_ENTERS : JOINS_FINDS;
+    if (slot->group_at >= slot->record.groups.len) return false;
+    slot->step = find_known(import, name_of(slot)) ? STEP_JOIN_GROUP : STEP_FIND_GROUP;
     groups_ask(import, slot, 0);
     return true;
 }
 
 bool groups_begin(struct import *import, struct slot *slot) {
-    struct err err;
-    if (import->api.args->dry_run || !import->api.is_admin || import->no_groups || slot->record.setting)
-        return false;
-    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
-    slot->group_at = 0;
-    return str_copy(value_member_text(identity, "uuid"), slot->made, sizeof slot->made) && slot->made[0] &&
-           join(import, slot);
+    return !import->api.args->dry_run && work_has_groups(import, slot) && slot->uuid[0] && join(import, slot);
 }
 
 static bool is_older(struct import *import, const struct slot *slot) {
@@ -93,34 +84,26 @@ static bool is_older(struct import *import, const struct slot *slot) {
 bool groups_take(struct import *import, struct slot *slot, const char **why) {
     unsigned status = slot->ask.status;
     *why = NULL;
-    if (status == 404 && slot->joins == JOINS_FINDS && is_older(import, slot)) {
+    if (status == 404 && slot->step == STEP_FIND_GROUP && is_older(import, slot)) {
         import->no_groups = true;
-        slot->joins = JOINS_NOT;
         return false;
     }
-    if (status == 404 && slot->joins == JOINS_FINDS) {
-        slot->joins = JOINS_MAKES;
+    if (status == 404 && slot->step == STEP_FIND_GROUP) {
+        if (turns_wait_to_create_group(import, slot, name_of(slot))) return true;
+        slot->step = STEP_CREATE_GROUP;
         groups_ask(import, slot, 0);
         return true;
     }
-    if (status == 409 && slot->joins == JOINS_MAKES) { // another record or client created the group
-        slot->joins = JOINS_FINDS;
+    if (status == 409 && slot->step == STEP_CREATE_GROUP) { // another record or client created the group
+        slot->step = STEP_FIND_GROUP;
         groups_ask(import, slot, 0);
         return true;
     }
-    if (slot->joins != JOINS_ENTERS && status < 300 && remember(import, slot)) return join(import, slot);
-    if (status >= 300 || slot->joins != JOINS_ENTERS)
+    if (slot->step != STEP_JOIN_GROUP && status < 300 && remember(import, slot)) return join(import, slot);
+    if (status >= 300 || slot->step != STEP_JOIN_GROUP)
         *why = refusal_words(import->api.parser, &slot->ask, &import->words);
     slot->group_at += strlen(name_of(slot)) + 1;
     return join(import, slot);
-}
-
-int groups_end_line(const struct list_record *record, struct buf *out) {
-    const struct buf *groups = &record->groups;
-    int status = buf_append_text(out, ",\"groups\":[");
-    for (size_t at = 0; !status && at < groups->len; at += strlen(groups->data + at) + 1)
-        status = buf_append_text(out, at > 0 ? "," : "") || value_write_text(out, str_of(groups->data + at));
-    return status || buf_append_text(out, "]}") ? -1 : 0;
 }
 
 int groups_defer(struct import *import, const struct list_record *record) {

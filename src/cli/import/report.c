@@ -1,12 +1,49 @@
-// Prints the final counts and warnings of an import.
+// Prints the messages about single lines of an import, and its final counts and warnings.
 #include "cli/import/work.h"
 
 #include "base/clock.h"
 #include "cli/output.h"
+#include "render/plain.h"
+#include "wire/change.h"
 
 #include <inttypes.h>
 
 #define NAMED_MOST 10u // maximum number of accounts named in one warning
+#define SAID_MOST  20u // maximum number of refused lines that are reported
+
+// A record with an unclosed quote spans several lines.
+void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why) {
+    if (import->said == SAID_MOST) return;
+    import->said++;
+    progress_hide(&import->progress);
+    if (to > from)
+        say("lines %" PRIu64 " to %" PRIu64 ": %s", from, to, why);
+    else
+        say("line %" PRIu64 ": %s", from, why);
+    if (import->said == SAID_MOST) say("further refused lines are counted but not shown");
+}
+
+// These reports are never suppressed, because the admin has to check each of them.
+void work_say_rename(struct import *import, const struct slot *slot, const char *what, const char *more) {
+    struct err err;
+    struct str login = buf_str(&slot->record.login), name = buf_str(&slot->record.name);
+    struct str before =
+        value_member_text(value_read(import->api.parser, buf_str(&slot->identity), &err), "name");
+    progress_hide(&import->progress);
+    say("line %" PRIu64 ": %.*s, \"%.*s\" to \"%.*s\": %s%s", slot->line, (int)login.len, login.ptr,
+        (int)before.len, before.ptr ? before.ptr : "", (int)name.len, name.ptr ? name.ptr : "", what, more);
+}
+
+void work_tell(struct import *import, struct slot *slot, const char *what, struct str more) {
+    struct buf *line = &slot->told;
+    buf_truncate(line, 0);
+    if (!import->api.args->dry_run || import->api.args->json) return;
+    if (buf_append_text(line, what) || plain_append(line, buf_str(&slot->record.login)) ||
+        plain_append_after(line, "  ", buf_str(&slot->record.name)) ||
+        (slot->record.disabled && buf_append_text(line, "  (disabled)")) ||
+        (more.len > 0 && plain_append_after(line, "  ", more)))
+        buf_truncate(line, 0);
+}
 
 struct slot *work_slot(struct import *import, uint64_t number) {
     return &import->slots[number % WINDOW];
@@ -78,11 +115,33 @@ void noted_say(struct noted *noted, const char *what, const char *remedy) {
     buf_free(&noted->names);
 }
 
-void work_note_unverified(struct import *import, const struct list_record *record) {
+static void add_doubt(struct list_doubt *doubt, uint64_t line) {
+    if (doubt->count++ == 0 || line < doubt->line) doubt->line = line;
+}
+
+void work_note(struct import *import, const struct slot *slot) {
+    const struct list_record *record = &slot->record;
+    const struct line_plan *plan = &slot->plan;
+    struct str login = buf_str(&record->login), none = {0};
+    struct login folded;
+    if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_NAME)
+        work_say_rename(import, slot, "the full name changes; the password is kept", "");
+    // An unverified address needs no warning if the admin or the file asked for it.
     bool declined =
         record->declared_unverified || (import->api.args->email_verified && !import->source.verifies);
-    if (record->email.len > 0 && !declined && !import->plain)
-        noted_add(&import->unverified, buf_str(&record->login), (struct str){0});
+    if (plan->unverified && !declined && !import->rules.names_only)
+        noted_add(plan->shares_address ? &import->shared : &import->unverified, login, none);
+    if (plan->other_uuid) noted_add(&import->other_uuid, login, none);
+    if (plan->joins) noted_add(&import->joined, login, none);
+    if (plan->stays_disabled) noted_add(&import->still_disabled, login, none);
+    if (plan->stays_enabled && import->api.is_admin && !import->rules.update)
+        noted_add(&import->still_enabled, login, none);
+    if (plan->kept_attributes) add_doubt(&import->kept_attributes, slot->line);
+    if (!work_created(slot)) return;
+    if (line_changes_username(&import->reader, record, &folded))
+        noted_add(&import->new_username, login, str_of(folded.fold));
+    if (record->drops_uuid || record->drops_sub)
+        add_doubt(record->drops_sub ? &import->new_sub : &import->new_uuid, slot->line);
 }
 
 static void say_existing(struct import *import) {
@@ -115,7 +174,7 @@ enum exits work_report(struct import *import) {
               "the password starts or ends with whitespace, which is kept as part of the password");
     say_doubt(&import->reader.digest_password, LIST_DIGEST);
     say_doubt(&import->reader.locked,
-              import->plain ? "the password hash is locked, so the user is skipped" : LIST_LOCKED);
+              import->rules.names_only ? "the password hash is locked, so the user is skipped" : LIST_LOCKED);
     if (import->no_attributes) say("%s", LIST_ATTRIBUTES_DROPPED);
     say_doubt(&import->reader.invalid_attribute, LIST_ATTRIBUTE_INVALID);
     say_doubt(&import->kept_attributes, LIST_ATTRIBUTES_KEPT);
@@ -124,7 +183,7 @@ enum exits work_report(struct import *import) {
     say_doubt(&import->reader.groups.unread,
               "this group entry lists its members, which cannot be read from a pipe; import from a file");
     say_doubt(&import->reader.deleted, "the user is marked as deleted in the file and is skipped");
-    say_doubt(&import->reader.disabled, import->plain
+    say_doubt(&import->reader.disabled, import->rules.names_only
                                             ? "the user is disabled in the file and is skipped, because this "
                                               "server does not support disabled accounts"
                                             : "the user is disabled in the file and is imported as disabled");
@@ -140,6 +199,9 @@ enum exits work_report(struct import *import) {
     noted_say(&import->unverified,
               "applications do not receive the unverified e-mail addresses of these users",
               "if the addresses are correct, import with --update --email-verified yes");
+    noted_say(&import->shared,
+              "these users share an e-mail address with another user, so it is not verified for them",
+              "give them their own addresses if applications need one");
     bool shown = print_counts(import, &all);
     // If the import cannot be resumed, write these passwords now, because no later run will list them.
     for (uint64_t number = import->first; number < import->next && !import->name[0]; number++)

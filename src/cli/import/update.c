@@ -1,4 +1,4 @@
-// Updates existing users from the file (--update), and handles users who are not in the file
+// The steps after the last record: removes users from groups (--update), and handles users who are not in the file
 // (--disable-missing).
 #include "cli/import/work.h"
 
@@ -12,37 +12,6 @@
 #include <unistd.h>
 
 #define NAMED_MOST 10u // maximum number of missing users named in the report
-
-static int add(struct buf *out, const char *name, struct str text) {
-    return buf_append_text(out, out->len > 0 ? ",\"" : "{\"") || buf_append_text(out, name) ||
-           buf_append_text(out, "\":") || value_write_text(out, text);
-}
-
-// Compares an imported record with the existing account. An empty cell leaves the account's field unchanged.
-int update_find(const struct import *import, const struct value *identity, struct slot *slot) {
-    const struct list_record *record = &slot->record;
-    struct buf *out = &slot->change;
-    struct str name = buf_str(&record->name), email = buf_str(&record->email);
-    bool disabled = value_is_true(value_member(identity, "disabled"));
-    int status = 0;
-    buf_truncate(out, 0);
-    bool renames = existing_is_renamed(identity, slot);
-    if (renames) status = add(out, "name", name);
-    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && !status; each++) {
-        const char *field = user_attributes[each].field;
-        if (line_sets_attribute(record, each, value_member_text(identity, field), renames))
-            status = add(out, field, user_list_get(str_of(record->attributes), each));
-    }
-    bool readdressed = email.len > 0 && !str_equal(value_member_text(identity, "email"), email);
-    bool verifies = existing_verifies(import, identity, slot);
-    if (!status && !import->plain && (readdressed || verifies))
-        status = add(out, "email", email) || (verifies && buf_append_text(out, ",\"email_verified\":true"));
-    if (!status && !import->plain &&
-        (disabled ? existing_is_enabled(import, identity, slot) : record->disabled))
-        status = buf_append_text(out, out->len > 0 ? "," : "{") ||
-                 buf_append_text(out, disabled ? "\"disabled\":false" : "\"disabled\":true");
-    return status || (out->len > 0 && buf_append_text(out, "}")) ? -1 : 0;
-}
 
 // --- removing users from groups ---------------------------------------------------------------------------
 
@@ -62,9 +31,7 @@ static bool pair_of(struct str login, struct str group, struct pair *pair) {
 }
 
 static int put(struct seen *seen, struct str text) {
-    bool same;
-    if (seen->places == 0) seen_init(seen);
-    return seen_add(seen, text, STR(""), 1, &same) < 0 ? -1 : 0;
+    return seen_put(seen, text, 1) < 0 ? -1 : 0;
 }
 
 static int put_text(struct buf *texts, struct str text) {
@@ -82,10 +49,12 @@ int update_note(struct import *import, const struct list_record *record) {
     struct str login = buf_str(&record->login);
     struct buf *pairs = &import->listed.pairs;
     struct pair pair;
-    for (size_t at = 0; (args->update || args->dry_run) && at < record->groups.len;) {
+    if (!args->update && !args->dry_run) return 0;
+    if (line_mention_groups(record, &import->listed.groups) != 0) return -1;
+    for (size_t at = 0; at < record->groups.len;) {
         struct str group = next_text(&record->groups, &at);
         if (!pair_of(login, group, &pair)) continue;
-        if (put(&import->listed.groups, pair.group) || put(&import->listed.members, pair.both) ||
+        if (put(&import->listed.members, pair.both) ||
             (args->dry_run && (put_text(pairs, login) || put_text(pairs, group))))
             return -1;
     }
@@ -138,12 +107,10 @@ static int add_moves(void *context, struct buf *out, const struct value *identit
         if (!pair_of(login, value_text(group), &pair)) continue;
         if (seen_has(&import->listed.members, pair.both))
             status = put(&moves->stay, pair.both);
-        else if (!import->api.args->update)
-            continue;
-        else if (import->api.args->replace_groups || seen_has(&import->listed.groups, pair.group))
+        else if (line_leaves_group(pair.group, &import->listed.groups, &import->rules))
             status = put_text(&moves->leaving, value_member_text(identity, "uuid")) ||
                      put_text(&moves->leaving, login) || put_text(&moves->leaving, value_text(group));
-        else if (!has_login(&import->listed.reassigned, login))
+        else if (import->rules.update && !has_login(&import->listed.reassigned, login))
             noted_add(&moves->kept, login, value_text(group));
     }
     return status;

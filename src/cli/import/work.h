@@ -1,50 +1,24 @@
-// The state of a running import, shared by the files of this folder.
+// The state of a running import, shared by the files of this folder. Each file calls only files in the rows below it.
+//
+//   file.c                              opens and resumes the import
+//   import.c                            reads the records, and keeps many of them in progress
+//   responses.c                         retries a request, or passes its response on
+//   apply_plan.c                        calls line_plan, and starts the requests for the result
+//   reassign.c                          replaces an account
+//   finish.c                            ends a record
+//   groups.c, update.c                  adds users to groups; removes and disables users after the last record
+//   turns.c                             keeps records that depend on each other in the order of the file
+//   send_step.c                         builds and sends the requests
+//   report.c                            prints messages and totals
+//   passwords.c, import_mark.c          the password sheet; the checkpoint
 #pragma once
 
-#include "base/uuid.h"
-#include "cli/import/existing.h"
-#include "cli/import/guard.h"
-#include "cli/import/import_mark.h"
-#include "cli/import/reassign.h"
-#include "cli/manage/api.h"
+#include "cli/import/slot.h"
 #include "cli/manage/progress.h"
-#include "lists/line_check.h"
+#include "lists/line_forecast.h"
 
-#define HANDOUT_PASSWORD 25   // "4829-7352-9463-2857-3924" and the terminator
-#define WINDOW           256u // maximum number of records in flight
-
-enum record_end { CREATED, PRESENT, REFUSED, LEFT_OUT, CHANGED, DEFERRED };
-
-// Steps of adding a user to a group (groups.c).
-enum joins { JOINS_NOT, JOINS_FINDS, JOINS_MAKES, JOINS_ENTERS };
-
-struct slot {
-    struct ask ask;
-    struct list_record record;
-    char key[INTENT_HEADER_SIZE];
-    uint64_t line;
-    struct import_mark mark;         // resume checkpoint after this record, without totals
-    char made[UUID_TEXT_SIZE];       // UUID of the user already created for this record, or ""
-    bool ours;                       // this import created the user in `made`
-    bool looks;                      // the current request looks up the existing account
-    bool previews;                   // --dry-run: the server is checking the record
-    bool changes;                    // the current request updates the existing account (--update)
-    struct buf change;               // the update, as a JSON object
-    struct buf told;                 // --dry-run: the line to print for this record
-    char password[HANDOUT_PASSWORD]; // the generated password, or ""
-    enum joins joins;                // the current step of adding the user to a group
-    size_t group_at;                 // position of that group in the record's groups
-    bool joined;                     // all of the record's groups have been handled
-    struct reassignment reassignment;
-    enum guard guard;
-    bool enables;              // the guard's request is for a line that enables the account
-    struct buf identity;       // the existing account as JSON, while the guard's request is in flight
-    unsigned conflicts;        // 409 responses so far
-    bool doubt;                // an earlier request for this record got no response
-    bool busy, done;           // a request is in flight; the record is finished
-    uint64_t begun_ms, due_ms; // when the record was read; when its next request is due
-    enum record_end end;       // the result, once `done` is set
-};
+#define WINDOW   256u  // maximum number of records in flight
+#define LEAVE_MS 5000u // After a signal, the import waits this long for the next record to finish.
 
 // The file of generated passwords that --passwords writes (passwords.c).
 struct handout {
@@ -65,6 +39,7 @@ struct import {
     struct api api;
     struct list_source source;
     struct list reader;
+    struct line_options rules;
     struct slot *slots; // WINDOW entries, one for each record in progress
     uint64_t first, next;
     unsigned busy, most; // current and maximum number of records with a request in flight
@@ -87,9 +62,9 @@ struct import {
     // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
     // number and the NUL-terminated line.
     struct buf deferred;
-    struct seen unique;                                 // --dry-run: see line_check_unique
+    struct line_forecast forecast;                      // empty without --dry-run
     struct noted joined, still_disabled, still_enabled; // existing accounts to report
-    struct noted unverified, new_username;              // See work_note_unverified and line_changes_username.
+    struct noted unverified, shared, new_username;      // See struct line_plan and line_changes_username.
     struct noted other_uuid;                            // existing accounts whose UUID differs from the file
     struct list_doubt new_uuid, new_sub; // new accounts that do not keep their entryUUID or sub
     struct list_doubt kept_attributes;   // lines to which LIST_ATTRIBUTES_KEPT applies
@@ -100,7 +75,6 @@ struct import {
     const char *note;
     char pause[80]; // buffer for a progress note
     bool at_end, stopped, limited;
-    bool plain;         // the server is too old to support e-mail addresses and disabled accounts
     bool no_attributes; // the server, or a node of its cluster, is too old to store user attributes
     bool resumed;       // this process resumes an interrupted import
     bool faulty;        // the rest of the file cannot be read
@@ -108,44 +82,49 @@ struct import {
     enum exits outcome; // the exit status if the import stopped early
 };
 
-struct slot *work_slot(struct import *import, uint64_t number);
-bool work_created(const struct slot *slot);                         // a finished record got a new account
-void work_count(struct import_mark *mark, const struct slot *slot); // counts a finished record
-
-// Sends an HTTP request for one record of the file, unless the import is stopping.
+// send_step.c. Each request is sent after `delay_ms`, unless the import was interrupted.
+void work_send(struct import *import, struct slot *slot, enum step step, unsigned delay_ms);
+// Sends slot->change, if that is not empty, as the body of any other request.
 void work_ask(struct import *import, struct slot *slot, const char *method, const char *path, struct str tail,
               unsigned delay_ms);
-
-// import.c: these functions send the HTTP requests for one record of the file. Each request is sent after
-// `delay_ms`, unless the import was interrupted.
-void work_begin(struct import *import, struct slot *slot); // sends the record's first request
-void work_create(struct import *import, struct slot *slot, unsigned delay_ms);
-void work_look(struct import *import, struct slot *slot, unsigned delay_ms);
-void work_change(struct import *import, struct slot *slot, unsigned delay_ms);
-void work_preview(struct import *import, struct slot *slot, unsigned delay_ms);
-void work_send_preview(struct import *import, struct slot *slot, const char *path, const char *columns,
-                       struct str line, unsigned delay_ms); // `path` ends with "columns="
-enum importer work_importer(const struct import *import);
-bool work_has_groups(const struct import *import, const struct slot *slot); // the record has groups to add
+// These write slot->change for a step, and return -1 if out of memory.
+int work_write_update(struct slot *slot);
+int work_write_guard(struct slot *slot, struct str address);
+int work_write_new_owner(struct slot *slot);
 // Derives the idempotency key from the imported record. If `anew` is true, generates a random key instead.
 void work_make_key(const struct import *import, struct slot *slot, bool anew);
+bool work_has_groups(const struct import *import, const struct slot *slot); // the record has groups to add
+void work_rest(struct import *import, struct slot *slot); // marks the record's request as ended
+unsigned work_timeout(const struct import *import);       // in milliseconds
 
-// import.c: finishing a record or the whole import. work_finish adds the user to groups first.
+// turns.c. Each function returns true if the record now waits until all earlier records are finished. import.c then
+// sends the request of slot->step.
+bool turns_wait_at_start(struct import *import, struct slot *slot);
+bool turns_wait_to_free(struct import *import, struct slot *slot, struct str address);
+bool turns_wait_after_conflict(struct import *import, struct slot *slot);
+bool turns_wait_to_create_group(struct import *import, struct slot *slot, const char *name);
+
+// finish.c: finishing a record or the whole import. work_finish adds the user to groups first.
 void work_finish(struct import *import, struct slot *slot, enum record_end end);
 void work_refuse(struct import *import, struct slot *slot, const char *why);
-void work_rest(struct import *import, struct slot *slot); // marks the record's request as ended
 void work_stop(struct import *import, enum exits outcome);
-void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why);
 void work_moved(struct import *import, uint64_t at_ms); // notes progress, which restarts the timeout
-unsigned work_timeout(const struct import *import);     // in milliseconds
+
+// reassign.c. Replaces the account in slot->uuid with a new account, once the server has previewed the line.
+void reassign_begin(struct import *import, struct slot *slot);
+// Call it when the record's login is free. Returns true if it sent a request to deal with a reserved login.
+bool reassign_release(struct import *import, struct slot *slot);
+void reassign_take(struct import *import, struct slot *slot); // handles the response to one of its steps
+
+// apply_plan.c
+void apply_plan_begin(struct import *import, struct slot *slot); // sends the record's first request
+// Decides the record for the account in slot->identity, and sends the next request or finishes the record. `previewed`
+// is true if the server has just accepted the preview that the last call sent.
+void apply_plan(struct import *import, struct slot *slot, bool previewed);
 
 // responses.c: handles the result of the request for the record in `slot`, whether or not a server responded.
 void response_take(struct import *import, struct slot *slot);
-// Returns 0 if the response to a preview accepts the line. Returns -1 with the cause if it refuses the line or has not
-// checked it.
-int response_check_preview(struct import *import, const struct slot *slot, struct err *err);
-// Returns true if the server is too old to have the route for previews.
-bool response_lacks_previews(struct import *import, const struct slot *slot);
+void response_retry(struct import *import, struct slot *slot, uint64_t pause_ms); // sends the current step
 
 // groups.c: adds the user to the record's groups. Both functions return true if they sent a request for a
 // group, and false if no group is left.
@@ -165,13 +144,20 @@ bool work_resume(struct import *import, struct err *err);
 // groups.c. Keeps a line of group settings until all accounts exist. Returns -1 if out of memory.
 int groups_defer(struct import *import, const struct list_record *record);
 enum exits groups_apply_deferred(struct import *import);
-// Appends the field "groups" to a JSON object that has other fields, and closes it. Returns -1 if out of memory.
-int groups_end_line(const struct list_record *record, struct buf *out);
 
+// report.c
+struct slot *work_slot(struct import *import, uint64_t number);
+bool work_created(const struct slot *slot);                         // a finished record got a new account
+void work_count(struct import_mark *mark, const struct slot *slot); // counts a finished record
+void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why);
+// Reports a line that has another full name than its account. The message ends with `what` and `more`.
+void work_say_rename(struct import *import, const struct slot *slot, const char *what, const char *more);
+// For --dry-run, prepares the line that describes what would happen. The lines are printed in file order.
+void work_tell(struct import *import, struct slot *slot, const char *what, struct str more);
+void work_note(struct import *import,
+               const struct slot *slot);       // collects the warnings about an accepted user
 enum exits work_report(struct import *import); // prints the summary, and saves the checkpoint for resuming
 void noted_add(struct noted *noted, struct str login, struct str detail); // `detail` may be empty
-// Remembers that the record's address is left unverified, unless the admin or the file asked for that.
-void work_note_unverified(struct import *import, const struct list_record *record);
 // Prints "WHAT: a, b and 7 more; REMEDY" unless the list is empty, and frees the list.
 void noted_say(struct noted *noted, const char *what, const char *remedy);
 
@@ -186,11 +172,7 @@ void handout_add(struct handout *handout, const struct slot *slot); // call once
 bool handout_write(struct handout *handout);
 void handout_close(struct handout *handout, const char *path); // prints the path, or deletes an empty file
 
-// update.c: builds the JSON object of changes that --update makes to an existing account. It is empty if
-// nothing differs. Returns -1 if out of memory.
-int update_find(const struct import *import, const struct value *identity, struct slot *slot);
-// Records the group memberships that the file lists. --update later removes a user in the file from each
-// group that the file lists only for other users. Groups that the file does not mention are left unchanged.
+// update.c: records the group memberships that the file lists, for line_leaves_group.
 int update_note(struct import *import, const struct list_record *record);       // returns -1 if out of memory
 void update_refused(struct import *import, const struct list_record *record);   // keeps this user's groups
 int update_reassigned(struct import *import, const struct list_record *record); // returns -1 if out of memory

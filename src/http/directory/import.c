@@ -16,7 +16,6 @@
 #include "http/directory/import_reassign.h"
 #include "http/directory/import_update.h"
 #include "http/handlers.h"
-#include "lists/line_check.h"
 #include "store/directory/directory.h"
 
 #include <stdio.h>
@@ -41,7 +40,7 @@ struct import {
     uint64_t disabled;              // of the accounts that are created
     uint64_t joined, noted;         // existing accounts that get a new group; entries for `notes`
     struct buf first, lines, notes; // JSON, as in the response
-    struct seen unique;             // preview: see line_check_unique
+    struct line_forecast forecast;  // empty unless this is a preview
     struct buf why;                 // the one who is looked at just now is refused
     bool joins;                     // `who` has groups in the record, from this place on
     size_t group_at;
@@ -53,7 +52,7 @@ struct import {
     uint64_t updated; // existing accounts that change or leave a group
     uint64_t new_uuids, new_subs, new_usernames; // Only the first of these accounts get a note.
     bool noted_attributes;       // LIST_ATTRIBUTES_DROPPED is in `notes`, where it appears once.
-    bool gains_group;            // The current line adds an existing account to a group.
+    struct line_plan plan;       // for the current line
     struct buf leaving;          // a `struct uuid` for each group that `who` still has to leave
     struct buf summary;          // describes the update of the current line
     struct buf without_password; // JSON, as in the response
@@ -66,7 +65,7 @@ static void forget(void *kept) {
     buf_free(&import->first);
     buf_free(&import->lines);
     buf_free(&import->notes);
-    seen_fini(&import->unique);
+    line_forecast_fini(&import->forecast);
     buf_free(&import->why);
     import_scan_fini(&import->scan);
     buf_free(&import->leaving);
@@ -103,9 +102,10 @@ static bool begin(struct call *call) {
         !import_read_text(call, "encoding", import->encoding) || !take_place(call, import) ||
         !import_read_options(call, &import->options))
         return false;
-    import->scanning = import->options.update;
+    import->scanning = import->options.rules.update;
     struct list_source *source = &import->source;
     *source = import_source(import->file, import->encoding, call->request->body);
+    source->verifies = import->options.verified;
     if (import->after == 0) source->accounts = (struct list_accounts){import_has_account, call->worker};
     if (import->columns[0] && columns_choose(import->columns, &source->chosen, &err) != 0) {
         call_problem(call, PROBLEM_PARAMETER, err.text, "columns");
@@ -169,10 +169,6 @@ static void show(struct import *import) {
 }
 
 // --- one after the other ------------------------------------------------------------------------------------
-
-static enum importer importer_of(const struct call *call) {
-    return call->asker == ASKER_ADMIN ? IMPORTER_TOKEN : IMPORTER_ADMIN;
-}
 
 static void drop_edit(struct call *call) {
     if (call->edit != NULL) edit_free(call->edit);
@@ -280,68 +276,22 @@ static void note(struct import *import, const char *text) {
     if (import->noted++ < LINES_MOST) add_line(import, &import->notes, str_of(text), NULL);
 }
 
-static void note_other_uuid(struct import *import, const struct account *account) {
-    if (line_has_other_uuid(&import->record, &account->uuid))
+// Reports the results of an accepted line that the admin may not expect.
+static void note_plan(struct import *import) {
+    const struct line_plan *plan = &import->plan;
+    if (plan->shares_address)
+        note(import, "shares its e-mail address with another user, so the address is not verified");
+    if (plan->kept_attributes) note(import, LIST_ATTRIBUTES_KEPT);
+    if (plan->other_uuid)
         note(
             import,
             "already exists with another UUID, so applications will see a new user; " LINE_OTHER_UUID_REMEDY);
-}
-
-// Reports what the admin may not expect of an existing account, which could belong to another person of the same name.
-static void note_existing(struct call *call, const struct account *account) {
-    struct import *import = call->kept;
-    note_other_uuid(import, account);
-    if (import_gains_group(worker_store(call->worker), &import->record, account)) {
-        import->joined++;
-        note(import, "already exists, gets new groups, and keeps its password and its other groups");
-    }
-    if (account->disabled && !import->record.disabled)
-        note(import, "stays disabled; herald user import --enable-listed enables it");
-    if (!account->disabled && import->record.disabled)
+    if (plan->stays_disabled)
+        note(import, import->options.rules.update
+                         ? "stays disabled"
+                         : "stays disabled; herald user import --enable-listed enables it");
+    if (plan->stays_enabled)
         note(import, "is disabled in the file but stays enabled; herald user import --update disables it");
-}
-
-// Returns false after it has refused a line that would give access to a self-registered account.
-static bool passes_guard(struct call *call, const struct account *account, struct import_gains gains) {
-    struct import *import = call->kept;
-    struct err err;
-    if (import->options.allow_self_registered ||
-        import_guard_account(worker_store(call->worker), &import->record, account, gains, &err) == 0)
-        return true;
-    refuse_with_code(import, str_of(err.text), IMPORT_GUARD_CODE);
-    return false;
-}
-
-// Who is here already. By another name it is somebody else.
-static void meet(struct call *call, const struct account *account) {
-    struct import *import = call->kept;
-    const struct list_record *record = &import->record;
-    char why[CHANGE_NAME_MAX + 64];
-    if (!record->named || str_equal_text(buf_str(&record->name), account->name)) {
-        if (!passes_guard(call, account, (struct import_gains){0})) return;
-        import->present++;
-        note_existing(call, account);
-        join(import, account);
-        return;
-    }
-    bool gains_group = import_gains_group(worker_store(call->worker), record, account);
-    if (account->admin && (call->asker == ASKER_ADMIN ||
-                           import_plan(&import->options, record, account, gains_group).new_owner)) {
-        refuse(import, STR(LINE_TAKEN_BY_ADMIN));
-        return;
-    }
-    (void)snprintf(why, sizeof why, "the login is already taken by %s",
-                   account->name[0] ? account->name : "a user without a full name");
-    refuse_with_code(import, str_of(why), "login_taken");
-}
-
-// Marks the line's address as verified if the import asks for that. `owner` is NULL for a new account.
-static void verify_email(struct call *call, struct change *change, const struct account *owner) {
-    struct import *import = call->kept;
-    struct seen *previewed = import->preview ? &import->unique : NULL;
-    if (import->options.verified &&
-        !import_verify_email(worker_store(call->worker), change, owner, previewed, import->reader.line))
-        note(import, "shares its e-mail address with another user, so the address is not verified");
 }
 
 // Finds the groups that the account leaves, and adds them to the summary.
@@ -370,9 +320,11 @@ static void finish_update(struct import *import, const struct account *account) 
     } else {
         import->present++;
     }
-    if (import->gains_group) {
+    if (import->plan.joins) {
         import->joined++;
-        note(import, "already exists and gets new groups");
+        note(import, import->options.rules.update
+                         ? "already exists and gets new groups"
+                         : "already exists, gets new groups, and keeps its password and its other groups");
     }
     if (import->preview) buf_truncate(&import->leaving, 0);
     join(import, account);
@@ -398,19 +350,18 @@ static bool take_new(struct call *call, const struct account *owner) {
     const struct list_record *record = &import->record;
     bool preview = import->preview, renames = owner != NULL && !preview;
     struct err err;
-    if (line_check_new(record, importer_of(call), &err) != 0 ||
-        ((preview || renames) && import_check_conflicts(store, change, owner, &err) != 0) ||
-        (preview && line_check_unique(record, import->reader.line, &import->unique, &err) != 0) ||
-        (renames && import_rename_owner(&import->reassignment, record, owner, change, &err) != 0)) {
+    change->verified = import->plan.verifies;
+    if (renames &&
+        import_rename_owner(&import->reassignment, record, &import->plan, owner, change, &err) != 0) {
         refuse(import, str_of(err.text));
         return false;
     }
-    if (renames || (import->options.reassign && !preview &&
+    if (renames || (import->options.rules.reassign && !preview &&
                     import_release_login(store, &import->reassignment, record, change))) {
         call->edit->hashes = false;
         return true;
     }
-    verify_email(call, change, owner);
+    note_plan(import);
     if (record->digest) note(import, LIST_DIGEST);
     if (record->drops_uuid && import->new_uuids++ == 0) note(import, LIST_UUID_DROPPED);
     if (record->drops_sub && import->new_subs++ == 0 && import->noted++ < LINES_MOST)
@@ -427,38 +378,51 @@ static bool take_new(struct call *call, const struct account *owner) {
 static bool take_update(struct call *call, const struct account *account) {
     struct import *import = call->kept;
     struct change *change = &call->edit->proposal.change;
-    import->gains_group = import_gains_group(worker_store(call->worker), &import->record, account);
-    struct import_plan plan = import_plan(&import->options, &import->record, account, import->gains_group);
-    if (plan.refusal != NULL) {
-        refuse(import, str_of(plan.refusal));
-        return false;
-    }
-    if (plan.new_owner) return take_new(call, account);
-    if (plan.may_verify)
-        verify_email(call, change, account);
-    else
-        change->verified = false;
-    if (change->verified && !account->verified) plan.sets |= CHANGE_SETS_EMAIL;
-    struct import_gains gains = {.verifies = change->verified && (plan.sets & CHANGE_SETS_EMAIL),
-                                 .enables = account->disabled && !plan.disabled};
-    if (!passes_guard(call, account, gains)) return false;
-    bool forbidden = account->admin && call->asker == ASKER_ADMIN;
-    if (forbidden && import_plan_drop_attributes(&plan)) note(import, LIST_ATTRIBUTES_KEPT);
-    if (forbidden && plan.sets != 0) {
-        refuse(import,
-               STR("this account is an admin, which an admin token cannot change; import as an admin user"));
-        return false;
-    }
-    import_plan_to_change(&plan, account, call->edit);
+    import_plan_to_change(&import->plan, account, call->edit);
     call->edit->hashes = false;
     buf_truncate(&import->summary, 0);
     if (import_describe(change, account, &import->summary) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
-    note_other_uuid(import, account);
-    if (plan.disabled && !import->record.disabled) note(import, "stays disabled");
+    note_plan(import);
     plan_departures(call, account);
-    if (plan.sets != 0 && !import->preview) return true;
+    if (import->plan.action == LINE_UPDATE && !import->preview) return true;
     finish_update(import, account);
+    return false;
+}
+
+// Fills import->plan, and adds the checks that need the database. `account` is NULL if the login is free. Returns false
+// after it has refused the line.
+static bool decide(struct call *call, const struct account *account) {
+    struct import *import = call->kept;
+    struct store *store = worker_store(call->worker);
+    const struct change *change = &call->edit->proposal.change;
+    const struct list_record *record = &import->record;
+    const struct line_plan *plan = &import->plan;
+    struct line_account facts = account ? import_account(store, record, account) : (struct line_account){0};
+    struct err err;
+    char why[CHANGE_NAME_MAX + sizeof err.text];
+    bool taken = import_address_is_taken(store, &import->forecast, change, account, &err);
+    import->plan = line_plan(record, account ? &facts : NULL, taken, &import->options.rules);
+    bool predicts = plan->action == LINE_REASSIGN || (plan->action == LINE_CREATE && import->preview);
+    if (plan->refusal == LINE_OTHER_NAME) {
+        (void)snprintf(why, sizeof why, "the login is already taken by %s",
+                       facts.name.len > 0 ? facts.name.ptr : "a user without a full name");
+        refuse_with_code(import, str_of(why), "login_taken");
+    } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
+        (void)snprintf(why, sizeof why, "%s; %s", err.text, plan->why);
+        refuse(import, str_of(why));
+    } else if (plan->action == LINE_REFUSE) {
+        refuse(import, str_of(plan->why));
+    } else if (!line_plan_creates(plan) && !import->options.allow_self_registered &&
+               import_guard_account(store, record, account, plan, &err) != 0) {
+        refuse_with_code(import, str_of(err.text), IMPORT_GUARD_CODE);
+    } else if ((predicts && import_check_conflicts(store, change, account, &err) != 0) ||
+               (import->preview &&
+                line_forecast_add(&import->forecast, record, import->reader.line, &facts, plan, &err) != 0)) {
+        refuse(import, str_of(err.text));
+    } else {
+        return true;
+    }
     return false;
 }
 
@@ -472,9 +436,10 @@ static bool take_account(struct call *call) {
                                             &import->trouble)
                                : -1;
     if (change == NULL) refuse(import, buf_str(&import->why));
-    if (found == 1 && !import->options.update) meet(call, &account);
-    if (found == 1 && import->options.update && take_update(call, &account)) return true;
-    if (found == 0 && take_new(call, NULL)) return true;
+    const struct account *existing = found == 1 ? &account : NULL;
+    if (found >= 0 && decide(call, existing) &&
+        (line_plan_creates(&import->plan) ? take_new(call, existing) : take_update(call, &account)))
+        return true;
     drop_edit(call);
     return false;
 }
@@ -500,7 +465,7 @@ static bool take_person(struct call *call) {
     }
     show(import);
     import->reassignment = (struct import_reassignment){0};
-    if (line_check(&import->record, importer_of(call), &err) != 0) {
+    if (line_check(&import->record, import->options.rules.importer, &err) != 0) {
         refuse(import, str_of(err.text));
         return false;
     }

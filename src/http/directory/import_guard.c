@@ -78,16 +78,16 @@ static int check_enabling(struct store *store, const struct account *account, st
 }
 
 int import_guard_account(struct store *store, const struct list_record *record, const struct account *account,
-                         struct import_gains gains, struct err *err) {
+                         const struct line_plan *plan, struct err *err) {
     const struct buf *groups = &record->groups;
     struct app_search search = {0};
-    int guarded = groups->len > 0 || gains.verifies || gains.enables ? is_guarded(store, account, err) : 0;
+    int guarded = plan->joins || plan->verifies || plan->enables ? is_guarded(store, account, err) : 0;
     if (guarded != 1) return guarded;
     for (size_t at = 0; at < groups->len; at += strlen(groups->data + at) + 1)
         if (check_group(store, groups->data + at, account, err) != 0) return -1;
-    if (gains.enables && check_enabling(store, account, err) != 0) return -1;
+    if (plan->enables && check_enabling(store, account, err) != 0) return -1;
     // Applications link accounts by verified address. An admin has already accepted the members of admitted groups.
-    if (gains.verifies && store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;
+    if (plan->verifies && store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;
     if (search.name[0] == '\0') return 0;
     return err_set(err, ERR_INVALID, CAUSE "the application %s would trust its verified address" REMEDY,
                    search.name);

@@ -4,21 +4,15 @@
 // Two kinds of account pass: admins, and accounts from before Herald recorded who creates an account.
 #pragma once
 
-#include "lists/list.h"
+#include "lists/line_plan.h"
 #include "store/store.h"
 
 #define IMPORT_GUARD_CODE "self_registered"
 
-// What a line gives an account besides its groups.
-struct import_gains {
-    bool verifies; // The line verifies an address, whether new or not.
-    bool enables;
-};
-
 // Checks a line for an existing account. Returns -1 with the cause and the remedy if the line needs the admin's
 // consent, or if the database cannot be read.
 int import_guard_account(struct store *store, const struct list_record *record, const struct account *account,
-                         struct import_gains gains, struct err *err);
+                         const struct line_plan *plan, struct err *err);
 // The same for a line of group settings, which may appoint a moderator. It discards the parser's values.
 int import_guard_moderator(struct store *store, struct parser *parser, const struct list_record *record,
                            struct err *err);

@@ -1,13 +1,29 @@
 // Plans how an import gives a login to another person. See import_reassign.h.
 #include "http/directory/import_reassign.h"
 
-#include "lists/line_check.h"
 #include "store/signin/apps.h"
 
 static bool is_verified_by_other(struct store *store, const char *fold, const struct account *owner,
                                  struct account *other) {
     return store_find_verified(store, fold, other, NULL) == 1 &&
            (owner == NULL || other->created != owner->created);
+}
+
+bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
+                             const struct change *change, const struct account *owner, struct err *cause) {
+    struct str address = str_of(change->email.text);
+    struct account other;
+    if (!change->verified) return false;
+    uint64_t line = line_forecast_claim(forecast, address);
+    if (line > 0)
+        err_set(cause, ERR_EXISTS, "line %llu has the same verified e-mail address",
+                (unsigned long long)line);
+    else if (!line_forecast_is_freed(forecast, address) &&
+             is_verified_by_other(store, change->email.fold, owner, &other))
+        err_set(cause, ERR_EXISTS, "the account %s " LINE_ADDRESS_HELD, other.login);
+    else
+        return false;
+    return true;
 }
 
 int import_check_conflicts(struct store *store, const struct change *change, const struct account *owner,
@@ -20,8 +36,6 @@ int import_check_conflicts(struct store *store, const struct change *change, con
                              account.login)
                    : err_set(err, ERR_EXISTS, "the account %s has this uuid; it may have been renamed",
                              account.login);
-    if (change->verified && is_verified_by_other(store, change->email.fold, owner, &account))
-        return err_set(err, ERR_EXISTS, "the account %s has this verified e-mail address", account.login);
     if (!change->moved && is_verified_by_other(store, change->login.fold, owner, &account))
         return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of the account %s",
                        account.login);
@@ -29,14 +43,15 @@ int import_check_conflicts(struct store *store, const struct change *change, con
 }
 
 int import_rename_owner(const struct import_reassignment *state, const struct list_record *record,
-                        const struct account *owner, struct change *change, struct err *err) {
+                        const struct line_plan *plan, const struct account *owner, struct change *change,
+                        struct err *err) {
     *change = (struct change){.kind = CHANGE_MODIFY,
                               .expects = true,
                               .expected = owner->version,
                               .uuid = owner->uuid,
                               .sets = CHANGE_SETS_LOGIN | CHANGE_SETS_DISABLED};
     change->disabled = true;
-    if (line_needs_address(record, str_of(owner->email))) change->sets |= CHANGE_SETS_EMAIL;
+    if (plan->frees_address) change->sets |= CHANGE_SETS_EMAIL;
     if (line_former_login(record, state->taken + 1, &change->login) == 0) return 0;
     return err_set(err, ERR_INVALID, "the old account cannot be renamed; change its login first");
 }

@@ -3,7 +3,7 @@
 // Nothing here writes to the database.
 #pragma once
 
-#include "lists/list.h"
+#include "lists/line_forecast.h"
 #include "store/directory/directory.h"
 
 struct import_reassignment { // Zero it for each line.
@@ -13,7 +13,12 @@ struct import_reassignment { // Zero it for each line.
     bool repeats; // The line needs another write.
 };
 
-// Predicts the conflicts that the store would find when it creates the account. `owner` is the account that gives
+// Returns true if `change` would verify an address that an account other than `owner`, which may be NULL, has verified.
+// `cause` then names that account, or the earlier line of a preview.
+bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
+                             const struct change *change, const struct account *owner, struct err *cause);
+
+// Predicts the other conflicts that the store would find when it creates the account. `owner` is the account that gives
 // up the login first, or NULL. Returns -1 and sets `err` for a conflict.
 int import_check_conflicts(struct store *store, const struct change *change, const struct account *owner,
                            struct err *err);
@@ -21,7 +26,8 @@ int import_check_conflicts(struct store *store, const struct change *change, con
 // Turns `change` into the change that disables and renames `owner`. That change fails if the account is modified in
 // the meantime. Returns -1 and sets `err` on failure.
 int import_rename_owner(const struct import_reassignment *state, const struct list_record *record,
-                        const struct account *owner, struct change *change, struct err *err);
+                        const struct line_plan *plan, const struct account *owner, struct change *change,
+                        struct err *err);
 
 // If the login may be reserved for an account that this or an interrupted import renamed, turns `change` into the
 // change that releases the login, and returns true.

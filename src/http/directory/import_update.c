@@ -1,9 +1,8 @@
-// Plans the updates of an import. See import_update.h.
+// Connects POST /v1/import with the import rules. See import_update.h.
 #include "http/directory/import_update.h"
 
 #include "http/call_answer.h"
 #include "http/call_read.h"
-#include "lists/line_check.h"
 
 #include <string.h>
 
@@ -17,14 +16,16 @@ bool import_read_text(struct call *call, const char *name, char text[IMPORT_TEXT
 }
 
 bool import_read_options(struct call *call, struct import_options *options) {
-    if (!call_switch(call, "update", &options->update) ||
-        !call_switch(call, "replace_groups", &options->replace_groups) ||
-        !call_switch(call, "enable_listed", &options->enable_listed) ||
-        !call_switch(call, "reassign", &options->reassign) ||
+    struct line_options *rules = &options->rules;
+    rules->importer = call->asker == ASKER_ADMIN ? IMPORTER_TOKEN : IMPORTER_ADMIN;
+    if (!call_switch(call, "update", &rules->update) ||
+        !call_switch(call, "replace_groups", &rules->replace_groups) ||
+        !call_switch(call, "enable_listed", &rules->enable_listed) ||
+        !call_switch(call, "reassign", &rules->reassign) ||
         !call_switch(call, "allow_self_registered", &options->allow_self_registered) ||
         !call_switch(call, "verified", &options->verified))
         return false;
-    options->update |= options->replace_groups || options->enable_listed || options->reassign;
+    rules->update |= rules->replace_groups || rules->enable_listed || rules->reassign;
     return true;
 }
 
@@ -41,23 +42,16 @@ struct list_source import_source(const char *file, const char *encoding, struct 
 // --- groups -------------------------------------------------------------------------------------------------
 
 void import_scan_add(struct import_scan *scan, enum list_result result, const struct list_record *record) {
-    const struct buf *names = &record->groups;
-    if (result == LIST_WRONG || result == LIST_FAILED) scan->incomplete = true;
-    if (result != LIST_RECORD) return;
-    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1) {
-        struct login name;
-        bool same;
-        if (group_name_parse(str_of(names->data + at), &name, NULL) != 0) continue;
-        if (scan->groups.places == 0) seen_init(&scan->groups);
-        if (seen_add(&scan->groups, str_of(name.fold), STR(""), 1, &same) < 0) scan->incomplete = true;
-    }
+    if (result == LIST_WRONG || result == LIST_FAILED ||
+        (result == LIST_RECORD && line_mention_groups(record, &scan->groups) != 0))
+        scan->incomplete = true;
 }
 
 void import_scan_fini(struct import_scan *scan) {
     seen_fini(&scan->groups);
 }
 
-bool import_gains_group(struct store *store, const struct list_record *record,
+static bool lacks_group(struct store *store, const struct list_record *record,
                         const struct account *account) {
     const struct buf *names = &record->groups;
     for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1) {
@@ -95,7 +89,7 @@ static bool add_departure(const struct group *group, const struct membership *me
     (void)membership;
     if (group_name_parse(str_of(group->name), &name, NULL) != 0 || lists_group(found->record, name.fold))
         return true;
-    if (!found->options->replace_groups && !seen_has(&found->scan->groups, str_of(name.fold))) return true;
+    if (!line_leaves_group(str_of(name.fold), &found->scan->groups, &found->options->rules)) return true;
     found->status = buf_append(found->leaving, &group->uuid, sizeof group->uuid) |
                     buf_printf(found->names, "%s%s", found->names->len > 0 ? ", " : "", group->name);
     return found->status == 0;
@@ -106,7 +100,7 @@ int import_groups_to_leave(struct store *store, const struct import_options *opt
                            const struct account *account, struct buf *leaving, struct buf *names,
                            struct err *err) {
     struct departures found = {options, scan, record, leaving, names, 0};
-    if (scan->groups.count == 0) return 0; // A file without groups says nothing about memberships.
+    if (scan->groups.count == 0) return 0;
     if (store_groups_of(store, &account->uuid, 0, ACCOUNT_GROUPS_MOST, add_departure, &found, err) < 0)
         return -1;
     return found.status == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
@@ -114,60 +108,22 @@ int import_groups_to_leave(struct store *store, const struct import_options *opt
 
 // --- the fields of an account -------------------------------------------------------------------------------
 
-struct import_plan import_plan(const struct import_options *options, const struct list_record *record,
-                               const struct account *account, bool gains_group) {
-    struct str name = str_of(account->name), email = str_of(account->email);
-    bool renames = line_renames(record, name);
-    bool enables = account->disabled && line_enables(record, options->enable_listed);
-    struct import_plan plan = {
-        .disabled = record->disabled || (account->disabled && !enables),
-        .new_owner = account->bot
-                         ? line_takes_over_bot(record, name, email)
-                         : line_changes_owner(record, name, email, account->disabled, gains_group || enables),
-    };
-    // Applications link accounts by verified address. If the name changes and the password stays, the address
-    // could belong to somebody other than the person who knows that password.
-    plan.may_verify = !renames;
-    if (renames) plan.sets |= CHANGE_SETS_NAME;
+struct line_account import_account(struct store *store, const struct list_record *record,
+                                   const struct account *account) {
+    struct line_account facts = {.uuid = account->uuid,
+                                 .name = str_of(account->name),
+                                 .email = str_of(account->email),
+                                 .verified = account->verified,
+                                 .disabled = account->disabled,
+                                 .admin = account->admin,
+                                 .bot = account->bot,
+                                 .lacks_group = lacks_group(store, record, account)};
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
-        if (line_sets_attribute(record, each, user_list_get(str_of(account->attributes), each), renames))
-            user_list_add(plan.attributes, each, user_list_get(str_of(record->attributes), each));
-    if (plan.attributes[0]) plan.sets |= CHANGE_SETS_ATTRIBUTES;
-    if (record->email.len > 0 && !str_equal_text(buf_str(&record->email), account->email))
-        plan.sets |= CHANGE_SETS_EMAIL;
-    if (plan.disabled != account->disabled) plan.sets |= CHANGE_SETS_DISABLED;
-    if (plan.new_owner && account->admin)
-        plan.refusal = "an import never gives an admin's account to another person; use another login";
-    else if (plan.new_owner && !options->reassign)
-        plan.refusal =
-            "the account seems to belong to another person; use another login, delete the account, "
-            "or reassign it";
-    return plan;
+        facts.attributes[each] = user_list_get(str_of(account->attributes), each);
+    return facts;
 }
 
-bool import_verify_email(struct store *store, struct change *change, const struct account *owner,
-                         struct seen *previewed, uint64_t line) {
-    struct account other;
-    bool same;
-    if (change->verified || !change->email.text[0]) return true;
-    bool taken = store_find_verified(store, change->email.fold, &other, NULL) == 1 &&
-                 (owner == NULL || other.created != owner->created);
-    if (!taken && previewed != NULL) {
-        if (previewed->places == 0) seen_init(previewed);
-        taken = seen_add(previewed, str_of(change->email.fold), STR(""), line, &same) != 0;
-    }
-    change->verified = !taken;
-    return !taken;
-}
-
-bool import_plan_drop_attributes(struct import_plan *plan) {
-    if (plan->sets != CHANGE_SETS_ATTRIBUTES) return false;
-    plan->sets = 0;
-    plan->attributes[0] = '\0';
-    return true;
-}
-
-void import_plan_to_change(const struct import_plan *plan, const struct account *account, struct edit *edit) {
+void import_plan_to_change(const struct line_plan *plan, const struct account *account, struct edit *edit) {
     struct change *change = &edit->proposal.change;
     memcpy(edit->attributes, plan->attributes, sizeof edit->attributes);
     struct change update = {.kind = CHANGE_MODIFY,
@@ -177,10 +133,10 @@ void import_plan_to_change(const struct import_plan *plan, const struct account 
                             .sets = plan->sets,
                             .attributes = str_of(edit->attributes)};
     if (plan->sets & CHANGE_SETS_NAME) memcpy(update.name, change->name, sizeof update.name);
-    if (plan->sets & CHANGE_SETS_DISABLED) update.disabled = plan->disabled;
+    if (plan->sets & CHANGE_SETS_DISABLED) update.disabled = !plan->enables;
     if (plan->sets & CHANGE_SETS_EMAIL) {
         update.email = change->email;
-        update.verified = change->verified;
+        update.verified = plan->verifies || plan->stays_verified;
     }
     *change = update;
     secret_wipe(&update, sizeof update);

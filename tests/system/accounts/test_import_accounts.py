@@ -153,20 +153,47 @@ def test_the_refusal_of_an_admins_login_suggests_an_update_only_if_that_can_work
         assert works or all("an admin" in why and "another login" in why for why in (done.stderr, line["why"]))
 
 
-def test_a_shared_verified_address_is_refused_with_the_login_and_a_remedy(site):
+def test_a_shared_address_stays_unverified_and_is_refused_only_if_the_file_marks_it_as_verified(site):
     address, other = f"{new_name()}@example.org", f"{new_name()}@example.org"
-    parent, existing, child = site.add(email=address, email_verified=True), site.add(), new_name()
-    text = f"login,email\n{child},{address}\n"
-    for login, lines, flags in ((child, text, []), (child, text, ["--dry-run"]),
-                                (existing, f"login,email\n{existing},{address}\n", ["--update"])):
-        done = site.load(lines, "--email-verified", "yes", *flags)
-        assert done.returncode == REFUSED and f"line 2: {login}: " in done.stderr and "--email-verified no" in done.stderr, done
-    done = site.load(f"login,email\n{new_name()},{other}\n{child},{other}\n", "--email-verified", "yes", "--dry-run")
-    assert done.returncode == REFUSED and "--email-verified no" in done.stderr, done
-    done = site.load(f"login,email,email_verified\n{child},{address},yes\n", "--email-verified", "yes")
-    assert "as unverified in the file" in done.stderr and "--email-verified no" not in done.stderr, done
-    assert site.load(f"{text}{parent},{address}\n", "--email-verified", "no").returncode == DONE
-    assert site.user(parent)["email_verified"] and site.user(child)["email"] == address
+    parent, existing = site.add(email=address, email_verified=True), site.add()
+    child, first, second = new_name(), new_name(), new_name()
+    text = f"login,email,email_verified,groups\n{child},{address},yes,\n{existing},{address},yes,{new_name()}\n"
+    for flags in ["--dry-run"], []:
+        done = site.load(text, "--update", *flags)
+        assert done.returncode == REFUSED and f"line 2: {child}: " in done.stderr and f"line 3: {existing}: " in done.stderr, done
+        assert "as unverified in the file" in done.stderr and "new groups" not in done.stderr
+    text = f"login,email,password\n{first},{other},{NEW}\n{second},{other},\n{child},{address},\n{existing},{address},\n"
+    for flags in ["--dry-run"], []:
+        done = site.load(text, "--update", "--email-verified", "yes", *flags)
+        assert done.returncode == DONE and f"not verified for them: {second}, {child}, {existing};" in done.stderr, done
+    assert [one for one in (parent, existing, child, first, second) if site.user(one).get("email_verified")] == [parent, first]
+    assert site.user(child)["email"] == site.user(existing)["email"] == address
+
+
+def test_a_resumed_import_finds_that_it_has_created_a_user_with_a_shared_address(site):
+    """The first import stands for requests that an interrupted run had sent beyond its checkpoint."""
+    address = f"{new_name()}@example.org"
+    site.add(email=address, email_verified=True)
+    first, sibling = f"{new_name()},\n", f"{new_name()},{address}\n"
+    assert site.load("login,email\n" + sibling, "--email-verified", "yes").returncode == DONE
+    stopped = site.load("login,email\n" + first + '"' + "x" * 20000, "--email-verified", "yes")
+    assert "to resume" in stopped.stderr, stopped
+    done = site.load("login,email\n" + first + sibling, "--email-verified", "yes")
+    assert "resuming" in done.stderr and done.stdout.startswith("created 2,"), done
+
+
+def test_a_new_name_with_a_new_group_and_no_address_is_refused_until_the_admin_decides(site):
+    group, same, leaver = new_name("class"), site.add(name="Tim As"), site.add(name="Jon Lee")
+    before = [site.user(same), site.user(leaver)]
+    text = f"login,name,groups\n{same},Tim Aas,{group}\n{leaver},Jade Lin,{group}\n"
+    done, result = site.load(text, "--reassign"), site.api("POST", "/v1/import?reassign=true", text.encode())
+    assert done.returncode == REFUSED and [site.user(same), site.user(leaver)] == before
+    for why in done.stderr, result["lines"][0]["why"]:
+        assert "full name first" in why and "disable the account first" in why
+    site.api("PATCH", f"/v1/identities/{before[0]['uuid']}", {"name": "Tim Aas"})
+    site.api("PATCH", f"/v1/identities/{before[1]['uuid']}", {"disabled": True})
+    assert site.load(text, "--reassign").returncode == DONE and site.groups(same) == site.groups(leaver) == {group}
+    assert [site.user(login)["uuid"] for login in (same, f"{leaver}.former1")] == [one["uuid"] for one in before]
 
 
 def test_a_reassignment_names_the_old_account_and_does_not_warn_about_its_groups(site):

@@ -1,0 +1,197 @@
+// Carries out what line_plan decides for a record. The command learns the facts from the server's responses: it first
+// assumes that the login and the address are free, and decides again whenever a response shows otherwise.
+#include "cli/import/work.h"
+
+#include "wire/change.h"
+
+#include <string.h>
+
+// Removes the fields that an older server has refused as unknown.
+static void make_plain(struct import *import, struct slot *slot) {
+    struct buf *body = &slot->record.body;
+    if (import->rules.names_only || import->no_attributes)
+        import->no_attributes |= list_record_drop_attributes(&slot->record);
+    if (!import->rules.names_only || slot->record.plain == 0) return;
+    buf_truncate(body, slot->record.plain);
+    (void)buf_append_text(body, "}"); // The buffer has space for it.
+    slot->record.plain = 0;
+}
+
+void apply_plan_begin(struct import *import, struct slot *slot) {
+    make_plain(import, slot);
+    if (import->rules.names_only && slot->record.disabled) { // An enabled account would be worse than none.
+        work_finish(import, slot, LEFT_OUT);
+        return;
+    }
+    work_make_key(import, slot, false);
+    slot->step = import->api.args->dry_run ? STEP_LOOK_UP : STEP_CREATE;
+    if (!slot->record.setting) {
+        slot->plan = line_plan(&slot->record, NULL, slot->address_taken, &import->rules);
+        // An account that this importer may not create is only refused if it does not exist yet.
+        if (slot->plan.action == LINE_REFUSE) slot->step = STEP_LOOK_UP;
+        if (turns_wait_at_start(import, slot)) return;
+    }
+    work_send(import, slot, slot->step, 0);
+}
+
+static bool is_member(const struct value *identity, const char *name) {
+    struct value_walk walk = value_walk(value_member(identity, "groups"));
+    const struct value *group;
+    struct login wanted, held;
+    if (group_name_parse(str_of(name), &wanted, NULL) != 0) return false;
+    while ((group = value_next(&walk)))
+        if (group_name_parse(value_text(group), &held, NULL) == 0 && strcmp(held.fold, wanted.fold) == 0)
+            return true;
+    return false;
+}
+
+// The result points into the parser's values.
+static struct line_account read_account(struct import *import, const struct slot *slot) {
+    struct err err;
+    const struct value *identity = value_read(import->api.parser, buf_str(&slot->identity), &err);
+    const struct buf *groups = &slot->record.groups;
+    struct line_account account = {.name = value_member_text(identity, "name"),
+                                   .email = value_member_text(identity, "email"),
+                                   .verified = value_is_true(value_member(identity, "email_verified")),
+                                   .disabled = value_is_true(value_member(identity, "disabled")),
+                                   .admin = value_is_true(value_member(identity, "admin")),
+                                   .bot = value_is_true(value_member(identity, "bot"))};
+    (void)uuid_parse(value_member_text(identity, "uuid"), &account.uuid);
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
+        account.attributes[each] = value_member_text(identity, user_attributes[each].field);
+    for (size_t at = 0; at < groups->len && work_has_groups(import, slot);
+         at += strlen(groups->data + at) + 1)
+        account.lacks_group |= !is_member(identity, groups->data + at);
+    return account;
+}
+
+// Adds the login and the command's options to the plan's refusal.
+static void refuse(struct import *import, struct slot *slot) {
+    const struct line_plan *plan = &slot->plan;
+    struct str login = buf_str(&slot->record.login);
+    struct err err;
+    if (plan->refusal == LINE_OTHER_NAME) {
+        err_set(&err, ERR_EXISTS, "%s; if %.*s is the same person, add --update", plan->why, (int)login.len,
+                login.ptr);
+        work_refuse(import, slot, err.text);
+    } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
+        err_set(&err, ERR_EXISTS, "%.*s: another account has already verified this e-mail address; %s",
+                (int)login.len, login.ptr, plan->why);
+        work_refuse(import, slot, err.text);
+    } else if (plan->refusal == LINE_FORBIDDEN) {
+        work_refuse(import, slot, plan->why);
+    } else {
+        work_say_rename(import, slot, "refused, because ",
+                        plan->refusal == LINE_OTHER_OWNER
+                            ? "the account seems to belong to another person; use another login, delete the "
+                              "account, or give --reassign to disable it and create a new account"
+                            : plan->why);
+        work_finish(import, slot, REFUSED);
+    }
+}
+
+// Returns true if the request body has changed.
+static bool drop_verification(struct import *import, struct slot *slot) {
+    if (!line_drop_verification(&slot->record)) return false;
+    work_make_key(import, slot, false);
+    return true;
+}
+
+// Only the server knows whether an account is self-registered. A dry run also learns from the preview whether an address
+// is taken.
+static bool needs_preview(const struct import *import, const struct line_plan *plan,
+                          const struct line_account *account) {
+    const struct args *args = import->api.args;
+    if (!import->api.is_admin) return false;
+    if (line_plan_creates(plan)) return args->dry_run || plan->action == LINE_REASSIGN;
+    if (args->allow_self_registered || account->admin) return args->dry_run && plan->verifies;
+    return plan->verifies || plan->enables || plan->joins;
+}
+
+static void preview(struct import *import, struct slot *slot, struct str address) {
+    bool reassigns = slot->plan.action == LINE_REASSIGN;
+    if (slot->plan.action == LINE_CREATE)
+        work_send(import, slot, STEP_PREVIEW_NEW, 0);
+    else if (reassigns ? work_write_new_owner(slot) : work_write_guard(slot, address))
+        work_refuse(import, slot, "out of memory");
+    else
+        work_send(import, slot, reassigns ? STEP_PREVIEW_OWNER : STEP_PREVIEW_GUARD, 0);
+}
+
+static void would_create(struct import *import, struct slot *slot) {
+    struct buf attributes = {0};
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
+        struct str value = user_list_get(str_of(slot->record.attributes), each);
+        if (value.len > 0)
+            (void)buf_printf(&attributes, "%s%s \"%.*s\"", attributes.len > 0 ? ", " : "",
+                             user_attributes[each].label, (int)value.len, value.ptr);
+    }
+    work_tell(import, slot, "create  ", buf_str(&attributes));
+    buf_free(&attributes);
+    work_finish(import, slot, CREATED);
+}
+
+static void create(struct import *import, struct slot *slot) {
+    if (import->api.args->dry_run) {
+        would_create(import, slot);
+    } else if (!reassign_release(import, slot)) {
+        if (slot->uuid[0])
+            work_make_key(import, slot, true); // That account was deleted or renamed in the meantime.
+        slot->uuid[0] = '\0';
+        work_send(import, slot, STEP_CREATE, 0);
+    }
+}
+
+static void change(struct import *import, struct slot *slot) {
+    if (work_write_update(slot) != 0) {
+        work_refuse(import, slot, "out of memory");
+        return;
+    }
+    work_tell(import, slot, "change  ", buf_str(&slot->change));
+    if (slot->plan.action == LINE_REASSIGN)
+        reassign_begin(import, slot);
+    else if (import->api.args->dry_run)
+        work_finish(import, slot, CHANGED);
+    else
+        work_send(import, slot, STEP_UPDATE, 0);
+}
+
+// An interrupted run may have created this account without verifying its shared address. Only the same request gets the
+// stored response that proves it, and without that proof the generated password would be missing from the sheet.
+static bool repeats_unverified(struct import *import, struct slot *slot) {
+    if (!import->resumed || slot->plan.action != LINE_KEEP || !slot->plan.unverified ||
+        !drop_verification(import, slot))
+        return false;
+    slot->plan = line_plan(&slot->record, NULL, true, &import->rules);
+    work_send(import, slot, slot->plan.action == LINE_CREATE ? STEP_CREATE : STEP_LOOK_UP, 0);
+    return true;
+}
+
+void apply_plan(struct import *import, struct slot *slot, bool previewed) {
+    const struct line_plan *plan = &slot->plan;
+    struct str address = buf_str(&slot->record.email);
+    struct err err;
+    bool exists = slot->identity.len > 0;
+    bool taken = slot->address_taken || line_forecast_claim(&import->forecast, address) > 0;
+    struct line_account account = exists ? read_account(import, slot) : (struct line_account){0};
+    slot->plan = line_plan(&slot->record, exists ? &account : NULL, taken, &import->rules);
+    if (plan->frees_address && turns_wait_to_free(import, slot, account.email)) return;
+    if (repeats_unverified(import, slot)) return;
+    // In a dry run, the server still has the addresses that earlier lines would free, so previews must avoid them.
+    bool freed = line_forecast_is_freed(&import->forecast, address);
+    if (line_plan_creates(plan) && (freed || !plan->verifies)) (void)drop_verification(import, slot);
+
+    if (plan->action == LINE_REFUSE)
+        refuse(import, slot);
+    else if (!previewed && needs_preview(import, plan, &account))
+        preview(import, slot, freed ? STR("unused@dry-run.invalid") : address);
+    else if (import->api.args->dry_run &&
+             line_forecast_add(&import->forecast, &slot->record, slot->line, &account, plan, &err) != 0)
+        work_refuse(import, slot, err.text);
+    else if (plan->action == LINE_CREATE)
+        create(import, slot);
+    else if (plan->action == LINE_KEEP)
+        work_finish(import, slot, PRESENT);
+    else
+        change(import, slot);
+}

@@ -1,0 +1,42 @@
+// Finishes a record of an import file, and adapts the number of concurrent records to the server's speed.
+#include "cli/import/work.h"
+
+#include "base/clock.h"
+
+#define SOON_MS                                                                                              \
+    500u // Concurrency grows if a record finishes this soon, and shrinks if it takes twice as long.
+
+void work_stop(struct import *import, enum exits outcome) {
+    if (import->stopped) return;
+    import->stopped = true;
+    import->outcome = outcome;
+}
+
+void work_moved(struct import *import, uint64_t at_ms) {
+    if (at_ms > import->moved_ms) import->moved_ms = at_ms;
+}
+
+void work_finish(struct import *import, struct slot *slot, enum record_end end) {
+    slot->end = end == CREATED && slot->reassignment.renamed ? CHANGED : end;
+    if (end == REFUSED) {
+        update_refused(import, &slot->record);
+        buf_truncate(&slot->told, 0);
+    } else if (end != LEFT_OUT && !slot->record.setting && slot->step < STEP_FIND_GROUP) {
+        work_note(import, slot);
+        if (groups_begin(import, slot)) return;
+    }
+    uint64_t now = clock_monotonic_ms(), took = now - slot->begun_ms;
+    if (took < SOON_MS && import->most < WINDOW) import->most++;
+    if (took > 2 * (uint64_t)SOON_MS && import->most > 1) import->most--;
+    slot->done = true;
+    work_rest(import, slot);
+    import->note = NULL;
+    work_moved(import, now);
+    if (import->leave_ms > now) import->leave_ms = now + LEAVE_MS;
+    import->progress.count += work_created(slot);
+}
+
+void work_refuse(struct import *import, struct slot *slot, const char *why) {
+    work_say_lines(import, slot->line, slot->line, why);
+    work_finish(import, slot, REFUSED);
+}

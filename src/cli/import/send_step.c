@@ -1,0 +1,190 @@
+// Builds and sends the HTTP requests for one record of an import file. Each of them can be repeated after a lost response.
+#include "cli/import/work.h"
+
+#include "base/clock.h"
+#include "wire/change.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TIMEOUT_MS 30000u
+#define JSON       "Content-Type: application/json"
+#define BYTES      "Content-Type: application/octet-stream"
+
+unsigned work_timeout(const struct import *import) {
+    return import->api.args->timeout_ms ? (unsigned)import->api.args->timeout_ms : TIMEOUT_MS;
+}
+
+void work_rest(struct import *import, struct slot *slot) {
+    import->busy -= slot->busy;
+    slot->busy = false;
+}
+
+bool work_has_groups(const struct import *import, const struct slot *slot) {
+    return slot->record.groups.len > 0 && import->api.is_admin && !import->no_groups;
+}
+
+void work_make_key(const struct import *import, struct slot *slot, bool anew) {
+    struct secret_digest digest;
+    struct secret_key random;
+    char hex[2 * sizeof digest.bytes + 1];
+    if (anew) secret_random(&random, sizeof random);
+    secret_digest(anew ? &random : &import->key, buf_str(&slot->record.body), &digest);
+    if (slot->record.setting) // Two settings may have the same value.
+        secret_digest2(anew ? &random : &import->key, buf_str(&slot->record.login),
+                       buf_str(&slot->record.body), &digest);
+    for (size_t i = 0; i < sizeof digest.bytes; i++) (void)snprintf(hex + 2 * i, 3, "%02x", digest.bytes[i]);
+    (void)snprintf(slot->key, sizeof slot->key, "Idempotency-Key: import-%s", hex);
+}
+
+// --- request bodies ----------------------------------------------------------------------------------------
+
+static int add(struct buf *out, const char *name, struct str text) {
+    return buf_append_text(out, out->len > 0 ? ",\"" : "{\"") || buf_append_text(out, name) ||
+           buf_append_text(out, "\":") || value_write_text(out, text);
+}
+
+static int end_with_groups(const struct list_record *record, struct buf *out) {
+    const struct buf *groups = &record->groups;
+    int status = buf_append_text(out, ",\"groups\":[");
+    for (size_t at = 0; !status && at < groups->len; at += strlen(groups->data + at) + 1)
+        status = buf_append_text(out, at > 0 ? "," : "") || value_write_text(out, str_of(groups->data + at));
+    return status || buf_append_text(out, "]}") ? -1 : 0;
+}
+
+int work_write_update(struct slot *slot) {
+    const struct line_plan *plan = &slot->plan;
+    struct buf *out = &slot->change;
+    buf_truncate(out, 0);
+    int status = plan->sets & CHANGE_SETS_NAME && add(out, "name", buf_str(&slot->record.name));
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && !status; each++) {
+        struct str value = user_list_get(str_of(plan->attributes), each);
+        if (value.ptr) status = add(out, user_attributes[each].field, value);
+    }
+    if (!status && (plan->sets & CHANGE_SETS_EMAIL || plan->verifies))
+        status =
+            add(out, "email", buf_str(&slot->record.email)) ||
+            ((plan->verifies || plan->stays_verified) && buf_append_text(out, ",\"email_verified\":true"));
+    if (!status && plan->sets & CHANGE_SETS_DISABLED)
+        status = buf_printf(out, "%s\"disabled\":%s", out->len > 0 ? "," : "{",
+                            slot->record.disabled ? "true" : "false");
+    return status || buf_append_text(out, "}") ? -1 : 0;
+}
+
+// The line has no full name, so that the preview applies no rule about new owners.
+int work_write_guard(struct slot *slot, struct str address) {
+    struct buf *out = &slot->change;
+    buf_truncate(out, 0);
+    int status = add(out, "login", buf_str(&slot->record.login));
+    if (!status && slot->plan.verifies)
+        status = add(out, "email", address) || buf_append_text(out, ",\"email_verified\":true");
+    return status ? -1 : end_with_groups(&slot->record, out);
+}
+
+// The preview needs the groups to recognize that the line has a new owner.
+int work_write_new_owner(struct slot *slot) {
+    const struct buf *body = &slot->record.body;
+    buf_truncate(&slot->change, 0);
+    return buf_append(&slot->change, body->data, body->len - 1)
+               ? -1
+               : end_with_groups(&slot->record, &slot->change);
+}
+
+// --- sending -----------------------------------------------------------------------------------------------
+
+// Reuses the buffers of the previous request. The request tries each server only once, because responses.c paces the
+// retries of all records together.
+static void fill(struct import *import, struct slot *slot, const char *method, const char *path,
+                 struct str tail) {
+    struct ask *ask = &slot->ask;
+    struct buf answer = ask->answer, why = ask->why, spare = ask->request.answer;
+    api_fill(&import->api, ask, method, path, tail);
+    ask->answer = answer;
+    ask->why = why;
+    ask->request.answer = spare;
+    ask->patient = false;
+    ask->timeout_ms = work_timeout(import);
+    ask->context = slot;
+}
+
+static void fill_create(struct import *import, struct slot *slot) {
+    if (slot->record.setting) {
+        fill(import, slot, "PUT", "/v1/settings/", buf_str(&slot->record.login));
+        slot->ask.condition = "If-None-Match: *";
+    } else {
+        fill(import, slot, "POST", "/v1/identities", (struct str){0});
+    }
+    slot->ask.type = slot->record.setting ? BYTES : JSON;
+    slot->ask.body = buf_str(&slot->record.body);
+    slot->ask.key = slot->key;
+    slot->ask.changes = true;
+}
+
+static void fill_update(struct import *import, struct slot *slot) {
+    fill(import, slot, "PATCH", "/v1/identities/", str_of(slot->uuid));
+    slot->ask.type = JSON;
+    slot->ask.condition = "Herald-Notify: false"; // A list with new addresses must not mail all its users.
+    slot->ask.body = buf_str(&slot->change);
+    slot->ask.changes = true;
+}
+
+static void fill_preview(struct import *import, struct slot *slot) {
+    bool guards = slot->step == STEP_PREVIEW_GUARD, reassigns = slot->step == STEP_PREVIEW_OWNER;
+    char path[160], columns[LINE_COLUMNS_SIZE];
+    (void)snprintf(path, sizeof path, "/v1/import?preview=true%s%s%s&file=line.jsonl&columns=",
+                   guards      ? "&update=true"
+                   : reassigns ? "&reassign=true"
+                               : "",
+                   reassigns || slot->plan.enables ? "&enable_listed=true" : "",
+                   guards && import->api.args->allow_self_registered ? "&allow_self_registered=true" : "");
+    if (guards)
+        (void)snprintf(columns, sizeof columns, "login=login%s",
+                       slot->plan.verifies ? ",email_verified=email_verified" : "");
+    else
+        line_columns(&slot->record, import->api.parser, columns);
+    fill(import, slot, "POST", path, str_of(columns));
+    slot->ask.type = BYTES;
+    slot->ask.body = buf_str(guards || reassigns ? &slot->change : &slot->record.body);
+}
+
+// Returns false if the import was interrupted.
+static bool may_ask(struct import *import, struct slot *slot, unsigned delay_ms) {
+    slot->due_ms = clock_monotonic_ms() + delay_ms;
+    if (import->leave_ms) work_rest(import, slot);
+    return !import->leave_ms;
+}
+
+void work_send(struct import *import, struct slot *slot, enum step step, unsigned delay_ms) {
+    struct str login = buf_str(&slot->record.login);
+    slot->step = step;
+    if (!may_ask(import, slot, delay_ms)) return;
+    if (step == STEP_CREATE)
+        fill_create(import, slot);
+    else if (step == STEP_LOOK_UP)
+        fill(import, slot, "GET",
+             slot->record.setting            ? "/v1/settings/"
+             : work_has_groups(import, slot) ? "/v1/identities?groups=true&login="
+                                             : "/v1/identities?login=",
+             login);
+    else if (step == STEP_UPDATE || step == STEP_RENAME_FORMER)
+        fill_update(import, slot);
+    else if (step == STEP_CHOOSE_FORMER || step == STEP_FIND_FORMER)
+        fill(import, slot, "GET", "/v1/identities?login=", buf_str(&slot->change));
+    else if (step == STEP_RELEASE_LOGIN)
+        fill(import, slot, "DELETE", "/v1/reserved-logins/", login);
+    else
+        fill_preview(import, slot);
+    servers_start(&import->api.servers, &slot->ask, delay_ms);
+}
+
+void work_ask(struct import *import, struct slot *slot, const char *method, const char *path, struct str tail,
+              unsigned delay_ms) {
+    if (!may_ask(import, slot, delay_ms)) return;
+    fill(import, slot, method, path, tail);
+    if (slot->change.len > 0) {
+        slot->ask.type = JSON;
+        slot->ask.body = buf_str(&slot->change);
+        slot->ask.changes = true;
+    }
+    servers_start(&import->api.servers, &slot->ask, delay_ms);
+}

@@ -1,0 +1,45 @@
+// Predicts the conflicts between the lines of an import. See line_forecast.h.
+#include "lists/line_forecast.h"
+
+#include "wire/change.h"
+
+void line_forecast_fini(struct line_forecast *forecast) {
+    seen_fini(&forecast->claimed);
+    seen_fini(&forecast->freed);
+}
+
+static uint64_t find(const struct seen *seen, struct str address) {
+    struct email email;
+    return seen->count > 0 && email_parse(address, &email, NULL) == 0 ? seen_line(seen, str_of(email.fold))
+                                                                      : 0;
+}
+
+static int put(struct seen *seen, struct str address, uint64_t line) {
+    struct email email;
+    return email_parse(address, &email, NULL) == 0 && seen_put(seen, str_of(email.fold), line) < 0 ? -1 : 0;
+}
+
+uint64_t line_forecast_claim(const struct line_forecast *forecast, struct str address) {
+    return find(&forecast->claimed, address);
+}
+
+bool line_forecast_is_freed(const struct line_forecast *forecast, struct str address) {
+    return find(&forecast->freed, address) > 0;
+}
+
+int line_forecast_add(struct line_forecast *forecast, const struct list_record *record, uint64_t line,
+                      const struct line_account *account, const struct line_plan *plan, struct err *err) {
+    struct uuid uuid;
+    int64_t before = 0;
+    if (line_plan_creates(plan) && find(&forecast->claimed, buf_str(&record->login)) &&
+        !line_is_moved(record))
+        return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of an earlier line");
+    if (line_plan_creates(plan) && line_uuid(record, &uuid))
+        before =
+            seen_put(&forecast->claimed, (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, line);
+    if (before > 0) return err_set(err, ERR_EXISTS, "line %lld has the same uuid", (long long)before);
+    if (before < 0 || (plan->verifies && put(&forecast->claimed, buf_str(&record->email), line)) ||
+        (plan->frees_address && account->verified && put(&forecast->freed, account->email, line)))
+        return err_set(err, ERR_MEMORY, "out of memory");
+    return 0;
+}

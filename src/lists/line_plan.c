@@ -1,0 +1,207 @@
+// The rules of an import. See line_plan.h.
+#include "lists/line_plan.h"
+
+#include "wire/change.h"
+
+#include <string.h>
+
+#define IF_SAME_PERSON "for the same person, change the account's full name first; "
+
+enum owner { OWNER_SAME, OWNER_UNCLEAR, OWNER_OTHER };
+
+static struct line_plan refuse(enum line_refusal refusal, const char *why) {
+    return (struct line_plan){.action = LINE_REFUSE, .refusal = refusal, .why = why};
+}
+
+static bool is_address(struct str text, struct str address) {
+    struct email one, other;
+    return email_parse(text, &one, NULL) == 0 && email_parse(address, &other, NULL) == 0 &&
+           strcmp(one.fold, other.fold) == 0;
+}
+
+static bool renames(const struct list_record *record, const struct line_account *account) {
+    return record->name.len > 0 && !str_equal(buf_str(&record->name), account->name);
+}
+
+static bool enables(const struct list_record *record, const struct line_account *account,
+                    const struct line_options *options) {
+    return account->disabled && !record->disabled && (record->told || options->enable_listed);
+}
+
+static bool has_other_address(const struct list_record *record, const struct line_account *account) {
+    return record->email.len > 0 && !is_address(buf_str(&record->email), account->email);
+}
+
+static enum owner find_owner(const struct list_record *record, const struct line_account *account,
+                             const struct line_options *options) {
+    // A bot's webhooks would post as the person who gets its account.
+    if (account->bot)
+        return !line_is_bot(record) && (renames(record, account) || has_other_address(record, account))
+                   ? OWNER_OTHER
+                   : OWNER_SAME;
+    if (!renames(record, account)) return OWNER_SAME;
+    // A disabled account usually belongs to a user who has left. If it only got the new name now, the next import would
+    // find nothing suspicious in enabling it.
+    if (account->disabled && (account->lacks_group || enables(record, account, options))) return OWNER_OTHER;
+    if (account->disabled) return record->disabled ? OWNER_SAME : OWNER_UNCLEAR;
+    if (!account->lacks_group) return OWNER_SAME;
+    if (record->email.len == 0) return OWNER_UNCLEAR;
+    return has_other_address(record, account) ? OWNER_OTHER : OWNER_SAME;
+}
+
+static struct line_plan refuse_owner(const struct line_account *account, enum owner owner) {
+    if (account->admin)
+        return refuse(LINE_ADMIN_OWNER,
+                      "an import never gives an admin's account to another person; " IF_SAME_PERSON
+                      "for another person, use another login");
+    if (owner == OWNER_OTHER)
+        return refuse(LINE_OTHER_OWNER, "the account seems to belong to another person; use another login, "
+                                        "delete the account, or reassign it");
+    if (account->disabled)
+        return refuse(LINE_UNCLEAR_OWNER,
+                      "a new name for a disabled account could mean another person; " IF_SAME_PERSON
+                      "for another person, import with the options to reassign and to enable accounts");
+    return refuse(
+        LINE_UNCLEAR_OWNER,
+        "a new name with a new group and no e-mail address could mean another person; " IF_SAME_PERSON
+        "for another person, disable the account first, and then reassign it");
+}
+
+// Finds the fields that differ. An empty cell keeps the stored value, unless that value is a part of a full name that the
+// line replaces.
+static void compare(const struct list_record *record, const struct line_account *account,
+                    const struct line_options *options, struct line_plan *plan) {
+    bool new_name = renames(record, account);
+    if (new_name) plan->sets |= CHANGE_SETS_NAME;
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && record->attributes[0]; each++) {
+        struct str value = user_list_get(str_of(record->attributes), each);
+        if ((new_name && user_attributes[each].part_of_name) ||
+            (value.len > 0 && !str_equal(value, account->attributes[each])))
+            user_list_add(plan->attributes, each, value);
+    }
+    if (plan->attributes[0]) plan->sets |= CHANGE_SETS_ATTRIBUTES;
+    if (options->names_only) return;
+    if (record->email.len > 0 && !str_equal(buf_str(&record->email), account->email))
+        plan->sets |= CHANGE_SETS_EMAIL;
+    if (account->disabled ? enables(record, account, options) : record->disabled)
+        plan->sets |= CHANGE_SETS_DISABLED;
+}
+
+// Several users can share an address, such as a parent's, but only the first of them gets it verified.
+static void verify(const struct list_record *record, bool address_taken, struct line_plan *plan) {
+    plan->verifies = record->verified && !address_taken;
+    plan->shares_address = record->verified && address_taken;
+}
+
+static struct line_plan plan_new(const struct list_record *record, const struct line_account *previous,
+                                 bool address_taken, const struct line_options *options) {
+    if (options->importer == IMPORTER_TOKEN && line_is_admin(record))
+        return refuse(LINE_FORBIDDEN,
+                      "an admin token cannot create an admin; import as an admin user (--user), or import "
+                      "admins as ordinary users (--columns admin=) and run herald admin add");
+    if (options->importer == IMPORTER_ANONYMOUS &&
+        (record->disabled || record->verified || line_is_admin(record) || line_has_hash(record)))
+        return refuse(
+            LINE_FORBIDDEN,
+            "only an admin can import a password hash, a verified address, a disabled account or an "
+            "admin; use an admin token (herald help admin)");
+    struct line_plan plan = {.action = previous ? LINE_REASSIGN : LINE_CREATE};
+    verify(record, address_taken, &plan);
+    plan.unverified = record->email.len > 0 && !plan.verifies;
+    if (previous == NULL) return plan;
+    compare(record, previous, options, &plan);
+    plan.frees_address = is_address(buf_str(&record->email), previous->email) ||
+                         is_address(buf_str(&record->login), previous->email);
+    return plan;
+}
+
+// Completes the plan for an account that keeps its owner.
+static struct line_plan complete(const struct list_record *record, const struct line_account *account,
+                                 struct line_plan plan) {
+    bool sets_status = plan.sets & CHANGE_SETS_DISABLED, sets_address = plan.sets & CHANGE_SETS_EMAIL;
+    bool has_address = record->email.len > 0 && str_equal(buf_str(&record->email), account->email);
+    struct uuid listed;
+    plan.action = plan.sets ? LINE_UPDATE : LINE_KEEP;
+    plan.frees_address = sets_address && account->verified && !plan.stays_verified;
+    plan.enables = sets_status && account->disabled;
+    plan.joins = account->lacks_group;
+    plan.unverified =
+        sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
+    plan.stays_disabled = !sets_status && account->disabled && !record->disabled;
+    plan.stays_enabled = !sets_status && !account->disabled && record->disabled;
+    plan.other_uuid = line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
+    return plan;
+}
+
+static struct line_plan plan_without_update(const struct list_record *record,
+                                            const struct line_account *account,
+                                            const struct line_options *options) {
+    if (!record->named || str_equal(buf_str(&record->name), account->name))
+        return complete(record, account, (struct line_plan){0});
+    // The callers suggest an update after LINE_OTHER_NAME, which would not help here.
+    if (account->admin &&
+        (options->importer != IMPORTER_ADMIN || find_owner(record, account, options) != OWNER_SAME))
+        return refuse(
+            LINE_FORBIDDEN,
+            "the login is already taken by an admin with a different name, and this import cannot "
+            "change that account; rename that admin first, give the user another login in the file, "
+            "or remove the user from it");
+    return refuse(LINE_OTHER_NAME, "the login is taken by a user with a different name");
+}
+
+static struct line_plan plan_update(const struct list_record *record, const struct line_account *account,
+                                    bool address_taken, const struct line_options *options) {
+    bool anonymous = options->importer == IMPORTER_ANONYMOUS;
+    enum owner owner = anonymous ? OWNER_SAME : find_owner(record, account, options);
+    if (owner == OWNER_OTHER && options->reassign && !account->admin)
+        return plan_new(record, account, address_taken, options);
+    if (owner != OWNER_SAME) return refuse_owner(account, owner);
+
+    struct line_plan plan = {.stays_verified =
+                                 account->verified && is_address(buf_str(&record->email), account->email)};
+    compare(record, account, options, &plan);
+    // Applications link accounts by verified address. If the name changes and the password stays, the address could
+    // belong to somebody other than the person who knows that password.
+    if (!(plan.sets & CHANGE_SETS_NAME) && !plan.stays_verified && !options->names_only)
+        verify(record, address_taken, &plan);
+    if (plan.verifies) plan.sets |= CHANGE_SETS_EMAIL;
+
+    bool forbidden = anonymous || (account->admin && options->importer == IMPORTER_TOKEN);
+    if (!forbidden) return complete(record, account, plan);
+    // User attributes alone are no reason for a refusal. An attempt to verify is, even if the address is taken, because
+    // the command can only find that out by trying.
+    if ((plan.sets == 0 || plan.sets == CHANGE_SETS_ATTRIBUTES) && !plan.shares_address)
+        return complete(record, account, (struct line_plan){.kept_attributes = plan.sets != 0});
+    return refuse(LINE_FORBIDDEN,
+                  anonymous ? "only an admin can update an account; use an admin token (herald help admin)"
+                            : "this account is an admin, which an admin token cannot change; import as an "
+                              "admin user (--user)");
+}
+
+struct line_plan line_plan(const struct list_record *record, const struct line_account *account,
+                           bool address_taken, const struct line_options *options) {
+    struct line_plan plan = account == NULL   ? plan_new(record, NULL, address_taken, options)
+                            : options->update ? plan_update(record, account, address_taken, options)
+                                              : plan_without_update(record, account, options);
+    if (!plan.shares_address || !record->declared_verified) return plan;
+    return refuse(LINE_ADDRESS_TAKEN, "give this user another address, or mark it as unverified in the file");
+}
+
+bool line_plan_creates(const struct line_plan *plan) {
+    return plan->action == LINE_CREATE || plan->action == LINE_REASSIGN;
+}
+
+int line_mention_groups(const struct list_record *record, struct seen *mentioned) {
+    const struct buf *names = &record->groups;
+    struct login name;
+    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1)
+        if (group_name_parse(str_of(names->data + at), &name, NULL) == 0 &&
+            seen_put(mentioned, str_of(name.fold), 1) < 0)
+            return -1;
+    return 0;
+}
+
+// A file without groups says nothing about memberships.
+bool line_leaves_group(struct str fold, const struct seen *mentioned, const struct line_options *options) {
+    return options->update && mentioned->count > 0 && (options->replace_groups || seen_has(mentioned, fold));
+}

@@ -1,0 +1,80 @@
+// The rules of an import: what one line does to the account with its login. `herald import` and POST /v1/import look up
+// the facts, call line_plan, and carry out the result.
+//
+// A login can pass to another person: a new pupil gets the login of a pupil who has left, or a visitor registers a
+// teacher's login first. The two must not share a password, groups or messages. A corrected name, however, must not take
+// an account away from its owner.
+#pragma once
+
+#include "lists/line_check.h"
+
+struct line_options {
+    enum importer importer;
+    bool update;         // Set the names, the e-mail address, the status and the groups from the file.
+    bool replace_groups; // Users also leave the groups that the file does not mention.
+    bool enable_listed;  // Enable disabled users, unless the file marks them as disabled.
+    bool reassign;       // Accept a line that gives a login to another person.
+    bool names_only;     // The server is too old to store addresses and a status.
+};
+
+// The existing account with the line's login.
+struct line_account {
+    struct uuid uuid;
+    struct str name, email, attributes[USER_ATTRIBUTE_COUNT];
+    bool verified, disabled, admin, bot;
+    bool lacks_group; // The line lists a group that the account is not in.
+};
+
+// After every action but LINE_REFUSE, the account joins the groups of the line.
+enum line_action {
+    LINE_REFUSE,
+    LINE_CREATE,
+    LINE_KEEP,
+    LINE_UPDATE,
+    LINE_REASSIGN, // Disable and rename the account (line_former_login), and create a new account.
+};
+
+enum line_refusal {
+    LINE_ACCEPTED,
+    LINE_FORBIDDEN,     // This importer may not create or change the account.
+    LINE_OTHER_NAME,    // The account has another full name, and `update` is not set.
+    LINE_OTHER_OWNER,   // The line is about another person, and `reassign` is not set.
+    LINE_UNCLEAR_OWNER, // The line could be about the account's owner or about another person.
+    LINE_ADMIN_OWNER,   // The line would give an admin's login to another person.
+    LINE_ADDRESS_TAKEN, // The file itself marks an address as verified, but another account has verified it.
+};
+
+// A refused line has only `refusal` and `why`.
+struct line_plan {
+    enum line_action action;
+    enum line_refusal refusal;
+    // Static text for the admin. The caller adds the remedy of LINE_OTHER_NAME, and the cause of LINE_ADDRESS_TAKEN.
+    const char *why;
+
+    unsigned sets; // the CHANGE_SETS_ flags of the account's fields that get the line's values
+    char attributes[USER_LIST_SIZE]; // a list of the user attributes to set; an empty value removes one
+    bool verifies;                   // The line's address becomes verified.
+    bool stays_verified; // The account has already verified that address, perhaps in another letter case.
+    bool frees_address;  // The account gives up a verified address, or an address that its successor needs.
+    bool enables, joins; // The existing account is enabled; it gets a new group.
+
+    // The admin may not expect these results, so the caller reports them.
+    bool unverified;      // The account has the line's address afterwards, but unverified.
+    bool shares_address;  // The cause of `unverified` is that another account has verified the address.
+    bool stays_disabled;  // The file does not mark the user as disabled.
+    bool stays_enabled;   // The file marks the user as disabled.
+    bool kept_attributes; // See LIST_ATTRIBUTES_KEPT.
+    bool other_uuid;      // The line has a UUID, and the account keeps a different one.
+};
+
+// Decides a line that has passed line_check. `account` is NULL if the login is free. `address_taken` is true if an
+// account with another login has verified the line's address. Lines must take effect in the order of the file.
+struct line_plan line_plan(const struct list_record *record, const struct line_account *account,
+                           bool address_taken, const struct line_options *options);
+bool line_plan_creates(const struct line_plan *plan); // Returns true if the line gets a new account.
+
+// Adds the line's groups to `mentioned`. Call it for refused lines too. Returns -1 if out of memory.
+int line_mention_groups(const struct list_record *record, struct seen *mentioned);
+// Returns true if the user of an accepted line leaves a group that is not on that line. `fold` is the group's case-folded
+// name, and `mentioned` has the groups of the whole file.
+bool line_leaves_group(struct str fold, const struct seen *mentioned, const struct line_options *options);

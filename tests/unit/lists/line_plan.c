@@ -1,0 +1,207 @@
+// The rules of an import: what one line does to an account.
+#include "lists/line_forecast.h"
+#include "wire/change.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum {
+    // The options. The importer is an admin user by default.
+    UPDATE = 1 << 0,
+    REASSIGN = 1 << 1,
+    ENABLE = 1 << 2,
+    VERIFY = 1 << 3,
+    NAMES_ONLY = 1 << 4,
+    BY_TOKEN = 1 << 5,
+    ANONYMOUS = 1 << 6,
+    // The account is Jon Lee with jon@x.example by default.
+    ABSENT = 1 << 7,
+    VERIFIED = 1 << 8,
+    DISABLED = 1 << 9,
+    ADMIN = 1 << 10,
+    BOT = 1 << 11,
+    NEW_GROUP = 1 << 12,
+    TAKEN = 1 << 13,
+};
+
+#define HEADING "login,full name,email,disabled,email_verified,first_name,last_name\n"
+#define JON     "Jon Lee,jon@x.example,,,,"
+#define MOVED   "Jon Lee,new@x.example,,,,"
+#define JADE    "Jade Lin,jade@x.example,,,,"
+#define RENAMED "Jade Lin,,,,,"
+
+// These hold the arguments of the last plan.
+static struct list_record record;
+static struct line_account account;
+
+static struct line_plan plan(const char *cells, unsigned facts) {
+    char text[256];
+    struct list reader;
+    struct err err;
+    struct parser *parser = parser_open(0, 8);
+    (void)snprintf(text, sizeof text, HEADING "jl,%s\n", cells);
+    struct list_source source = {
+        .name = "a.csv", .fd = -1, .text = str_of(text), .verifies = facts & VERIFY, .chosen.moves = true};
+    assert_int_equal(list_open(&reader, &source, parser, &err), 0);
+    assert_int_equal(list_next(&reader, &record, &err), LIST_RECORD);
+    list_close(&reader);
+    parser_close(parser);
+    account = (struct line_account){.name = STR("Jon Lee"),
+                                    .email = STR("jon@x.example"),
+                                    .attributes = {STR("Jon"), STR("Lee")},
+                                    .verified = facts & VERIFIED,
+                                    .disabled = facts & DISABLED,
+                                    .admin = facts & ADMIN,
+                                    .bot = facts & BOT,
+                                    .lacks_group = facts & NEW_GROUP};
+    struct line_options options = {.importer = facts & BY_TOKEN    ? IMPORTER_TOKEN
+                                               : facts & ANONYMOUS ? IMPORTER_ANONYMOUS
+                                                                   : IMPORTER_ADMIN,
+                                   .update = facts & (UPDATE | REASSIGN | ENABLE),
+                                   .reassign = facts & REASSIGN,
+                                   .enable_listed = facts & ENABLE,
+                                   .names_only = facts & NAMES_ONLY};
+    return line_plan(&record, facts & ABSENT ? NULL : &account, facts & TAKEN, &options);
+}
+
+static void without_an_update_an_account_only_joins_groups(void **state) {
+    (void)state;
+    assert_int_equal(plan(JON, ABSENT).action, LINE_CREATE);
+    assert_int_equal(plan(MOVED, VERIFY).action, LINE_KEEP);
+    assert_true(plan(JON, NEW_GROUP).joins);
+    assert_true(plan("Jon Lee,,yes,,,", 0).stays_enabled);
+    assert_true(plan("Jon Lee,,no,,,", DISABLED).stays_disabled);
+    assert_int_equal(plan(RENAMED, 0).refusal, LINE_OTHER_NAME);
+    assert_false(plan(RENAMED, NEW_GROUP).joins);
+}
+
+static void an_update_sets_the_cells_that_differ_and_are_not_empty(void **state) {
+    (void)state;
+    assert_int_equal(plan(JON, UPDATE).action, LINE_KEEP);
+    assert_int_equal(plan(",,,,,", UPDATE).action, LINE_KEEP);
+    assert_int_equal(plan(JADE, UPDATE).sets, CHANGE_SETS_NAME | CHANGE_SETS_EMAIL);
+    assert_int_equal(plan("Jade Lin,jade@x.example,yes,,,", UPDATE | NAMES_ONLY).sets, CHANGE_SETS_NAME);
+    struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE),
+                     new_name = plan("Jonas Li,,,,Jonas,", UPDATE);
+    assert_string_equal(same_name.attributes, "first_name=Jonas\n");
+    assert_string_equal(new_name.attributes, "first_name=Jonas\nlast_name=\n");
+}
+
+static void an_account_is_enabled_only_on_request(void **state) {
+    (void)state;
+    assert_int_equal(plan(",,yes,,,", UPDATE).sets, CHANGE_SETS_DISABLED);
+    assert_int_equal(plan(",,yes,,,", ENABLE | DISABLED).action, LINE_KEEP);
+    assert_true(plan(",,no,,,", UPDATE | DISABLED).enables);
+    assert_true(plan(JON, ENABLE | DISABLED).enables);
+    assert_true(plan(JON, UPDATE | DISABLED).stays_disabled);
+}
+
+static void another_person_needs_a_reassignment(void **state) {
+    (void)state;
+    static const struct {
+        const char *cells;
+        unsigned facts;
+    } cases[] = {{JADE, NEW_GROUP},
+                 {RENAMED, DISABLED | NEW_GROUP},
+                 {RENAMED, DISABLED | ENABLE},
+                 {RENAMED, BOT},
+                 {MOVED, BOT}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(plan(cases[i].cells, cases[i].facts | UPDATE).refusal, LINE_OTHER_OWNER);
+        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN).action, LINE_REASSIGN);
+        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN | ADMIN).refusal, LINE_ADMIN_OWNER);
+    }
+    assert_false(plan(JADE, REASSIGN | NEW_GROUP).frees_address);
+    assert_true(plan("Jade Lin,JON@x.example,,,,", REASSIGN | DISABLED | NEW_GROUP).frees_address);
+}
+
+static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
+    (void)state;
+    assert_int_equal(plan(RENAMED, REASSIGN | ENABLE | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan(RENAMED, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan(RENAMED, REASSIGN).action, LINE_UPDATE);
+    assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).action, LINE_UPDATE);
+    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
+}
+
+static void a_cell_overrides_the_option_to_verify(void **state) {
+    (void)state;
+    assert_true(plan(JON, UPDATE).unverified);
+    assert_true(plan("Jon Lee,JON@x.example,,,,", UPDATE | VERIFIED).stays_verified);
+    assert_true(plan(JON, UPDATE | VERIFY).verifies);
+    assert_true(plan("Jon Lee,jon@x.example,,yes,,", UPDATE).verifies);
+    assert_false(plan("Jon Lee,jon@x.example,,no,,", ABSENT | VERIFY).verifies);
+    assert_int_equal(plan("Jon Lee,jon@x.example,,no,,", UPDATE | VERIFIED).action, LINE_KEEP);
+    assert_int_equal(plan(JON, UPDATE | VERIFY | VERIFIED).action, LINE_KEEP);
+    assert_true(plan("Jade Lin,jade@x.example,,yes,,", UPDATE | VERIFY).unverified);
+}
+
+static void a_shared_address_stays_unverified_unless_the_file_insists(void **state) {
+    (void)state;
+    static const unsigned cases[] = {ABSENT, UPDATE, REASSIGN | BOT};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct line_plan shared = plan(MOVED, cases[i] | VERIFY | TAKEN);
+        assert_true(shared.shares_address && shared.unverified && !shared.verifies);
+        assert_int_equal(plan("Jon Lee,new@x.example,,yes,,", cases[i] | TAKEN).refusal, LINE_ADDRESS_TAKEN);
+    }
+}
+
+static void an_importer_needs_the_right_to_make_the_change(void **state) {
+    (void)state;
+    assert_int_equal(plan(JON, ABSENT | ANONYMOUS).action, LINE_CREATE);
+    assert_int_equal(plan(JON, ABSENT | ANONYMOUS | VERIFY).refusal, LINE_FORBIDDEN);
+    assert_int_equal(plan(RENAMED, REASSIGN | ANONYMOUS | BOT).refusal, LINE_FORBIDDEN);
+    assert_int_equal(plan(MOVED, UPDATE | ADMIN).action, LINE_UPDATE);
+    assert_int_equal(plan(MOVED, UPDATE | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
+    assert_int_equal(plan(JON, UPDATE | VERIFY | TAKEN | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
+    assert_int_equal(plan(RENAMED, ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
+    assert_true(plan("Jon Lee,,,,Jonas,", UPDATE | ADMIN | BY_TOKEN).kept_attributes);
+}
+
+static void users_leave_only_mentioned_groups_unless_groups_are_replaced(void **state) {
+    (void)state;
+    struct line_options update = {.update = true}, replace = {.update = true, .replace_groups = true};
+    struct seen mentioned = {0};
+    assert_false(line_leaves_group(STR("7b"), &mentioned, &replace));
+    assert_int_equal(buf_append(&record.groups, "7B", 3), 0);
+    assert_int_equal(line_mention_groups(&record, &mentioned), 0);
+    assert_true(line_leaves_group(STR("7b"), &mentioned, &update));
+    assert_false(line_leaves_group(STR("7b"), &mentioned, &(struct line_options){0}));
+    assert_false(line_leaves_group(STR("choir"), &mentioned, &update));
+    assert_true(line_leaves_group(STR("choir"), &mentioned, &replace));
+    seen_fini(&mentioned);
+}
+
+static void a_forecast_follows_a_changed_address(void **state) {
+    (void)state;
+    struct line_forecast forecast = {0};
+    struct line_plan moved = plan(MOVED, UPDATE | VERIFY | VERIFIED);
+    assert_int_equal(line_forecast_add(&forecast, &record, 7, &account, &moved, NULL), 0);
+    assert_int_equal(line_forecast_claim(&forecast, STR("NEW@x.example")), 7);
+    assert_true(line_forecast_is_freed(&forecast, STR("jon@x.example")));
+    assert_false(line_forecast_is_freed(&forecast, STR("new@x.example")));
+    line_forecast_fini(&forecast);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(without_an_update_an_account_only_joins_groups),
+        cmocka_unit_test(an_update_sets_the_cells_that_differ_and_are_not_empty),
+        cmocka_unit_test(an_account_is_enabled_only_on_request),
+        cmocka_unit_test(another_person_needs_a_reassignment),
+        cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
+        cmocka_unit_test(a_cell_overrides_the_option_to_verify),
+        cmocka_unit_test(a_shared_address_stays_unverified_unless_the_file_insists),
+        cmocka_unit_test(an_importer_needs_the_right_to_make_the_change),
+        cmocka_unit_test(users_leave_only_mentioned_groups_unless_groups_are_replaced),
+        cmocka_unit_test(a_forecast_follows_a_changed_address),
+    };
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    list_record_fini(&record);
+    return failed;
+}
