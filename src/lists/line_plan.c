@@ -1,6 +1,7 @@
 // The rules of an import. See line_plan.h.
 #include "lists/line_plan.h"
 
+#include "base/glyph.h"
 #include "wire/change.h"
 
 #include <string.h>
@@ -19,8 +20,20 @@ static bool is_address(struct str text, struct str address) {
            strcmp(one.fold, other.fold) == 0;
 }
 
+// A file may have the same name with decomposed accents or no-break spaces, which must not suggest another person.
+static bool is_name(struct str text, struct str name) {
+    if (str_equal(text, name)) return true;
+    struct buf one = {0}, other = {0};
+    bool same = text.len > 0 && name.len > 0 && normal_write(text, NORMAL_COMPATIBLE, &one) == 0 &&
+                normal_write(name, NORMAL_COMPATIBLE, &other) == 0 &&
+                str_equal(buf_str(&one), buf_str(&other));
+    buf_free(&one);
+    buf_free(&other);
+    return same;
+}
+
 static bool renames(const struct list_record *record, const struct line_account *account) {
-    return record->name.len > 0 && !str_equal(buf_str(&record->name), account->name);
+    return record->name.len > 0 && !is_name(buf_str(&record->name), account->name);
 }
 
 static bool enables(const struct list_record *record, const struct line_account *account,
@@ -71,7 +84,7 @@ static struct line_plan refuse_owner(const struct line_account *account, enum ow
 // line replaces.
 static void compare(const struct list_record *record, const struct line_account *account,
                     const struct line_options *options, struct line_plan *plan) {
-    bool new_name = renames(record, account);
+    bool new_name = record->name.len > 0 && !str_equal(buf_str(&record->name), account->name);
     if (new_name) plan->sets |= CHANGE_SETS_NAME;
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && record->attributes[0]; each++) {
         struct str value = user_list_get(str_of(record->attributes), each);
@@ -136,7 +149,7 @@ static struct line_plan complete(const struct list_record *record, const struct 
 static struct line_plan plan_without_update(const struct list_record *record,
                                             const struct line_account *account,
                                             const struct line_options *options) {
-    if (!record->named || str_equal(buf_str(&record->name), account->name))
+    if (!record->named || is_name(buf_str(&record->name), account->name))
         return complete(record, account, (struct line_plan){0});
     // The callers suggest an update after LINE_OTHER_NAME, which would not help here.
     if (account->admin &&
@@ -162,7 +175,7 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     compare(record, account, options, &plan);
     // Applications link accounts by verified address. If the name changes and the password stays, the address could
     // belong to somebody other than the person who knows that password.
-    if (!(plan.sets & CHANGE_SETS_NAME) && !plan.stays_verified && !options->names_only)
+    if (!renames(record, account) && !plan.stays_verified && !options->names_only)
         verify(record, address_taken, &plan);
     if (plan.verifies) plan.sets |= CHANGE_SETS_EMAIL;
 

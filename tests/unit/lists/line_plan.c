@@ -129,6 +129,14 @@ static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
     assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
 }
 
+static void another_unicode_form_of_a_name_is_the_same_person(void **state) {
+    (void)state;
+    assert_int_equal(plan("Jon\u00a0Lee,new@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
+    (void)plan("Jo\u0301n Lee,,,,,", 0);
+    account.name = STR("J\u00f3n Lee");
+    assert_int_equal(line_plan(&record, &account, false, &(struct line_options){0}).action, LINE_KEEP);
+}
+
 static void a_cell_overrides_the_option_to_verify(void **state) {
     (void)state;
     assert_true(plan(JON, UPDATE).unverified);
@@ -195,6 +203,7 @@ int main(void) {
         cmocka_unit_test(an_account_is_enabled_only_on_request),
         cmocka_unit_test(another_person_needs_a_reassignment),
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
+        cmocka_unit_test(another_unicode_form_of_a_name_is_the_same_person),
         cmocka_unit_test(a_cell_overrides_the_option_to_verify),
         cmocka_unit_test(a_shared_address_stays_unverified_unless_the_file_insists),
         cmocka_unit_test(an_importer_needs_the_right_to_make_the_change),
