@@ -5,7 +5,7 @@ import { list, rowButton } from "../list.js";
 import { confirmAction } from "../panel.js";
 
 const EFFECT =
-  "Blocked users cannot send you direct messages or add you to rooms. You still see their messages in rooms that you share.";
+  "Blocked users cannot send you direct messages, add you to rooms or react to your messages. You still see their messages in rooms that you share.";
 
 /** @param {Herald} herald @param {ChatUser} user @param {boolean} blocked @param {() => void} changed */
 export async function setBlocked(herald, user, blocked, changed) {

@@ -192,22 +192,63 @@ const clearButton = (herald, uuid, title) =>
     "Delete all messages…",
   );
 
-/** @param {Page} page @param {() => void} close */
+// Returns the control for the speakers of a group or of General, which saves each choice at once.
+/** @param {Entry} entry @param {Group[]} all @param {string} hint */
+function speakersChoice(entry, all, hint) {
+  const wrong = make("small", { className: "wrong", role: "alert" });
+  // Arrow keys fire changes in quick succession, so send the requests in order.
+  let last = Promise.resolve();
+  const choose = () =>
+    (last = last
+      .then(() => entry.change({ speakers: speakers.value || null }))
+      .then(
+        () => {
+          wrong.textContent = "";
+          toast("Saved.");
+        },
+        (why) => {
+          speakers.value = entry.now.speakers || "";
+          wrong.textContent = why.message;
+        },
+      ));
+  // A group of speakers that has been deleted has the same effect as NO_GROUP.
+  const nobody = entry.now.speakers && !all.some((one) => one.uuid === entry.now.speakers) ? entry.now.speakers : NO_GROUP;
+  const choices = [
+    ["", "All members"],
+    [nobody, "Only moderators (read-only room)"],
+    ...all
+      .filter((one) => one.uuid !== entry.now.uuid || one.uuid === entry.now.speakers)
+      .map((one) => [one.uuid, `Moderators, and members who are also in ${one.name}`]),
+  ];
+  const speakers = make(
+    "select",
+    { onchange: choose },
+    ...choices.map(([value, text]) => make("option", { value, selected: value === entry.now.speakers }, text)),
+  );
+  return make("label", {}, "Who can post", speakers, make("small", {}, hint), wrong);
+}
+
+/** @param {AppPage} page @param {() => void} close */
 async function generalRoom({ herald }, close) {
   const whole = panel(close, "General"),
     settings = make("a", { href: "#settings" }, "Settings");
   if (!(await herald.request("GET", "/v1/read")).general)
     whole.append(make("p", {}, "General is off. You can turn it on in ", settings, "."));
   else {
+    const entry = new Entry(herald, `/v1/groups/${GENERAL}`),
+      [all] = (await herald.supports("moderation")) ? await Promise.all([allGroups(herald), entry.read()]) : [];
     whole.append(
       make("p", {}, "Every user is in this room and can read its whole history. Its retention is set in ", settings, "."),
       make(
         "section",
         {},
         make("h3", {}, "Moderators and muted users"),
-        membersOf(herald, `/v1/groups/${GENERAL}`, () => {}),
+        membersOf(herald, entry.path, () => {}),
         moderatorHint(),
       ),
+      all
+        ? make("section", "form", speakersChoice(entry, all, "Everyone who can post here can notify all users with @all."))
+        : "",
       inRow(clearButton(herald, GENERAL, () => "General")),
     );
   }
@@ -246,37 +287,6 @@ async function group(page, uuid, on) {
   when(rename, () => renaming.edited.length > 0);
   rename.classList.add("short");
 
-  const wrong = make("small", { className: "wrong", role: "alert" });
-  // Arrow keys fire changes in quick succession, so send the requests in order.
-  let last = Promise.resolve();
-  const choose = () =>
-    (last = last
-      .then(() => entry.change({ speakers: speakers.value || null }))
-      .then(
-        () => {
-          wrong.textContent = "";
-          toast("Saved.");
-        },
-        (why) => {
-          speakers.value = entry.now.speakers || "";
-          wrong.textContent = why.message;
-        },
-      ));
-  // A group of speakers that has been deleted has the same effect as NO_GROUP.
-  const nobody = entry.now.speakers && !all.some((one) => one.uuid === entry.now.speakers) ? entry.now.speakers : NO_GROUP;
-  const choices = [
-    ["", "All members"],
-    [nobody, "Only moderators (read-only room)"],
-    ...all
-      .filter((one) => one.uuid !== uuid || one.uuid === entry.now.speakers)
-      .map((one) => [one.uuid, `Moderators, and members who are also in ${one.name}`]),
-  ];
-  const speakers = make(
-    "select",
-    { onchange: choose },
-    ...choices.map(([value, text]) => make("option", { value, selected: value === entry.now.speakers }, text)),
-  );
-
   const remove = async () =>
     entry.remove(
       entry.now.name,
@@ -308,14 +318,7 @@ async function group(page, uuid, on) {
       "section",
       "form",
       make("h3", {}, "Room"),
-      make(
-        "label",
-        {},
-        "Who can post",
-        speakers,
-        make("small", {}, "Only members can read the room. Add yourself to see it in Chat."),
-        wrong,
-      ),
+      speakersChoice(entry, all, "Only members can read the room. Add yourself to see it in Chat."),
       historyForm(entry, siteAge),
     ),
     make(

@@ -46,11 +46,12 @@ function showReservedNames(herald) {
   names.load();
 }
 
-/** @param {Herald} herald @param {string} uuid @param {{close: () => void, changed: () => void, reload: () => void}} on */
+/** @param {SessionClient} herald @param {string} uuid @param {{close: () => void, changed: () => void, reload: () => void}} on */
 async function roomPanel(herald, uuid, on) {
   const entry = new Entry(herald, `/v1/rooms/${uuid}`);
-  await entry.read();
-  const room = /** @type {UserRoom} */ (entry.now);
+  /** @type {UserRoom & {creator?: ChatUser}} */
+  const room = await herald.request("GET", (await herald.supports("moderation")) ? `${entry.path}?creator=true` : entry.path);
+  const { creator } = room;
   /** @param {string} label @param {import("../chat/chat_room_dialogs.js").RoomDialog} dialog */
   const action = (label, dialog) =>
     make("button", { onclick: () => (async () => dialog(herald, room, on.reload))().catch((why) => toast(why.message)) }, label);
@@ -58,6 +59,9 @@ async function roomPanel(herald, uuid, on) {
   const whole = panel(on.close, name(room.name), ...marks(room));
   whole.append(
     make("p", "names", room.topic ? name(room.topic) : make("span", "soft", "No topic")),
+    creator
+      ? make("p", "soft names", "Creator: ", make("a", { href: address("people", { open: creator.uuid }) }, name(creator.login)))
+      : "",
     inRow(
       ...(room.archived
         ? [action("Unarchive", unarchive)]
@@ -72,7 +76,7 @@ async function roomPanel(herald, uuid, on) {
       "section",
       {},
       make("h3", {}, "Members"),
-      membersOf(herald, entry.path, on.changed, (login) => confirmRemoval(login, room)),
+      membersOf(herald, entry.path, on.changed, (login) => confirmRemoval(herald, login, room)),
       make("p", "soft small", "Only members can read the room. Your changes are recorded in the audit log."),
     ),
     make(

@@ -53,7 +53,7 @@ async function addWebhook(herald, fields) {
   return herald.request("POST", "/v1/webhooks", fields);
 }
 
-// Returns the API's name for a room. The sidebar shows General and user rooms without their "@". A group takes precedence,
+// Returns the API's name for a room. Admins may type General and user rooms without their "@". A group takes precedence,
 // so that a user cannot receive its alerts by creating a room with the same name.
 /** @param {Herald} herald @param {string} typed */
 async function roomAddress(herald, typed) {

@@ -135,7 +135,10 @@ class ChatView {
         const members = this.#open?.members;
         if (members?.problem || !members?.hasDetails) members?.invalidate();
       },
-      details: (details) => this.#open?.members.apply(details),
+      details: (details) => {
+        this.#open?.members.apply(details);
+        this.#open?.timeline.joins?.apply(details);
+      },
       refused: ({ room, error, state }) => {
         const title = name(this.#state.room(room).title);
         if (state === "cancelled")
@@ -321,7 +324,7 @@ class ChatView {
     const { herald } = this.#state,
       load = async () => notice.isConnected && herald.attempt("GET", `/v1/rooms/${room.uuid}`);
     const found = await herald.persist(load, this.#closed.signal).catch(() => null);
-    room.knownName = found?.name ?? "";
+    room.knownName = found?.to ?? "";
     this.#changed();
     if (found && !found.joined) (await loadRoomBrowser()).offerToJoin(this.#state, found, notice, wasMember);
   }

@@ -224,7 +224,7 @@ export class Composer {
           : isDirect
             ? "You cannot send messages to this user. They have blocked you, their account is inactive, or the site forbids it."
             : info.archived
-              ? "This room is archived, so it is read-only. A moderator can unarchive it."
+              ? "This room is archived, so it is read-only."
               : "This room is read-only for you.";
     if (this.#restriction.textContent !== reason) this.#restriction.textContent = reason;
     this.#restriction.hidden = allowed;

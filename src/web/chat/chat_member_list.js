@@ -124,7 +124,7 @@ export class MemberList {
 
   #adminTools() {
     const { herald } = this.#state,
-      { uuid, isGeneral, info } = this.#room;
+      { uuid, info } = this.#room;
     const toggle = async () => {
       if (!info?.speakers) await herald.request("PUT", `/v1/groups/${uuid}/members/${herald.me?.uuid}`, { moderator: true });
       await herald.request("PATCH", `/v1/groups/${uuid}`, { speakers: info?.speakers ? null : NO_GROUP });
@@ -134,8 +134,7 @@ export class MemberList {
       "div",
       "member-tools",
       // The button could not restore a rule that names a group, so only the room's settings change such a rule.
-      !isGeneral &&
-        !info?.user_room &&
+      !info?.user_room &&
         [undefined, NO_GROUP].includes(info?.speakers) &&
         button(info?.speakers ? "Allow everyone to post" : "Make read-only", toggle, { "data-control": "speakers" }),
       make("a", { href: `#${info?.user_room ? "rooms" : "groups"}?open=${uuid}` }, "Room settings"),

@@ -139,7 +139,7 @@ function toolbar(message, { state, room, actions }) {
     own = state.people.authorOf(message).uuid === me?.uuid,
     stored = message.id > 0,
     open = Boolean(room.info?.can_post);
-  const moderates = !room.isDirect && Boolean(me?.admin || room.info?.moderator);
+  const moderates = room.isPublic ? me?.admin : room.isModerator;
   const reacts = mayReact(state, room, message),
     pinned = state.marks.isPinned(message.id);
   /** @param {string} emoji */
@@ -149,7 +149,7 @@ function toolbar(message, { state, room, actions }) {
     return make("button", { className: "icon-button quick", title, ariaLabel: title, tabIndex: -1, onclick }, emoji);
   };
   const buttons = [
-    ...(reacts ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", () => openPicker(state, message))] : []),
+    ...(reacts ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", () => openPicker(state, room, message))] : []),
     (room.isPublic ? me : open) && iconButton("reply", "Reply", () => actions.reply(message)),
     iconButton("copy", "Copy", () => copy(message.text)),
     reacts && open && iconButton("pin", pinned ? "Unpin" : "Pin", () => setPinned(state, message, !pinned)),

@@ -1,9 +1,10 @@
 // The dialog that adds a reaction. It also lists who has reacted, because a touch screen shows no tooltips.
+// Moderators remove reactions in that list.
 import { hasTouchKeyboard } from "./chat_composer.js";
 import { EMOJI } from "./chat_emoji.js";
 import { fold } from "./chat_people.js";
 import { toggleReaction, whoReacted } from "./chat_reactions.js";
-import { box, closer, fill, inRow, isComposing, make } from "../dom.js";
+import { box, button, closer, fill, inRow, isComposing, make } from "../dom.js";
 
 const PASTED_EMOJI = /^(\p{Extended_Pictographic}|\p{Regional_Indicator}|[#*\d]\ufe0f?\u20e3)/u;
 
@@ -34,17 +35,27 @@ function moveInGrid(event, grid, field) {
   next.focus();
 }
 
-/** @param {ChatState} state @param {Reaction[]} reactions */
-function listOfReactions(state, reactions) {
-  const list = make("ul", { className: "small soft names", "aria-label": "Reactions so far" });
-  const draw = () => fill(list, ...reactions.map((one) => make("li", {}, `${one.emoji} ${whoReacted(state, one, true)}`)));
+/** @param {ChatState} state @param {Reaction[]} reactions @param {false | ((emoji: string) => Promise<void>)} remove */
+function listOfReactions(state, reactions, remove) {
+  const texts = reactions.map(() => make("span", "grow"));
+  const rows = reactions.map(({ emoji }, index) =>
+    make(
+      "li",
+      "row",
+      texts[index],
+      remove &&
+        button("Remove for everyone", () => remove(emoji), { className: "bare", ariaLabel: `Remove for everyone: ${emoji}` }),
+    ),
+  );
+  const list = make("ul", { className: "small soft names", "aria-label": "Reactions so far" }, ...rows);
+  const draw = () => reactions.forEach((one, index) => fill(texts[index], `${one.emoji} ${whoReacted(state, one, true)}`));
   draw();
   state.people.lookups.then(draw);
   return list;
 }
 
-/** @param {ChatState} state @param {ChatMessage} message */
-export function pickReaction(state, message) {
+/** @param {ChatState} state @param {Room} room @param {ChatMessage} message */
+export function pickReaction(state, room, message) {
   const reactions = state.marks.reactions(message.id);
   const field = make("input", {
     "aria-label": "Search emoji",
@@ -77,11 +88,16 @@ export function pickReaction(state, message) {
   };
   grid.onkeydown = (event) => moveInGrid(event, grid, field);
   draw();
+  /** @param {string} emoji */
+  const remove = async (emoji) => {
+    dialog.close();
+    await state.herald.attempt("DELETE", `/v1/activities/${message.key}/reactions/${encodeURIComponent(emoji)}?all=true`);
+  };
   const dialog = box(
     "Add reaction",
     field,
     make("div", "emoji-choices", none, grid),
-    reactions.length > 0 && listOfReactions(state, reactions),
+    reactions.length > 0 && listOfReactions(state, reactions, room.isModerator && state.features.has("moderation") && remove),
     inRow(closer("Cancel")),
   );
   dialog.classList.add("emoji-picker");

@@ -33,7 +33,7 @@ function moderation({ state: { herald }, room, members, user, close }, member) {
     });
   const remove = async () => {
     close();
-    if (!(await (await loadRoomDialogs()).confirmRemoval(displayName(user), { name: room.title }))) return;
+    if (!(await (await loadRoomDialogs()).confirmRemoval(herald, displayName(user), { name: room.title }))) return;
     await herald.removeRoomMember(room.uuid, user.uuid);
     await report("was removed from this room.");
   };

@@ -61,8 +61,6 @@ export class Room {
   mentions = new Set();
   // The name of a user room that the user can see without being a member.
   knownName = "";
-  // Whether one of the user's groups has the same name as this user room.
-  resemblesGroup = false;
   // Whether the page knows too few of the members to rule out that two have the same name.
   showsUsernames = false;
   // Whether `info` must be loaded again when the room is shown.
@@ -106,7 +104,8 @@ export class Room {
   get title() {
     if (this.isPublic) return "Public stream";
     if (this.key === NO_ROOM) return "Chat";
-    if (this.resemblesGroup && this.info) return `@${this.info.name}`;
+    // The mark keeps a user room from passing for General or a group's room.
+    if (this.info?.user_room) return `@${this.info.name}`;
     return this.info ? this.info.name || "Deleted user" : this.knownName || "Unavailable room";
   }
 
@@ -115,10 +114,10 @@ export class Room {
     return `/v1/${this.info?.user_room ? "rooms" : "groups"}/${this.uuid}`;
   }
 
-  // Whether the user may moderate the room, as its moderator or as an admin. A user room suspends a muted moderator.
+  // Whether the user may moderate the room, as its moderator or as an admin. A muted moderator may not.
   get isModerator() {
     const { info } = this;
-    return Boolean(info && !this.isDirect && (this.#me?.admin || (info.moderator && !(info.user_room && info.muted))));
+    return Boolean(info && !this.isDirect && (this.#me?.admin || (info.moderator && !info.muted)));
   }
 
   // Whether the room may have earlier messages that the user cannot read.

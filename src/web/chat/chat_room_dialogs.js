@@ -64,8 +64,9 @@ export async function makePrivate(herald, room, changed) {
 
 /** @type {RoomDialog} */
 export async function archive(herald, room, changed) {
-  const consequence =
-    "The room becomes read-only and leaves the sidebar. Its members can still read and search it, and a moderator can unarchive it.";
+  const consequence = herald.me?.admin
+    ? "The room becomes read-only and leaves the sidebar. Its members can still read and search it. Only admins can then delete its messages or unarchive it."
+    : "The room becomes read-only and leaves the sidebar. Its members can still read and search it, and a moderator can unarchive it.";
   if (!(await confirmAction(`Archive ${room.name}?`, [consequence], "Archive", false))) return;
   await herald.updateRoom(room.uuid, { archived: true });
   changed();
@@ -79,14 +80,18 @@ export async function unarchive(herald, room, changed) {
 }
 
 // Asks before a member is removed. Resolves to false if the moderator cancels.
-/** @param {string} member @param {{name: string}} room */
-export const confirmRemoval = (member, room) =>
-  confirmAction(`Remove ${member} from ${room.name}?`, ["They can return only if a moderator adds them."], "Remove from room");
+/** @param {Herald} herald @param {string} member @param {{name: string}} room */
+export const confirmRemoval = (herald, member, room) =>
+  confirmAction(
+    `Remove ${member} from ${room.name}?`,
+    [herald.me?.admin ? "They can return only if an admin adds them." : "They can return only if a moderator adds them."],
+    "Remove from room",
+  );
 
 /** @param {RoomSummary} room */
 function audience({ to, user_room: isUserRoom, private: isPrivate }) {
   if (!isUserRoom) return to === "@general" ? "Every user" : "The members of the group. Admins add and remove them.";
-  return isPrivate ? "Only its members. The room is private." : "Every user can find and join this room.";
+  return isPrivate ? "Only its members. The room is private, but admins can join it." : "Every user can find and join this room.";
 }
 
 /** @type {RoomDialog} */
@@ -99,7 +104,7 @@ export function showDetails(_, room) {
   };
   const rows = Object.entries(facts).flatMap(([term, value]) => (value ? [make("dt", {}, term), make("dd", {}, value)] : []));
   box(
-    room.name,
+    room.user_room ? `@${room.name}` : room.name,
     make("dl", "room-facts", ...rows),
     room.webhooks?.length &&
       make("p", "soft small", "A webhook lets another service post here, or sends it this room’s messages."),

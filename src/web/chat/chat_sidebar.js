@@ -14,6 +14,10 @@ const DIRECT_LISTED_MAX = 30;
 const CHOICES_MAX = 8;
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
+// User rooms come last, so that no user can place a room among the official ones.
+/** @param {Room} room */
+const rank = ({ isGeneral, info }) => (isGeneral ? 0 : info?.user_room ? 2 : 1);
+
 /** @param {number} count */
 export const countLabel = (count) => (count >= UNREAD_MAX ? "99+" : `${count}`);
 
@@ -122,9 +126,7 @@ export class Sidebar {
         room.key !== NO_ROOM &&
         (room === current || hasUnsent(room) || (room.info && (room.isDirect ? room.last : !room.info.archived || room.unread))),
     );
-    const groups = listed
-      .filter((room) => !room.isDirect)
-      .sort((a, b) => Number(b.isGeneral) - Number(a.isGeneral) || byName(a.title, b.title));
+    const groups = listed.filter((room) => !room.isDirect).sort((a, b) => rank(a) - rank(b) || byName(a.title, b.title));
     const direct = listed
       .filter((room) => room.isDirect)
       .sort((a, b) => (b.last || Infinity) - (a.last || Infinity))
@@ -224,7 +226,8 @@ export function findConversation(state, usersOnly) {
       )
       .sort((a, b) => b.unread - a.unread)
       .map((room) => ({
-        exact: fold(room.title) === fold(text),
+        // A group precedes a user room with the same name.
+        exact: [`@${fold(text)}`, fold(text)].indexOf(fold(room.title)) + 1,
         content: [roomSymbol(room), make("b", "cut-short", name(room.title))],
         choose: go(room.href),
       }));

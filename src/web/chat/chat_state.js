@@ -4,7 +4,7 @@ import { SharedConnection } from "./chat_connection.js";
 import { EVERYONE, mentions } from "./chat_format.js";
 import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
-import { fold, People } from "./chat_people.js";
+import { People } from "./chat_people.js";
 import { GENERAL, merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
@@ -96,6 +96,8 @@ export class ChatState {
   /** @type {Promise<string[]>} The UUIDs of the users whom the user blocks. */
   #blocked = Promise.resolve([]);
   #blockedIsCurrent = false;
+  // Whether no event has outdated the list. That is enough for a badge, so a mention of all users rarely causes requests.
+  #blockedIsKnown = false;
   #refreshing = false;
   #refreshAgain = false;
   #savingMarkers = false;
@@ -225,13 +227,13 @@ export class ChatState {
 
   // Resolves to whether the user blocks another user. The list is loaded on demand, and the calls resolve in their order.
   /** @param {string} uuid */
-  async blocks(uuid) {
-    if (!this.#blockedIsCurrent && this.features.has("rooms")) {
-      this.#blockedIsCurrent = true;
+  async blocks(uuid, isLoaded = this.#blockedIsCurrent) {
+    if (!isLoaded && this.features.has("rooms")) {
+      this.#blockedIsKnown = this.#blockedIsCurrent = true;
       this.#blocked = this.#blocked.then(async (known) => {
         /** @type {{blocks: {uuid: string}[]} | null} */
         const list = await this.herald.attempt("GET", "/v1/blocks").catch(() => null);
-        this.#blockedIsCurrent &&= list !== null;
+        if (!list) this.#blockedIsKnown = this.#blockedIsCurrent = false;
         return list?.blocks.map((user) => user.uuid) ?? known;
       });
     }
@@ -293,9 +295,6 @@ export class ChatState {
       if (!room.isDirect || direct === "off") room.info = null;
       else if (room.info) this.lookUp(room);
     }
-    // A user must not be able to create a room that passes for a group's room.
-    const groups = new Set(rooms.filter((info) => info.group && !info.user_room).map(({ name }) => fold(name)));
-    for (const room of listed) room.resemblesGroup = Boolean(room.info?.user_room && groups.has(fold(room.info.name)));
     [this.general, this.direct, this.publicStream] = [general, direct, publicStream];
     if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
     const memberships = JSON.stringify(
@@ -377,7 +376,14 @@ export class ChatState {
       );
       found.push(...messages);
     }
-    for (const { message } of found) if (this.mentionsMe(message)) room.mentions.add(message.id);
+    for (const { message } of found) this.#noteMention(room, message);
+  }
+
+  /** @param {Room} room @param {ChatMessage} message */
+  async #noteMention(room, message) {
+    if (message.id <= room.read || !this.mentionsMe(message)) return;
+    if ((await this.blocks(message.author, this.#blockedIsKnown)) || this.#deleted.has(message.key)) return;
+    room.mentions.add(message.id);
     this.#observer.changed();
   }
 
@@ -543,6 +549,7 @@ export class ChatState {
       case "details":
         return event.details.missed ? this.#catchUp(event.details.missed, true) : this.#applyDetails(event.details);
       case "changed":
+        this.#blockedIsKnown = false;
         this.#spread("changed", SOON, () => this.#reloadSettings());
     }
     this.#observer.changed();
@@ -648,7 +655,7 @@ export class ChatState {
     if (wire.files && this.marks.files(message.id).length === 0) this.marks.learn(wire);
     if (!message.id || message.id > this.#lastAtStart) this.typing.set(room.key, message.author, false);
     if (isNews && !message.id) room.hasActivity = true;
-    if (message.id && this.mentionsMe(message)) room.mentions.add(message.id);
+    this.#noteMention(room, message);
     if (!room.info && !room.isPublic) this.refresh();
     if (own && live && message.login !== this.herald.me?.login && message.id > this.#lastAtStart) this.herald.check();
     this.#observer.added(room, message, isNews);
@@ -671,8 +678,8 @@ export class ChatState {
     room.recent = room.recent.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
     this.#prefetched = null;
     for (const edits of this.#requests) edits.set(edit.key, edit);
-    if (this.mentionsMe(edit)) room.mentions.add(edit.id);
-    else room.mentions.delete(edit.id);
+    room.mentions.delete(edit.id);
+    this.#noteMention(room, edit);
     this.#observer.edited(edit);
   }
 

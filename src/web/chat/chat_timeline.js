@@ -77,6 +77,8 @@ export class Timeline {
   // Loads run one after another, so that each starts from the window that the previous one left.
   #loads = Promise.resolve();
   #loading = 0;
+  /** @type {import("./chat_joins.js").Joins | null | undefined} It is null while its code loads. */
+  joins;
   #context;
   #state;
   #room;
@@ -316,6 +318,12 @@ export class Timeline {
   // --- rendering ---
 
   render() {
+    if (this.joins === undefined && this.#room.info?.user_room && this.#state.features.has("moderation")) {
+      this.joins = null;
+      import("./chat_joins.js")
+        .then(({ Joins }) => (this.joins = new Joins(this.#state.herald, this.#room, this.#changed)))
+        .then(this.#changed, () => {});
+    }
     if (this.element.offsetParent === null || this.#state.waitForAttachments(this.#messages)) return;
     this.#draw();
     this.#scrolled();
@@ -407,13 +415,17 @@ export class Timeline {
     };
     /** @type {ChatMessage | undefined} */
     let before;
+    const putJoins = this.#ready ? this.joins?.start(this.#hasOlder ? this.#messages[0]?.at : 0, put) : null;
     for (const [message, ...earlier] of this.#groups()) {
       const date = new Date(message.at).toDateString(),
         newDay = !before || new Date(before.at).toDateString() !== date;
       const isFirstNew = !rows.has("new") && message.id > this.#newAfter && !this.#state.isOwn(message);
+      putJoins?.(Date.parse(date));
       if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
+      const followsJoin = putJoins?.(message.at);
       if (isFirstNew) put("new", [], () => separator("New messages", "new"));
       const first =
+        followsJoin ||
         !before ||
         newDay ||
         isFirstNew ||
@@ -456,7 +468,8 @@ export class Timeline {
       before = message;
     }
     if (this.#filter && !before) put("none", [], () => separator("No recent message matches your search.", "day"));
-    let continues = before !== undefined && this.#state.isOwn(before) && Date.now() - before.at < RUN_MS;
+    const endsWithJoin = !this.#hasNewer && putJoins?.(Infinity);
+    let continues = !endsWithJoin && before !== undefined && this.#state.isOwn(before) && Date.now() - before.at < RUN_MS;
     for (const pending of this.#hasNewer ? [] : this.#state.outbox.of(this.#room.key)) {
       const first = !continues;
       put(pending.activity.id, [pending, pending.error, pending.state === "sent", first, this.#state.attachments], () =>
@@ -633,7 +646,8 @@ function introduction({ isPublic, isDirect, isGeneral, info }) {
   if (isDirect) return "Only the two of you can see this conversation.";
   if (!info?.history) return "This room keeps no history. Members see only the messages that arrive while they are connected.";
   if (isGeneral) return "Every user can see this room.";
-  if (info.user_room && !info.private) return "Every user can join this room and read its history.";
+  if (info.private) return "Only members can see this room. Admins can join it.";
+  if (info.user_room) return "Every user can join this room and read its history.";
   return `Only members can see this room.${info.past === "joined" ? " You see the messages that were sent since you joined." : ""}`;
 }
 

@@ -3,9 +3,9 @@
 from urllib.parse import urlsplit
 
 import pytest
-from herald_harness import Http, eventually
+from herald_harness import Http, control, eventually
 from herald_harness.chat_page import FIELD
-from herald_harness.user_room_page import ADD_MENU, ROOM_MENU, SCREENS, RoomChat, RoomTeam, chat, driver, team
+from herald_harness.user_room_page import ADD_MENU, LISTED, ROOM_MENU, SCREENS, RoomChat, RoomTeam, chat, driver, team
 
 __all__ = ["chat", "driver", "team"]
 
@@ -20,7 +20,7 @@ def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
     chat.type("dialog [name=topic]", "<b>Noon</b>")
     chat.click("dialog [name=private]")
     chat.confirm()
-    chat.is_in("lunch")
+    chat.is_in("@lunch")
     chat.reads("1 member · <b>Noon</b>")
     chat.find(".chat-title [aria-label=Private]")
     chat.choose("Add people…")
@@ -28,6 +28,7 @@ def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
     chat.reads("Added")
     chat.press("Done")
     chat.reads("2 members")
+    chat.reads("Ann Lee (@ann) added Bob Stone (@bob).")
     chat.send("Pizza?")
     chat.shows("Pizza?")
     assert team.unread("bob")["lunch"] == 1
@@ -48,7 +49,7 @@ def test_browsing_pages_searches_and_joins(team, chat):
     chat.type("dialog [type=search]", "#LUN")
     chat.wait(f"{ROWS}.join() === 'lunch'")
     chat.click("[aria-label='Join: lunch']")
-    chat.is_in("lunch")
+    chat.is_in("@lunch")
     chat.shows("Earlier")
     chat.reads("Every user can join this room")
     chat.choose("Browse rooms", ADD_MENU)
@@ -98,7 +99,7 @@ def test_a_link_offers_to_join_an_open_room_and_reveals_nothing_of_a_private_roo
     eventually(lambda: team.proxy.count(f"GET {team.path('secret')}"), "the request for the room")
     chat.go(f"{team.address}#stream?{team.key('lunch')}")
     chat.reads("1 member · At noon")
-    chat.is_in("lunch")
+    chat.is_in("@lunch")
     assert "secret" not in chat.text()
     chat.press("Join room")
     chat.send("Hello")
@@ -109,11 +110,11 @@ def test_a_link_offers_to_join_an_open_room_and_reveals_nothing_of_a_private_roo
 def test_leaving_opens_another_room(team, chat):
     team.set("herald.general", "off")
     team.create("bob", "0 first", "ann")
-    chat.visit("ann").is_in("0 first")
+    chat.visit("ann", "0 first").is_in("@0 first")
     chat.choose("Leave room…")
     chat.confirm()
     chat.is_in("7b")
-    chat.lists("0 first", False)
+    chat.lists("@0 first", False)
     assert list(team.members("0 first")) == ["bob"]
 
 
@@ -142,7 +143,7 @@ def test_a_moderator_renames_closes_and_archives_a_room(team, chat):
     chat.find("dialog [name=name]:focus")
     chat.keys("dinner")
     chat.confirm()
-    chat.is_in("dinner")
+    chat.is_in("@dinner")
     chat.choose("Make private…")
     chat.confirm()
     chat.find(".sidebar [aria-current] [aria-label=Private]")
@@ -154,9 +155,9 @@ def test_a_moderator_renames_closes_and_archives_a_room(team, chat):
     chat.offers({"Unarchive"}, {"Add people…", *MANAGING})
     eventually(lambda: team.unread("ann")["dinner"] == 0, "the room to be read")
     chat.enter("7b")
-    chat.lists("dinner", False)
+    chat.lists("@dinner", False)
     chat.keys("Control+k", "dinn", "Enter")
-    chat.is_in("dinner")
+    chat.is_in("@dinner")
     chat.choose("Unarchive")
     chat.find(FIELD)
     chat.send("Back")
@@ -236,8 +237,8 @@ def test_a_queued_message_never_goes_to_a_new_room_with_the_old_name(team, chat,
         team.ask("DELETE", team.path("lunch"))
     team.ask("DELETE", "/v1/room-names/lunch")
     team.create("bob", "lunch", "ann")
-    chat.is_in("dinner" if change == "rename" else "Unavailable room")
-    chat.lists("lunch")
+    chat.is_in("@dinner" if change == "rename" else "Unavailable room")
+    chat.lists("@lunch")
     team.proxy.rule = lambda request: "pass"
     if change == "rename":
         chat.shows("Queued")
@@ -248,12 +249,18 @@ def test_a_queued_message_never_goes_to_a_new_room_with_the_old_name(team, chat,
 
 
 @pytest.mark.long
-def test_a_user_room_cannot_pass_for_a_group_with_the_same_name(team, chat):
+def test_a_user_room_cannot_pass_for_an_official_room(team, chat):
     chat.visit("ann", "7b")
     team.await_subscriptions(1)
-    team.create("bob", "10A", "ann")
-    chat.lists("@10A")
-    chat.lists("10a")
+    for name in "10A", "General\u2800", "Counsellor":
+        team.create("bob", name, "ann")
+    chat.wait(f"{LISTED}.join() === a[0]", "General,7b,10a,@10A,@Counsellor,@General\u2800,Public stream")
+    team.post("bob", "10A", "Over here")
+    chat.counts(**{"@10A": 1})
+    chat.click(".sidebar-find")
+    chat.type("dialog input", "10a")
+    chat.keys("Enter")
+    chat.is_in("10a")
 
 
 @pytest.mark.long
@@ -263,6 +270,8 @@ def test_with_a_private_directory_a_moderator_adds_contacts_and_removes_authors(
     team.ask("PUT", team.member_path("lunch", "ann"), {"moderator": True})
     team.post("root", "ann", "Hello")
     team.request("root", "DELETE", team.member_path("lunch", "root"))
+    assert control(team.server, command="admin_add", login="mara")["ok"]
+    team.request("mara", "PATCH", f"/v1/identities/{team['root'].uuid}", {"admin": False})
     chat = RoomChat(driver.open("about:blank"), team)
     chat.visit("ann", "lunch").choose("Add people…")
     chat.click("[aria-label='Add: root']")
@@ -319,10 +328,10 @@ def test_the_keyboard_alone_creates_leaves_and_joins_a_room(team, chat):
     chat.keys("Down", "Down", "Enter")
     chat.find("dialog [name=name]:focus")
     chat.keys("lunch", "Enter")
-    chat.find(f"{FIELD}[placeholder='Message lunch']:focus")
+    chat.find(f"{FIELD}[placeholder='Message @lunch']:focus")
     chat.reach(ROOM_MENU, "Shift+Tab")
     chat.keys("Enter", "Up", "Enter")
-    chat.reads("Leave lunch?")
+    chat.reads("Leave @lunch?")
     chat.keys("Escape")
     chat.find(f"{ROOM_MENU}:focus")
     chat.keys("Enter", "Up", "Enter")
@@ -333,7 +342,7 @@ def test_the_keyboard_alone_creates_leaves_and_joins_a_room(team, chat):
     chat.keys("Enter", "Down", "Enter")
     chat.reach("[aria-label='Join: lunch']")
     chat.keys("Enter")
-    chat.find(f"{FIELD}[placeholder='Message lunch']:focus")
+    chat.find(f"{FIELD}[placeholder='Message @lunch']:focus")
 
 
 @pytest.mark.long

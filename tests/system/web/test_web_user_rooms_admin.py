@@ -53,7 +53,7 @@ def test_an_admin_manages_a_room_without_being_a_member(team, chat):
     chat.find("[aria-label='Unmute: bob']")
     chat.check_screen("admin-room")
     chat.click("[aria-label='Remove: bob']")
-    chat.reads("They can return only if a moderator adds them.")
+    chat.reads("They can return only if an admin adds them.")
     chat.confirm()
     chat.reads("was removed from the room")
     press(chat, "Archive…")

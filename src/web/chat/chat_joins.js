@@ -1,0 +1,129 @@
+// The lines between the messages of a user room that show who was added and by whom, and which admins have joined a private room.
+import { make, name, pause } from "../dom.js";
+
+const PAGE = 100;
+// After an event, only the newest entries are usually missing.
+const UPDATE_PAGE = 5;
+// The users whom one user adds within this time share a line, up to this number.
+const RUN_MS = 5 * 60_000;
+const RUN_MAX = 20;
+// All members get an event at once, so each waits for a random part of this time for each member.
+const SPREAD_MS_PER_MEMBER = 3;
+
+const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short", hourCycle: "h23" });
+
+/** @typedef {{kind: string, at: number, user?: ChatUser, by?: ChatUser}} Join */
+/** @typedef {(key: string, inputs: unknown[], create: () => HTMLElement) => void} PutRow */
+
+// Users choose their own full names, so the username follows.
+/** @param {ChatUser | undefined} user @returns {Content} */
+const label = (user) =>
+  !user ? ["Deleted user"] : user.name ? [name(user.name), " (", name(`@${user.login}`), ")"] : [name(`@${user.login}`)];
+
+/** @param {Join} join */
+function sentence({ kind, by }) {
+  if (kind === "joined") return "{users} joined as an admin.";
+  return kind === "added_by_admin" && !by ? "An admin added {users}." : "{by} added {users}.";
+}
+
+/** @param {Join[]} run */
+function line(run) {
+  const [first] = run;
+  /** @type {Record<string, Content>} */
+  const values = {
+    "{by}": label(first.by),
+    "{users}": run.flatMap(({ user }, index) => [index > 0 && ", ", ...label(user)]),
+  };
+  const parts = sentence(first)
+    .split(/(\{\w+\})/)
+    .flatMap((part) => values[part] ?? part);
+  return make("li", "join soft small", make("span", {}, ...parts), " ", make("time", {}, timeFormat.format(first.at)));
+}
+
+/** @param {Join[]} run @param {Join} join */
+const continues = ([first, ...rest], { kind, by, at }) =>
+  kind !== "joined" && kind === first.kind && by?.uuid === first.by?.uuid && at - first.at < RUN_MS && rest.length + 1 < RUN_MAX;
+
+export class Joins {
+  /** @type {Join[]} The loaded entries, in the server's order. */
+  #entries = [];
+  /** @type {string | null} The parameter for the next older page, or null at the end of the list. */
+  #next = "";
+  // Whether the newest entries, or all entries, must be loaded again.
+  #lacksNewest = false;
+  #isOutdated = false;
+  #isBusy = false;
+  // A failed request is repeated after the next event or recovery.
+  #hasFailed = false;
+  #herald;
+  #room;
+  #changed;
+
+  /** @param {SessionClient} herald @param {Room} room @param {() => void} changed Asks for a call of start(). */
+  constructor(herald, room, changed) {
+    this.#herald = herald;
+    this.#room = room;
+    this.#changed = changed;
+  }
+
+  /** @param {DetailsEvent} event An event of any room. */
+  apply({ group, user: uuid, member, deleted, missed }) {
+    const isNamed = () => this.#entries.some(({ user, by }) => user?.uuid === uuid || by?.uuid === uuid);
+    if (missed === "all" || (deleted && isNamed())) this.#isOutdated = true;
+    else if (group === this.#room.uuid && member !== undefined) this.#lacksNewest = true;
+    else return;
+    this.#hasFailed = false;
+  }
+
+  /**
+   * Starts to draw the lines from a time on, and loads what is missing. Each call of the result draws the lines up to a later time,
+   * and returns whether there were any.
+   * @param {number} from @param {PutRow} put
+   */
+  start(from, put) {
+    if (this.#isOutdated || this.#lacksNewest) this.#run(() => this.#loadNewest());
+    else if (this.#next !== null && (this.#entries.at(-1)?.at ?? Infinity) >= from) this.#run(() => this.#loadOlder());
+    const waiting = this.#entries.filter(({ at }) => at >= from).sort((a, b) => b.at - a.at);
+    return (/** @type {number} */ until) => {
+      /** @type {Join[][]} */
+      const runs = [];
+      for (let join; (join = waiting.at(-1)) && join.at <= until; waiting.pop()) {
+        const last = runs.at(-1);
+        if (last && continues(last, join)) last.push(join);
+        else runs.push([join]);
+      }
+      for (const run of runs) put(JSON.stringify(run), [], () => line(run));
+      return runs.length > 0;
+    };
+  }
+
+  /** @param {() => Promise<void>} load */
+  async #run(load) {
+    if (this.#isBusy || this.#hasFailed) return;
+    this.#isBusy = true;
+    await load().catch(() => (this.#hasFailed = this.#isOutdated = true));
+    this.#isBusy = false;
+    this.#changed();
+  }
+
+  /** @param {number} limit @param {string | null} after @returns {Promise<[Join[], string | null]>} */
+  async #page(limit, after) {
+    const { joins, next } = await this.#herald.attempt("GET", `${this.#room.path}/joins?limit=${limit}${after}`);
+    return [joins, next && `&after=${encodeURIComponent(next)}`];
+  }
+
+  async #loadOlder() {
+    const [joins, next] = await this.#page(PAGE, this.#next);
+    [this.#entries, this.#next] = [[...this.#entries, ...joins], next];
+  }
+
+  async #loadNewest() {
+    await pause(Math.random() * SPREAD_MS_PER_MEMBER * (this.#room.info?.members ?? 0));
+    const known = this.#isOutdated ? undefined : JSON.stringify(this.#entries[0]);
+    this.#lacksNewest = this.#isOutdated = false;
+    const [newest] = known ? await this.#page(UPDATE_PAGE, "") : [[]],
+      count = newest.findIndex((join) => JSON.stringify(join) === known);
+    if (count >= 0) this.#entries.unshift(...newest.slice(0, count));
+    else [this.#entries, this.#next] = await this.#page(PAGE, "");
+  }
+}
