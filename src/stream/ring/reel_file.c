@@ -274,18 +274,24 @@ static int64_t copy_messages(struct keep *keep, const struct loaded *file) {
 
 // --- opening -----------------------------------------------------------------------------------------------
 
+#define LOSS "recent public messages were lost"
+
+// The file's size is fixed, so it says nothing about the amount.
+static void report_unknown_loss(const struct keep *keep, const char *why) {
+    log_warn(L_MSG(LOSS), L_STR("path", keep->path), L_STR("why", why));
+}
+
 static void report_loss(const struct keep *keep, const char *why, struct log_field amount) {
-    log_warn(L_MSG("stored messages were lost"), L_STR("path", keep->path), L_STR("why", why), amount);
+    log_warn(L_MSG(LOSS), L_STR("path", keep->path), L_STR("why", why), amount);
 }
 
 // Logs what is missing from the file. Returns true if nothing is.
 static bool report_damage(const struct keep *keep, const struct loaded *file) {
     off_t size = keep_part_offset(file->reel, PART_END);
-    if (file->size < size)
-        report_loss(keep, "the file was truncated", L_INT("missing_bytes", size - file->size));
+    if (file->size < size) report_unknown_loss(keep, "the file was truncated");
     if (file->lost > 0) report_loss(keep, "the file is damaged", L_UINT("messages", file->lost));
     if (file->size > size)
-        log_warn(L_MSG("the newest messages may be missing"), L_STR("path", keep->path),
+        log_warn(L_MSG("the newest public messages may be missing"), L_STR("path", keep->path),
                  L_STR("why", "the file could not be written when the server last ran"));
     return file->size == size && file->lost == 0;
 }
@@ -295,7 +301,7 @@ static int take_over(struct keep *keep, struct loaded *file) {
     struct reel *reel = keep->reel;
     read_names(file);
     if (file->name_count == 0) { // Every message needs a name for its origin.
-        report_loss(keep, "the file is damaged", L_INT("bytes", file->size));
+        report_unknown_loss(keep, "the file is damaged");
         return 0;
     }
     if (read_messages(file) != 0) return -1;
@@ -333,8 +339,7 @@ static int load(struct keep *keep, off_t size) {
         file.reel = same ? reel : reel_open((unsigned)file.head.segments, file.head.segment_size, 0, &err);
     }
     if (file.reel == NULL) {
-        report_loss(keep, err.code == ERR_MEMORY ? err.text : "the file has no valid header",
-                    L_INT("bytes", size));
+        report_unknown_loss(keep, err.code == ERR_MEMORY ? err.text : "the file has no valid header");
         return 0;
     }
     file.names = calloc(NODE_ORIGINS_MAX, sizeof *file.names);

@@ -84,7 +84,7 @@ def test_a_change_of_size_keeps_what_fits_and_logs_the_rest(start):
     publish(server, range(1, 11), size=3000)
     server = restart(start, server, max_message="2MiB", reel_segments=16)
     assert numbers(replay(server, "since=1h")) == list(range(11))
-    assert server.count_log(msg="stored messages were lost") == 0
+    assert server.count_log(msg="recent public messages were lost") == 0
     server = restart(start, server, **SMALL | {"reel_segments": 4})
     server.wait_log(r"/reel .*do not fit.* messages=5")
     assert numbers(replay(server, "since=" + cursor)) == ["missed", *range(5, 11)]
@@ -102,6 +102,9 @@ def test_damage_is_logged_with_its_amount_and_reported_as_a_gap(start):
     server = start.restart(server, **SMALL)
     server.wait_log(r"/reel .*damaged.* messages=2")
     assert numbers(replay(server, "since=" + cursor)) == [2, "missed"]
+    server.stop()
+    file.write_bytes(bytes(file.stat().st_size))  # A power cut can leave only zeros.
+    assert "bytes" not in start.restart(server, **SMALL).wait_log(msg="recent public messages were lost").fields
 
 
 @pytest.mark.parametrize("accident", [lambda file: os.truncate(file, 0), os.unlink], ids=["truncated", "removed"])
