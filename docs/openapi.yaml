@@ -5150,6 +5150,10 @@ paths:
         Lists whatever stops users now or soon, the most urgent problem first.
       security: [{account: []}, {session: []}, {admin: []}, {scopedToken: [metrics]}]
       parameters:
+        - name: files
+          in: query
+          schema: {type: boolean, default: false}
+          description: "`true` adds the field `files`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -7561,6 +7565,15 @@ components:
               format: int64
               description: Expired messages that are hidden but not yet removed. Absent if 0.
             indexing: {type: boolean, description: Present while the search index is being built.}
+        files:
+          type: object
+          description: The uploaded files, their limit and their file system, in bytes.
+          required: [bytes, limit, free, total]
+          properties:
+            bytes: {type: integer, format: int64}
+            limit: {type: integer, format: int64}
+            free: {type: integer, format: int64}
+            total: {type: integer, format: int64, description: 0 if the file system is unknown.}
         database:
           type: object
           description: This node's database, in bytes. `herald shrink` frees the unused part.

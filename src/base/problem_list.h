@@ -21,6 +21,7 @@
     X(CLUSTER, "cluster", "a node of the cluster needs attention")                                           \
     X(OFFLINE, "offline", "a node of the cluster is offline")                                                \
     X(CERTIFICATE, "certificate", "the TLS certificate needs attention")                                     \
+    X(UPLOADS, "uploads", "the server cannot store uploaded files")                                          \
     X(FILES_MISSING, "files_missing", "uploaded files are missing or damaged")                               \
     X(DISK, "disk", "disk space is low")                                                                     \
     X(EVICTION, "eviction", "old messages are being deleted because the history is full")                    \

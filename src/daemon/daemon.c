@@ -31,8 +31,10 @@
 #include "ldap/server.h"
 #include "net/inherited_sockets.h"
 #include "serve/workers.h"
+#include "store/damage.h"
 #include "store/directory/cache.h"
 #include "store/directory/directory.h"
+#include "store/files/file_volume.h"
 #include "stream/stream.h"
 #include "stream/upgrade/rooms_import.h"
 
@@ -353,13 +355,14 @@ static int open_cache(struct daemon *daemon, struct err *err) {
 static int open_proposer(void *context, struct err *err) {
     struct daemon *daemon = context;
     const char *data = daemon->config->data;
-    if (rooms_import_prepare(data, err) != 0) return -1;
+    if (rooms_import_prepare(data, err) != 0 || file_volume_watch(data, err) != 0) return -1;
     if (membership_open(daemon->config, &daemon->member, err) != 0) return -1;
     if (daemon->member) full_disk_use_witnesses(member_find_witness, daemon->member);
     daemon->proposer = daemon->member ? proposer_open_ordered(data, daemon->cache, daemon->mailbox,
                                                               member_order, daemon->member, err)
                                       : proposer_open(data, daemon->cache, daemon->mailbox, err);
     if (!daemon->proposer) return -1;
+    if (!daemon->member) store_recall_damage(data);
     daemon->repair = file_repair_open(data, daemon->proposer, daemon->member ? member_file_peers : NULL,
                                       daemon->member, err);
     if (!daemon->repair) return -1;
@@ -459,6 +462,7 @@ void daemon_close(struct daemon *daemon) {
     conn_limits_close(daemon->on.visitors);
     workers_close(daemon->on.workers);
     member_close(daemon->member);
+    file_volume_unwatch();
     cache_close(daemon->cache);
     certificate_close(daemon->certificate);
     timer_close(daemon->watchdog);

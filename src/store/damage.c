@@ -1,14 +1,20 @@
 // Tracks corruption and suspends the clean-ups that it makes fail. See damage.h.
 #include "store/damage.h"
 
+#include "base/atomic_file.h"
 #include "base/log.h"
+#include "base/startup_step.h"
+#include "store/backup/image.h"
 #include "store/internal.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include <utlist.h>
 
 #define SUSPENSION_MS 60000
+#define RECORD        "%s/damaged"
 
 // --- marking a database --------------------------------------------------------------------------------------
 
@@ -46,6 +52,24 @@ bool store_is_damaged(const struct store *store) {
     bool damaged = writer && writer->damaged;
     pthread_mutex_unlock(&mutex);
     return damaged;
+}
+
+void store_record_damage(const struct store *store) {
+    char path[FILE_PATH_SIZE];
+    (void)snprintf(path, sizeof path, RECORD, store->directory);
+    if (store_is_damaged(store) && access(path, F_OK) != 0)
+        (void)atomic_file_write(path, 0600, STR(""), NULL);
+}
+
+void store_recall_damage(const char *directory) {
+    char path[FILE_PATH_SIZE];
+    struct err err;
+    (void)snprintf(path, sizeof path, RECORD, directory);
+    if (access(path, F_OK) != 0) return;
+    startup_step_set("checking the database, which was damaged before");
+    struct store *reader = store_open_reader(directory, &err);
+    if (reader != NULL && store_check_integrity(reader, NULL, &err) == 0) (void)unlink(path);
+    store_close(reader);
 }
 
 // --- suspending clean-ups ------------------------------------------------------------------------------------

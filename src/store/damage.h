@@ -13,6 +13,11 @@ struct store;
 // Returns true if the database of this connection is marked as damaged. Any thread may call it.
 bool store_is_damaged(const struct store *store);
 
+// These two keep the mark of a single server across a restart. The first creates DATA/damaged if the database is marked.
+// If that file exists, the second checks the whole database, and either marks the open writer or removes the file.
+void store_record_damage(const struct store *store);
+void store_recall_damage(const char *directory);
+
 // A clean-up removes old rows that no request needs. If a clean-up made the writer's last transaction fail and the
 // database is damaged, this function suspends that clean-up for a minute of elapsed time and returns true. The caller
 // can then roll back and repeat the transaction. A savepoint would not do, because SQLite refuses all further writes in

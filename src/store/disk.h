@@ -8,6 +8,11 @@
 
 struct store;
 
+struct store_room { // A file system, with sizes in bytes.
+    uint64_t all, free;
+    bool read_only;
+};
+
 struct store_disk { // Sizes in bytes; 0 means unknown.
     uint64_t roll;  // size of the account database plus its write-ahead log
     uint64_t free, all;

@@ -52,10 +52,6 @@ int store_refused(const struct store *store, int rc, struct err *err);
 // Opens a data directory that only its owner may write in, and locks it: *lock is closed to let it go. The directory's
 // descriptor; -1.
 int store_enter(const char *directory, int *lock, struct err *err);
-struct store_room { // of a disk, bytes
-    uint64_t all, free;
-    bool read_only;
-};
 bool store_room(const char *path, struct store_room *room); // false: it cannot be told
 
 // --- disk.c -------------------------------------------------------------------------------------------------

@@ -44,10 +44,12 @@ store_lib = static_library('herald-store',
     'directory/settings.c',
     'files/apply_file.c',
     'files/avatars.c',
+    'files/damaged_files.c',
     'files/file_bytes.c',
     'files/file_check.c',
     'files/file_space.c',
     'files/file_unlink.c',
+    'files/file_volume.c',
     'files/files.c',
     'files/full_disk.c',
     'files/missing_files.c',
@@ -87,5 +89,5 @@ store_lib = static_library('herald-store',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [wire, sqlite, deflate])
-store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, sqlite, deflate])
+  dependencies: [wire, net, sqlite, deflate])
+store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, net, sqlite, deflate])

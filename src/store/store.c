@@ -6,6 +6,9 @@
 //     state.db-wal   what was committed since; synced at every commit
 //     state.db-shm   where in it everything is; rebuilt when lost
 //     unnamed_files  since when files/ has files that the database does not name (files/unnamed_files.h)
+//     damaged        exists if state.db was found corrupted (damage.h)
+//     damaged_files  the files to verify after a restart (files/damaged_files.h)
+//     files_volume   exists if files/ is a volume that must be mounted (files/file_volume.h)
 //     files/         the contents of uploaded files (files/file_bytes.h)
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"

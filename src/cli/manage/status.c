@@ -54,6 +54,16 @@ static int add_disk(struct buf *out, const struct value *disk) {
     return add_size(out, "\ndisk:     ", disk, "free") || add_size(out, " free of ", disk, "total");
 }
 
+static int add_files(struct buf *out, const struct value *files) {
+    if (files == NULL) return 0;
+    return add_size(out, "\nfiles:    ", files, "bytes") ||
+           (str_equal_text(value_member_text(files, "limit"), "0") ? buf_append_text(out, ", uploads are off")
+                                                                   : add_size(out, " of ", files, "limit")) ||
+           (!str_equal_text(value_member_text(files, "total"), "0") &&
+            (add_size(out, "; their disk has ", files, "free") ||
+             add_size(out, " free of ", files, "total")));
+}
+
 static int add_backup(struct buf *out, const struct value *backup) {
     if (backup == NULL) return buf_append_text(out, "\nbackups:  off; set the server option backup_dir");
     return add_field(out, "\nbackups:  ", backup, "directory") || add_field(out, ", last ", backup, "last") ||
@@ -86,7 +96,7 @@ static int describe(struct buf *out, const struct value *status) {
         add_node(out, value_member(status, "node")) || add_size(out, "\nhistory:  ", history, "bytes") ||
         add_size(out, " of ", history, "limit") || add_expired(out, history) || add_indexing(out, history) ||
         add_database(out, value_member(status, "database")) || add_disk(out, disk) ||
-        add_backup(out, value_member(status, "backup")) ||
+        add_files(out, value_member(status, "files")) || add_backup(out, value_member(status, "backup")) ||
         add_saved_databases(out, value_member(status, "saved_databases")) ||
         (!has_problem(status) && buf_append_text(out, "\nproblems: none"));
     for (const struct value *problem; !failed && (problem = value_next(&walk)) != NULL;)
@@ -163,9 +173,14 @@ static enum exits ask_health(struct api *api) {
 // A server of an earlier release lacks the route, and a server in trouble may be unable to check credentials.
 static enum exits ask_route(struct api *api) {
     struct ask ask;
-    api_fill(api, &ask, "GET", "/v1/status", STR(""));
+    api_fill(api, &ask, "GET", "/v1/status?files=true", STR(""));
     enum exits outcome = EXIT_REFUSED;
     (void)api_wait(api, &ask);
+    if (ask.status == 400) { // Release 0.2.0 does not know the parameter.
+        ask_fini(&ask);
+        api_fill(api, &ask, "GET", "/v1/status", STR(""));
+        (void)api_wait(api, &ask);
+    }
     if (ask.status == 200) {
         const struct value *status = api_value(api, &ask);
         if (status != NULL) outcome = print_status(api->args, api->parser, status);

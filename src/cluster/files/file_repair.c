@@ -5,11 +5,15 @@
 #include "base/log.h"
 #include "base/log_backoff.h"
 #include "net/thread.h"
+#include "store/files/damaged_files.h"
+#include "store/files/file_volume.h"
 #include "store/files/full_disk.h"
 #include "store/files/missing_files.h"
 #include "store/files/unnamed_files.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define ROUND_MS       1000 // between two rounds over the missing files, plus a second for every 10,000 of them
 #define FETCH_FIRST_MS 1000 // between the first two attempts to fetch a file; the pause then doubles
@@ -25,6 +29,7 @@ struct file_repair {
     void *context;
     pthread_t thread;
     struct log_backoff warnings;
+    struct buf saved; // see damaged_files.h
 
     pthread_mutex_t mutex;
     pthread_cond_t changed;
@@ -51,8 +56,9 @@ static int find_missing(struct file_repair *repair, struct store *reader, struct
     int more = 0;
     while (!atomic_load(&repair->stop) && (more = store_next_file(reader, &file, err)) == 1) {
         file_path(repair->directory, &file.id, path);
+        bool is_there = file.received == 0 || (file_length(path) >= file.received && access(path, R_OK) == 0);
         // The second lookup passes over a file that has just been deleted and unlinked.
-        if (file_length(path) >= file.received || store_file(reader, &file.id, &again, NULL) == 0) continue;
+        if (is_there || store_file(reader, &file.id, &again, NULL) == 0) continue;
         if (!missing_files_report(&file.id)) return err_set(err, ERR_MEMORY, "out of memory");
     }
     return more < 0 ? -1 : 0;
@@ -72,7 +78,8 @@ static uint64_t scan(struct file_repair *repair) {
 static uint64_t sweep(struct file_repair *repair) {
     struct err err;
     // Until a node has caught up, its folder can have files that the rest of the log will name.
-    if (!proposer_is_current(repair->proposer) || proposer_needs_image(repair->proposer))
+    if (!proposer_is_current(repair->proposer) || proposer_needs_image(repair->proposer) ||
+        file_volume_latest().space.is_down)
         return clock_monotonic_ms() + ROUND_MS;
     struct store *reader = store_open_reader(repair->directory, &err);
     int rc = reader != NULL ? unnamed_files_sweep(reader, clock_wall_ms(), &repair->stop, &err) : -1;
@@ -127,6 +134,7 @@ static int check_again(struct round *round, struct missing_file *entry, const st
         log_warn(L_MSG("a file is missing or damaged"), L_STR("id", id),
                  L_STR("fault", state == FILE_DIFFERS ? "wrong checksum" : "absent, short or unreadable"));
     entry->is_confirmed = true;
+    entry->errnum = access(path, R_OK) == 0 ? 0 : errno;
     return 0;
 }
 
@@ -142,7 +150,9 @@ static int repair_one(struct round *round, struct missing_file *entry, struct er
     file_path(round->repair->directory, &file.id, path);
     struct file_stamp stamp = file_stamp_at(path);
     bool is_due = clock_monotonic_ms() >= entry->fetch_ms;
-    if (!is_due && file_stamp_equal(&stamp, &entry->stamp)) return 0;
+    // The pause between fetches must not grow while nothing can be stored.
+    is_due &= file_volume_latest().state == VOLUME_USABLE;
+    if (!is_due && entry->is_confirmed && file_stamp_equal(&stamp, &entry->stamp)) return 0;
     rc = check_again(round, entry, &file, path, err);
     if (rc != 0) return rc;
     entry->stamp = stamp;
@@ -207,12 +217,19 @@ static void wait_until(struct file_repair *repair, uint64_t until_ms, bool for_n
 static void *repair_thread(void *context) {
     struct file_repair *repair = context;
     uint64_t scan_ms = 0, sweep_ms = 0;
-    staged_clear((struct staging){repair->directory, STAGING_REPAIR});
+    struct err err;
     while (!atomic_load(&repair->stop)) {
+        if (file_volume_check(repair->directory).state == VOLUME_HUNG) {
+            wait_until(repair, clock_monotonic_ms() + ROUND_MS, false);
+            continue;
+        }
+        if (scan_ms == 0) staged_clear((struct staging){repair->directory, STAGING_REPAIR});
         if (missing_files_take_scan_request()) scan_ms = sweep_ms = 0;
         if (clock_monotonic_ms() >= scan_ms) scan_ms = scan(repair);
         if (clock_monotonic_ms() >= sweep_ms) sweep_ms = sweep(repair);
         if (missing_files_count(NULL) > 0) run_round(repair);
+        if (damaged_files_save(repair->directory, &repair->saved, &err) != 0)
+            warn(repair, "cannot record the damaged files", &err);
         uint64_t count = missing_files_count(NULL), due_ms = scan_ms < sweep_ms ? scan_ms : sweep_ms;
         wait_until(repair, count > 0 ? clock_monotonic_ms() + ROUND_MS + count / 10 : due_ms, count == 0);
     }
@@ -221,6 +238,7 @@ static void *repair_thread(void *context) {
 
 static void free_repair(struct file_repair *repair) {
     missing_files_listen(NULL, NULL);
+    buf_free(&repair->saved);
     pthread_cond_destroy(&repair->changed);
     pthread_mutex_destroy(&repair->mutex);
     free(repair);
@@ -237,6 +255,7 @@ struct file_repair *file_repair_open(const char *directory, struct proposer *pro
     (void)str_copy(str_of(directory), repair->directory, sizeof repair->directory);
     pthread_mutex_init(&repair->mutex, NULL);
     thread_cond_init(&repair->changed);
+    damaged_files_load(directory, &repair->saved);
     missing_files_listen(notify, repair);
     int errnum = thread_start(&repair->thread, "file repair", repair_thread, repair);
     if (errnum == 0) return repair;

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "store/files/file_volume.h"
 #include "store/files/missing_files.h"
 
 #include <errno.h>
@@ -57,6 +58,7 @@ struct fetch {
 };
 
 static int fail_to_write(const struct fetch *fetch, int errnum, struct err *err) {
+    file_volume_suspect();
     (void)err_system(err, errnum, "cannot store a fetched file in %s/" FILES_FOLDER,
                      fetch->staging.directory);
     if (file_error_is_full(errnum)) err->code = ERR_LIMIT;
@@ -127,7 +129,9 @@ int file_read_piece(const char *directory, const struct uuid *id, uint64_t size,
                     struct buf *piece, struct err *err) {
     char path[FILE_PATH_SIZE];
     file_path(directory, id, path);
-    if (from >= size || missing_files_has(id) || file_length(path) < size) return 0;
+    if (from >= size || missing_files_has(id) || file_volume_latest().state == VOLUME_HUNG ||
+        file_length(path) < size)
+        return 0;
     size_t len = size - from < PIECE ? (size_t)(size - from) : PIECE;
     if (buf_reserve(piece, len) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);

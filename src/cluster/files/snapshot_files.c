@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/startup_step.h"
 #include "store/backup/image.h"
+#include "store/files/file_volume.h"
 #include "store/files/full_disk.h"
 #include "store/files/missing_files.h"
 #include "store/files/snapshot_rows.h"
@@ -91,10 +92,12 @@ static int stage(struct run *run, const struct stored_file *file, struct err *er
 
 static int get_file(struct run *run, const struct stored_file *file, struct err *err) {
     if (!may_continue(run, 0)) return err_set(err, ERR_BUSY, "this server is stopping");
-    enum file_state local = check_local(run, file, err);
+    if (file->received == 0) return 0;
+    const struct file_volume volume = file_volume_check(run->staging.directory);
+    enum file_state local = volume.state == VOLUME_HUNG ? FILE_LACKING : check_local(run, file, err);
     if (local == FILE_INTACT || local == FILE_UNKNOWN) return local == FILE_INTACT ? 0 : -1;
     const struct staged staged = {file->id, .displaces = local == FILE_DIFFERS && !run->how->continues};
-    int rc = stage(run, file, err);
+    int rc = volume.space.is_down ? 0 : stage(run, file, err);
     if (rc < 0) return -1;
     rc = rc == 1 ? buf_append(&run->staged, &staged, sizeof staged)
                  : buf_append(run->skipped, &file->id, sizeof file->id);
@@ -135,6 +138,7 @@ static int set_aside(const char *directory, const struct uuid *id, struct err *e
 static int install_all(const struct run *run, struct err *err) {
     const struct staged *files = (const struct staged *)run->staged.data;
     size_t count = run->staged.len / sizeof *files;
+    if (count == 0 && file_volume_check(run->staging.directory).space.is_down) return 0;
     for (size_t i = 0; i < count; i++) {
         if (files[i].displaces && set_aside(run->staging.directory, &files[i].id, err) != 0) return -1;
         if (staged_install(run->staging, &files[i].id, err) != 0) return -1;

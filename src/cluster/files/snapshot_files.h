@@ -4,7 +4,7 @@
 //   then:           add the deletions to the snapshot ──► move the staged files into place ──► install
 //
 // A local copy is read and verified unless the old database has the same length and CRC for it. A file is skipped only if
-// the disk has no space for it, or if the snapshot's sender and all reachable nodes lack it.
+// the folder is down or has no space for it, or if the snapshot's sender and all reachable nodes lack it.
 //
 // This can take hours, and the replicated log is not kept that long. The node then needs a second snapshot, for which it
 // fetches only the newer files. The staged files also outlast a failed attempt and a restart.

@@ -3,7 +3,10 @@
 
 #include "cluster/log/propose_queue.h"
 #include "store/backup/image.h"
+#include "store/files/file_volume.h"
 #include "wire/file_change.h"
+
+#define ASK_ADMIN "ask an admin to run herald status"
 
 // --- room messages ----------------------------------------------------------------------------------------
 
@@ -58,6 +61,8 @@ static int count_needed_bytes(const struct change *change, struct store *store, 
 
 static int check_disk(const struct file_space *space, const char *node, uint64_t bytes, struct err *err) {
     if (file_space_spare(space) >= (int64_t)bytes) return 0;
+    if (space->is_down)
+        return err_set(err, ERR_LIMIT, "node %s cannot write to its folder for files; " ASK_ADMIN, node);
     return err_set(
         err, ERR_LIMIT,
         "%s%s has no disk space for this file, because it keeps 1 GiB plus three times the size of "
@@ -65,15 +70,23 @@ static int check_disk(const struct file_space *space, const char *node, uint64_t
         node[0] ? "node " : "the server", node);
 }
 
+// The error has no path, because the uploader sees it.
+static int check_own_disk(struct store *store, const char *node, uint64_t bytes, struct err *err) {
+    const struct file_volume volume = store_file_volume(store);
+    struct err why;
+    if (!volume.space.is_down) return check_disk(&volume.space, node, bytes, err);
+    file_volume_describe(&volume, "the server's folder for files", &why);
+    return err_set(err, volume.state == VOLUME_HUNG ? ERR_BUSY : ERR_LIMIT, "%s; " ASK_ADMIN, why.text);
+}
+
 int space_permit_upload(const struct change *change, struct store *store, const struct cluster_space *cluster,
                         uint64_t log_bytes, struct err *err) {
     uint64_t bytes;
     if (change->value.len == 0) return 0; // It removes an avatar or the logo.
-    const struct file_space own = store_file_space(store);
     // A merge repeats a failed change without a pause, and merges no room message until that change has succeeded.
     bool is_merged_avatar = change->kind == CHANGE_AVATAR_PUT && change->machine;
     if (!is_merged_avatar && (count_needed_bytes(change, store, &bytes, err) != 0 ||
-                              check_disk(&own, cluster->own_name, bytes, err) != 0 ||
+                              check_own_disk(store, cluster->own_name, bytes, err) != 0 ||
                               check_disk(&cluster->other, cluster->other_name, bytes, err) != 0))
         return -1;
     if (log_bytes <= SPACE_UPLOAD_LOG_BYTES) return 0;

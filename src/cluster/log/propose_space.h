@@ -38,7 +38,8 @@ void proposer_note_space(struct proposer *proposer, const struct cluster_space *
 //   ERR_LIMIT    The disk of this node or of another online node would be short of space (store/files/file_space.h).
 //                A new file counts with its declared size, plus the bytes that unfinished uploads have yet to write.
 //                An avatar that is merged after a split may use the space that the nodes keep free.
-//   ERR_BUSY     `log_bytes` is above SPACE_UPLOAD_LOG_BYTES.
+//                A folder that is unwritable or unmounted has no space (store/files/file_volume.h).
+//   ERR_BUSY     `log_bytes` is above SPACE_UPLOAD_LOG_BYTES, or this node's folder hangs.
 //   another one  The database cannot be read.
 int space_permit_upload(const struct change *change, struct store *store, const struct cluster_space *cluster,
                         uint64_t log_bytes, struct err *err);

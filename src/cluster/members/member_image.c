@@ -240,7 +240,8 @@ static bool tell_conflicts(const struct member *member) {
 
 struct fetch {
     struct replacement replacement;
-    struct proposer *proposer;
+    struct proposer *proposer; // NULL during startup
+    struct store *writer;      // only during startup
     atomic_bool done;
     int rc;
     struct err err;
@@ -251,7 +252,9 @@ static void *download_and_install(void *context) {
     char path[4200];
     file_of(fetch->replacement.member, path);
     fetch->rc = take_any(&fetch->replacement, &fetch->err);
-    if (fetch->rc == 0) fetch->rc = proposer_take_image(fetch->proposer, path, &fetch->err);
+    if (fetch->rc == 0)
+        fetch->rc = fetch->proposer != NULL ? proposer_take_image(fetch->proposer, path, &fetch->err)
+                                            : store_image_take(fetch->writer, path, &fetch->err);
     end_replacement(&fetch->replacement, fetch->rc == 0);
     atomic_store(&fetch->done, true);
     return NULL;
@@ -259,14 +262,18 @@ static void *download_and_install(void *context) {
 
 // A snapshot with many files takes hours, during which the cluster needs this node's vote. Another thread therefore
 // does the work, while the cluster thread keeps the node online.
-static int fetch_while_online(struct member *member, struct proposer *proposer, struct err *err) {
+static int fetch_while_online(struct member *member, struct proposer *proposer, struct store *writer,
+                              struct err *err) {
     const struct timespec pause = {.tv_nsec = 10 * 1000000};
-    struct fetch fetch = {.replacement = plan_replacement(member, proposer), .proposer = proposer};
+    struct fetch fetch = {
+        .replacement = plan_replacement(member, proposer), .proposer = proposer, .writer = writer};
     pthread_t thread;
-    fetch.replacement.continues = !member_has_diverged(member);
+    fetch.replacement.continues = proposer != NULL && !member_has_diverged(member);
     int errnum = pthread_create(&thread, NULL, download_and_install, &fetch);
     if (errnum != 0) return err_system(err, errnum, "cannot start a thread");
-    for (uint64_t due_ms = clock_monotonic_ms() + MEMBER_TURN_MS; !atomic_load(&fetch.done);) {
+    // Reports are a second apart, so a report during a short first download would only delay the node's readiness.
+    uint64_t delay_ms = proposer != NULL ? MEMBER_TURN_MS : UINT64_C(2) * MEMBER_REPORT_MS;
+    for (uint64_t due_ms = clock_monotonic_ms() + delay_ms; !atomic_load(&fetch.done);) {
         (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
         if (clock_monotonic_ms() < due_ms) continue;
         member_stay_online(member, proposer, clock_monotonic_ms());
@@ -279,7 +286,7 @@ static int fetch_while_online(struct member *member, struct proposer *proposer, 
 
 void member_fetch_image(struct member *member, struct proposer *proposer) {
     struct err err;
-    int rc = fetch_while_online(member, proposer, &err);
+    int rc = fetch_while_online(member, proposer, NULL, &err);
     // No other node has a snapshot as recent as this database yet.
     if (rc != 0 && err.code == ERR_ABSENT) return;
     if (rc == 0)
@@ -298,18 +305,12 @@ void member_tell_conflicts(struct member *member) {
 
 int member_first_image(struct member *member, struct err *err) {
     struct store_journal journal;
-    char path[4200];
-    file_of(member, path);
     struct store *store = store_open_writer(member->data, err);
     if (!store) return -1;
     int rc = store_journal(store, &journal, err);
     bool another = rc == 0 && strcmp(journal.identity, member->state.journal) != 0;
-    if (another) {
-        struct replacement replacement = plan_replacement(member, NULL);
-        rc = take_any(&replacement, err);
-        if (rc == 0) rc = store_image_take(store, path, err);
-        end_replacement(&replacement, rc == 0);
-    }
+    member->reach.last_ms = clock_monotonic_ms();
+    if (another) rc = fetch_while_online(member, NULL, store, err);
     store_close(store);
     if (rc == 0 && another) member_tell_conflicts(member);
     return rc;

@@ -120,6 +120,7 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->level = (unsigned)read_number(value, "level");
     member->number = read_number(value, "number");
     member->space = (struct file_space){.is_known = value_member(value, "free") != NULL,
+                                        .is_down = read_number(value, "files_down") != 0,
                                         .free = read_number(value, "free"),
                                         .database = read_number(value, "database")};
     (void)read_text(value, "url", member->url, sizeof member->url);
@@ -264,7 +265,8 @@ static int write_problems(const struct roster_member *member, struct buf *out) {
 
 static int write_space(const struct file_space *space, struct buf *out) {
     if (!space->is_known) return 0;
-    return buf_printf(out, ",\"free\":%" PRIu64 ",\"database\":%" PRIu64, space->free, space->database);
+    return buf_printf(out, ",\"free\":%" PRIu64 ",\"database\":%" PRIu64 "%s", space->free, space->database,
+                      space->is_down ? ",\"files_down\":1" : "");
 }
 
 int roster_write_report(const struct roster_member *member, struct buf *out) {

@@ -87,6 +87,7 @@ struct cluster_space space_of_cluster(const struct roster *roster, const struct 
 
 bool space_has_drifted(const struct file_space *reported, const struct file_space *current) {
     if (!reported->is_known || !current->is_known) return reported->is_known != current->is_known;
+    if (reported->is_down != current->is_down) return true;
     int64_t spare = file_space_spare(current), drift = llabs(spare - file_space_spare(reported));
     return drift > DRIFT_BYTES && drift > llabs(spare) / DRIFT_DIVISOR;
 }

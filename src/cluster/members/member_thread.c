@@ -13,6 +13,7 @@
 #include "cluster/members/member_actions.h"
 #include "cluster/members/recover_compare.h"
 #include "net/thread.h"
+#include "store/files/file_volume.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -277,7 +278,7 @@ static void send_report(struct member *member, struct proposer *proposer, uint64
     now.wall_ms = (uint64_t)clock_wall_ms();
     now.roll = member_roll(member);
     now.number = member->number;
-    now.space = file_space_measure(member->data);
+    now.space = file_volume_latest().space;
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
     bool slow = member->state.votes && now_ms < member->slow.until_ms;
     now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
@@ -289,6 +290,11 @@ static void send_report(struct member *member, struct proposer *proposer, uint64
         now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer);
         now.holds = member_holds(member, now_ms);
         member_measure_log(member, proposer);
+    } else if (!member->start.done) {
+        // The node is downloading its first database. The others must not elect it, or compare its address or data.
+        now.ready = false;
+        now.wall_ms = 0;
+        now.roll = (struct roster_roll){0};
     }
     pthread_mutex_lock(&member->mutex);
     memcpy(now.http, member->served.http, sizeof now.http);

@@ -6,6 +6,7 @@
 #include "http/files/download_reader.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "store/files/file_volume.h"
 #include "store/files/missing_files.h"
 
 #include <errno.h>
@@ -327,6 +328,11 @@ static bool start(struct call *call, struct download *download) {
     if (reader->file.size == 0) { // It has no entry on the disk.
         send_head(call, download);
         return true;
+    }
+    if (file_volume_latest().state == VOLUME_HUNG) {
+        call_problem(call, PROBLEM_BUSY, "the server's folder for files does not respond; try again later",
+                     NULL);
+        return false;
     }
     if (missing_files_has(&reader->file.id)) {
         refuse_missing(call);

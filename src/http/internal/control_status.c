@@ -9,7 +9,7 @@ void control_status(struct talk *talk, const struct value *line) {
     const struct http_server *server = talk->control->server;
     (void)line;
     if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":") != 0 ||
-        status_write(server, privacy_settings(server), talk->control->store, &talk->out) != 0 ||
+        status_write(server, privacy_settings(server), talk->control->store, true, &talk->out) != 0 ||
         buf_append_text(&talk->out, "}\n") != 0)
         talk->over = true;
 }

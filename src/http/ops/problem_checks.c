@@ -12,6 +12,8 @@
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
 #include "store/disk.h"
+#include "store/files/file_bytes.h"
+#include "store/files/file_volume.h"
 #include "store/files/missing_files.h"
 #include "store/messages/messages.h"
 #include "store/send_cursors.h"
@@ -31,7 +33,11 @@
 #define PUSH_OUTAGE_MS   10000                // A push has had four attempts by then.
 #define PROGRESS_MS      60000                // between two log lines about a removal
 #define CLOCK_LEAD_MS    10000
-#define EARLIEST_MS      INT64_C(1767225600000) // 1 January 2026, before the first release
+#define NAMED_AUTHORS    3
+#define CHECK_FOLDER                                                                                         \
+    "check that the volume of the folder files is mounted, and that the server's user owns the folder and "  \
+    "its files"
+#define EARLIEST_MS INT64_C(1767225600000) // 1 January 2026, before the first release
 
 static bool is_listed(enum listed_id id) {
     return (problem_list_current() & LISTED_BIT(id)) != 0;
@@ -91,7 +97,8 @@ static void check_settings(struct store *store) {
     problem_list_set_public(LISTED_SETTINGS, cause, remedy, sentence);
 }
 
-// A single server keeps the problem until it stops. A cluster node reports and repairs damage itself (recover_compare.h).
+// A single server keeps the problem until it starts with an intact database.
+// A cluster node reports and repairs damage itself (recover_compare.h).
 static void check_damage(const struct http_server *server, struct store *store) {
     if (server->member == NULL && store_is_damaged(store))
         problem_list_set_public(LISTED_DAMAGE, "a request met a corrupted page of the database",
@@ -139,15 +146,33 @@ static void log_removal(struct problem_checks *checks, uint64_t remaining) {
     }
 }
 
+// Appends the users with the most data to the cause of a problem, which is never public.
+static void name_largest_authors(struct store *store, char cause[LISTED_TEXT_SIZE]) {
+    struct uuid author;
+    struct account account;
+    uint64_t bytes;
+    char size[SIZE_TEXT_SIZE], part[LISTED_TEXT_SIZE];
+    for (unsigned i = 0; i < NAMED_AUTHORS && store_largest_author(store, i, &author, &bytes, NULL) == 1;
+         i++) {
+        size_t len = strlen(cause);
+        if (store_find_uuid(store, &author, &account, NULL, NULL) != 1) uuid_format(&author, account.login);
+        (void)snprintf(part, sizeof part, "%s%s (%s)", i == 0 ? "; the most data is from " : ", ",
+                       account.login, size_text(bytes, size));
+        if (len + strlen(part) >= LISTED_TEXT_SIZE) return;
+        memcpy(cause + len, part, strlen(part) + 1);
+    }
+}
+
 static void check_history(struct problem_checks *checks) {
     static const char remedy[] =
         "raise the size limit or set an age limit in Settings, or run herald settings set "
         "herald.history.size "
         "SIZE" LISTED_AS_ADMIN
+        "; to delete all messages of a user, run herald message purge --by LOGIN --yes" LISTED_AS_ADMIN
         "; if the oldest messages may be lost, add history to the setting herald.ignore";
     struct history_state history;
     struct room_settings limits;
-    char used[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE], cause[256];
+    char used[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE], cause[LISTED_TEXT_SIZE];
     if (store_history_state(checks->store, &history, NULL) != 0 ||
         store_room_settings(checks->store, &limits, NULL) != 0)
         return;
@@ -165,9 +190,11 @@ static void check_history(struct problem_checks *checks) {
                    "the users with the most data lose their oldest messages, %" PRIu64
                    " so far, to keep the history within %s",
                    history.evicted, size_text(limits.size, limit));
+    if (wanted && evicts) name_largest_authors(checks->store, cause);
     report(LISTED_EVICTION, wanted && evicts, cause, remedy);
     (void)snprintf(cause, sizeof cause, "room messages use %s of %s (%.0f%%)", size_text(history.bytes, used),
                    limit, percent);
+    if (near && !evicts) name_largest_authors(checks->store, cause);
     report(LISTED_HISTORY, near && !evicts, cause, remedy);
 }
 
@@ -175,7 +202,7 @@ static void check_history(struct problem_checks *checks) {
 static void check_file_space(const struct problem_checks *checks) {
     struct history_state history;
     struct room_settings limits;
-    char used[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE], cause[256];
+    char used[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE], cause[LISTED_TEXT_SIZE];
     if (store_history_state(checks->store, &history, NULL) != 0 ||
         store_room_settings(checks->store, &limits, NULL) != 0)
         return;
@@ -185,26 +212,81 @@ static void check_file_space(const struct problem_checks *checks) {
                    size_text(history.file_bytes, used), size_text(limits.files.size, limit), percent);
     report(LISTED_FILE_SPACE, near && !is_ignored(checks, LISTED_FILE_SPACE), cause,
            "delete files, or raise their size limit or set an age limit in Settings, or run herald settings "
-           "set herald.files.size SIZE" LISTED_AS_ADMIN);
+           "set herald.files.size SIZE" LISTED_AS_ADMIN
+           "; to see who uses the space, run herald file usage" LISTED_AS_ADMIN);
 }
 
 // --- storage ----------------------------------------------------------------------------------------------
+
+static void describe_volume(const struct problem_checks *checks, const struct file_volume *volume,
+                            struct err *why) {
+    char subject[200];
+    (void)snprintf(subject, sizeof subject, "the folder %.150s/" FILES_FOLDER, checks->server->on.directory);
+    file_volume_describe(volume, subject, why);
+}
+
+static const char *const volume_remedies[] = {
+    [VOLUME_USABLE] = "free or add space on that disk, or delete files; if the server needs no uploads, run "
+                      "herald settings set herald.files.size 0" LISTED_AS_ADMIN,
+    [VOLUME_FULL] = "free or add space on its disk, and check the disk's inodes and quotas",
+    [VOLUME_UNWRITABLE] = CHECK_FOLDER
+    "; the volume must be writable, and systemd needs the target of a symbolic link in ReadWritePaths",
+    [VOLUME_UNMOUNTED] =
+        "mount the volume, which has the entry " FILE_VOLUME_MARK
+        "; if you have replaced it on purpose, delete " FILE_VOLUME_RECORD " in the data directory",
+    [VOLUME_HUNG] = "check whether the disk or network mount of the folder files hangs or is overloaded",
+};
+
+// The warning begins this many bytes before writes are refused, and ends a little later.
+static uint64_t warning_margin(uint64_t base, uint64_t disk_size) {
+    uint64_t margin = base + (disk_size / 10 < GIB ? disk_size / 10 : GIB);
+    return is_listed(LISTED_DISK) ? margin + margin / 8 : margin;
+}
+
+// Returns true, with the figures in `cause`, if uploads still work but will soon lack disk space.
+static bool check_uploads(const struct problem_checks *checks, char cause[LISTED_TEXT_SIZE]) {
+    const struct file_volume volume = file_volume_latest();
+    struct room_settings limits;
+    struct err why;
+    uint64_t unwritten;
+    char available[SIZE_TEXT_SIZE], needed[SIZE_TEXT_SIZE];
+    if (store_room_settings(checks->store, &limits, NULL) != 0 ||
+        store_unwritten_bytes(checks->store, &unwritten, NULL) != 0)
+        return false;
+    bool needs_space = limits.files.size > 0 && volume.space.is_known;
+    if (volume.state != VOLUME_USABLE) {
+        describe_volume(checks, &volume, &why);
+        // Deleted files stay on a volume that is down, so that matters even while uploads are off.
+        report(LISTED_UPLOADS, needs_space || volume.space.is_down, why.text, volume_remedies[volume.state]);
+        return false;
+    }
+    int64_t spare = file_space_spare(&volume.space) - (int64_t)unwritten;
+    bool is_refusing = spare < (int64_t)FILE_CHUNK_MAX * (is_listed(LISTED_UPLOADS) ? 16 : 1);
+    (void)snprintf(
+        cause, LISTED_TEXT_SIZE, "%s are free on the disk of %.300s%s, and uploads are refused below %s",
+        size_text(volume.space.free, available), checks->server->on.directory,
+        volume.is_fuller ? "/" FILES_FOLDER : "", size_text(volume.space.free - (uint64_t)spare, needed));
+    report(LISTED_UPLOADS, needs_space && is_refusing, cause, volume_remedies[VOLUME_USABLE]);
+    return needs_space && !is_refusing && (uint64_t)spare < warning_margin(0, volume.disk.all);
+}
 
 static void check_space(struct problem_checks *checks) {
     static const char remedy[] = "free or add space on the disk of the data directory, or delete messages";
     struct image_space space;
     struct store_disk disk;
     char available[SIZE_TEXT_SIZE], total[SIZE_TEXT_SIZE], needed[SIZE_TEXT_SIZE], cause[256];
+    char upload_cause[LISTED_TEXT_SIZE] = "";
+    bool wanted = !is_ignored(checks, LISTED_DISK), ends_uploads = check_uploads(checks, upload_cause);
     if (!store_image_space(checks->store, &space)) return;
     store_disk(checks->store, &disk);
     (void)snprintf(
         cause, sizeof cause,
         "%s of %s are free, and room messages are refused below %s, which a copy of the database needs",
         size_text(space.free, available), size_text(disk.all, total), size_text(space.needed, needed));
-    uint64_t margin = space.needed / 4 + (disk.all / 10 < GIB ? disk.all / 10 : GIB);
-    if (is_listed(LISTED_DISK)) margin += margin / 8;
-    report(LISTED_DISK, !is_ignored(checks, LISTED_DISK) && space.free < space.needed + margin, cause,
-           remedy);
+    if (space.free < space.needed + warning_margin(space.needed / 4, disk.all))
+        report(LISTED_DISK, wanted, cause, remedy);
+    else
+        report(LISTED_DISK, wanted && ends_uploads, upload_cause, volume_remedies[VOLUME_USABLE]);
     // The server empties the write-ahead log before it refuses a message.
     uint64_t reclaimable = disk.roll > space.database ? disk.roll - space.database : 0;
     if (proposer_log_size(checks->server->on.proposer) > SPACE_LOG_BYTES)
@@ -252,7 +334,8 @@ static void check_writes(struct problem_checks *checks) {
     proposer_trouble(proposer, why, sizeof why);
     // The storage thread keeps the error of a full disk until its next write, although space may have been freed.
     uint64_t failures = 1 + counts.outcomes[OUTCOME_FAILED];
-    if (disk != NULL) checks->excused_failures = failures;
+    enum volume_state volume = file_volume_latest().state;
+    if (disk != NULL || volume != VOLUME_USABLE) checks->excused_failures = failures;
     bool fails = why[0] != '\0' && failures != checks->excused_failures;
     if (checks->view != NULL) {
         bool stalls = why[0] != '\0' || !proposer_is_current(proposer) || !proposer_knows_level(proposer);
@@ -263,9 +346,14 @@ static void check_writes(struct problem_checks *checks) {
     else if (disk != NULL)
         problem_list_set(LISTED_WRITES, disk,
                          "make the disk of the data directory writable, and free space on it");
+    else if (proposer_busy_ms(proposer) >= HUNG_MS && volume == VOLUME_HUNG)
+        problem_list_set(LISTED_WRITES,
+                         "a write has not finished for ten seconds, and the folder files does not respond",
+                         volume_remedies[VOLUME_HUNG]);
     else if (proposer_busy_ms(proposer) >= HUNG_MS)
-        problem_list_set(LISTED_WRITES, "a write to the database has not finished for ten seconds",
-                         "check whether the disk of the data directory hangs or is overloaded");
+        problem_list_set(
+            LISTED_WRITES, "a write to the database or to an uploaded file has not finished for ten seconds",
+            "check whether the disk of the data directory or of its folder files hangs or is overloaded");
     else
         report(LISTED_WRITES, fails, why[0] != '\0' ? why : "this node is catching up with the cluster",
                checks->view != NULL
@@ -275,21 +363,31 @@ static void check_writes(struct problem_checks *checks) {
 
 // A cluster node usually repairs a file before the problem appears.
 static void check_missing_files(struct problem_checks *checks) {
-    struct uuid oldest = {0};
-    char id[UUID_TEXT_SIZE], cause[160];
+    const struct file_volume volume = file_volume_latest();
+    struct missing_file oldest = {0};
+    struct err why = {0};
+    char id[UUID_TEXT_SIZE], cause[LISTED_TEXT_SIZE];
     uint64_t count = missing_files_count(&oldest);
     bool is_node = checks->view != NULL;
-    uuid_format(&oldest, id);
-    (void)snprintf(cause, sizeof cause, "this server has no intact copy of %" PRIu64 " %s files/%s", count,
-                   count == 1 ? "file, which is" : "files, such as", id);
+    const char *remedy =
+        is_node ? CHECK_FOLDER
+            "; then free disk space and start all nodes, so that this node can fetch the files; if no node "
+            "has them, copy them from a backup into the folder files of any node, or delete them"
+                : CHECK_FOLDER "; otherwise copy the files from a backup into that folder, which needs no "
+                               "restart, or delete them; the log names them";
+    if (volume.space.is_down) {
+        describe_volume(checks, &volume, &why);
+        remedy = volume_remedies[volume.state];
+    } else if (oldest.errnum != 0) {
+        (void)err_system(&why, oldest.errnum, "it cannot be opened");
+    }
+    uuid_format(&oldest.id, id);
+    (void)snprintf(cause, sizeof cause, "this server has no intact copy of %" PRIu64 " %s files/%s%s%s",
+                   count, count == 1 ? "file, which is" : "files, such as", id,
+                   why.text[0] != '\0' ? "; " : "", why.text);
     report(LISTED_FILES_MISSING,
            has_lasted(checks, LISTED_FILES_MISSING, count > 0, is_node ? CLUSTER_DELAY_MS : 0), cause,
-           is_node
-               ? "free disk space and start all nodes, so that this node can fetch the files; if no node has "
-                 "them, "
-                 "copy them from a backup into the folder files of any node, or delete them"
-               : "copy the files from a backup into the folder files of the data directory, which needs no "
-                 "restart, or delete them; the log names them");
+           remedy);
 }
 
 // --- everything else --------------------------------------------------------------------------------------

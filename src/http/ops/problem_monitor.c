@@ -38,10 +38,12 @@ static void *run(void *context) {
         // An outdated e-mail is withdrawn at once, and replaced before the check of the mail queue can see the gap.
         member_note_mail(monitor->server->member, problem_mail_run(monitor->mail, &sender, monitor->view));
         problem_checks_mail(&monitor->checks);
+        if (monitor->view == NULL) store_record_damage(monitor->checks.store);
         pthread_mutex_lock(&monitor->lock);
         if (!monitor->stopping) (void)thread_cond_wait(&monitor->changed, &monitor->lock, CHECK_MS);
     }
     pthread_mutex_unlock(&monitor->lock);
+    if (monitor->view == NULL) store_record_damage(monitor->checks.store);
     return NULL;
 }
 

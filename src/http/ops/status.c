@@ -7,10 +7,12 @@
 #include "cluster/members/member.h"
 #include "cluster/merge/saved.h"
 #include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/ops/problem_checks.h"
 #include "http/server_private.h"
 #include "store/backup/image.h"
 #include "store/disk.h"
+#include "store/files/file_volume.h"
 #include "store/messages/message_index.h"
 #include "store/messages/messages.h"
 #include "wire/json_writer.h"
@@ -74,7 +76,17 @@ static void put_node(struct json_writer *json, const struct http_server *server,
     json_end_object(json);
 }
 
-static void put_usage(struct json_writer *json, struct store *store) {
+static void put_files(struct json_writer *json, uint64_t bytes, uint64_t limit) {
+    const struct store_room disk = file_volume_latest().disk;
+    json_begin_object(json, "files");
+    json_put_int(json, "bytes", (int64_t)bytes);
+    json_put_int(json, "limit", limit < INT64_MAX ? (int64_t)limit : INT64_MAX);
+    json_put_int(json, "free", (int64_t)disk.free);
+    json_put_int(json, "total", (int64_t)disk.all);
+    json_end_object(json);
+}
+
+static void put_usage(struct json_writer *json, struct store *store, bool with_files) {
     struct history_state history = {0};
     struct room_settings limits = {0};
     struct store_disk disk;
@@ -89,6 +101,7 @@ static void put_usage(struct json_writer *json, struct store *store) {
     if (history.expired_rows > 0) json_put_int(json, "expired", (int64_t)history.expired_rows);
     if (store_index_lags(store, NULL) == 1) json_put_bool(json, "indexing", true);
     json_end_object(json);
+    if (with_files) put_files(json, history.file_bytes, limits.files.size);
     json_begin_object(json, "database");
     json_put_int(json, "bytes", (int64_t)space.database);
     json_put_int(json, "unused", (int64_t)space.unused);
@@ -118,7 +131,7 @@ static void put_saved_databases(struct json_writer *json, const char *data) {
 }
 
 int status_write(const struct http_server *server, const struct http_settings *settings, struct store *store,
-                 struct buf *out) {
+                 bool with_files, struct buf *out) {
     struct listed_problem problems[LISTED_COUNT];
     struct member_view *view = NULL;
     if (server->member != NULL) {
@@ -133,7 +146,7 @@ int status_write(const struct http_server *server, const struct http_settings *s
     json_put_text(&json, "version", HERALD_VERSION);
     json_put_bool(&json, "private", settings->is_private);
     if (view != NULL) put_node(&json, server, view);
-    put_usage(&json, store);
+    put_usage(&json, store, with_files);
     backups_put_status(&server->backups, &json);
     put_saved_databases(&json, server->backups.directory);
     json_begin_array(&json, "problems");
@@ -146,19 +159,26 @@ int status_write(const struct http_server *server, const struct http_settings *s
 
 static void status_get(struct call *call) {
     struct http_worker *worker = call->worker;
+    bool with_files;
+    if (!call_switch(call, "files", &with_files)) return;
     call_fresh(call);
     call->secret = true; // This sends Cache-Control: no-store.
-    if (status_write(worker->server, &worker->settings, worker_store(worker), &worker->body) != 0)
+    if (status_write(worker->server, &worker->settings, worker_store(worker), with_files, &worker->body) != 0)
         call->conn->doomed = true;
     call_json(call, 200);
 }
 
 static const struct route routes[] = {
-    {METHOD_GET, "/v1/status", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = status_get,
+    {METHOD_GET, "/v1/status", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = status_get, .query = "files",
      .scopes = TOKEN_SCOPE_METRICS, .operation = "getStatus", .tag = "health",
      .summary = "Get the status and the list of problems",
      .about = "Lists whatever stops users now or soon, the most urgent problem first.",
      .gives = "200 Status"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"files", "query", "{type: boolean, default: false}", "`true` adds the field `files`."},
+    {0},
 };
 
 static const char *const schemas[] = {
@@ -188,6 +208,15 @@ static const char *const schemas[] = {
     "              format: int64",
     "              description: Expired messages that are hidden but not yet removed. Absent if 0.",
     "            indexing: {type: boolean, description: Present while the search index is being built.}",
+    "        files:",
+    "          type: object",
+    "          description: The uploaded files, their limit and their file system, in bytes.",
+    "          required: [bytes, limit, free, total]",
+    "          properties:",
+    "            bytes: {type: integer, format: int64}",
+    "            limit: {type: integer, format: int64}",
+    "            free: {type: integer, format: int64}",
+    "            total: {type: integer, format: int64, description: 0 if the file system is unknown.}",
     "        database:",
     "          type: object",
     "          description: This node's database, in bytes. `herald shrink` frees the unused part.",
@@ -246,5 +275,8 @@ static const struct openapi_example examples[] = {
     {0},
 };
 
-const struct api_section status_api = {
-    .routes = routes, .count = sizeof routes / sizeof *routes, .schemas = schemas, .examples = examples};
+const struct api_section status_api = {.routes = routes,
+                                       .count = sizeof routes / sizeof *routes,
+                                       .parameters = parameters,
+                                       .schemas = schemas,
+                                       .examples = examples};

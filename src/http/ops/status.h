@@ -11,4 +11,4 @@ struct http_server;
 // Appends the status as a JSON object. `settings` and `store` belong to the calling thread. Figures that cannot be
 // read are 0. Returns -1 when out of memory.
 int status_write(const struct http_server *server, const struct http_settings *settings, struct store *store,
-                 struct buf *out);
+                 bool with_files, struct buf *out);

@@ -2,6 +2,7 @@
 #include "store/files/file_bytes.h"
 
 #include "base/atomic_file.h"
+#include "store/files/file_volume.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -76,6 +77,7 @@ int file_crc_read(int fd, uint64_t offset, uint64_t len, uint32_t *crc) {
 }
 
 static int report_failure(const char *directory, int errnum, struct err *err) {
+    file_volume_suspect();
     (void)err_system(err, errnum, "cannot store an uploaded file in %s/" FILES_FOLDER, directory);
     if (err != NULL) err->code = ERR_STORAGE;
     return -1;

@@ -31,10 +31,6 @@ int64_t file_space_spare(const struct file_space *space) {
     return bounded(space->free) - 3 * bounded(space->database) - (int64_t)FILE_SPACE_RESERVE;
 }
 
-struct file_space store_file_space(const struct store *store) {
-    return file_space_measure(store->directory);
-}
-
 int store_unwritten_bytes(struct store *store, uint64_t *bytes, struct err *err) {
     int64_t sum = 0;
     struct row row = row_begin(store, STATEMENT_FILES_UNWRITTEN);

@@ -4,6 +4,7 @@
 #include "base/atomic_file.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "store/files/file_volume.h"
 #include "store/files/files_private.h"
 #include "store/files/missing_files.h"
 
@@ -73,6 +74,12 @@ static int continue_pass(struct store *store, struct err *err) {
     struct uuid ids[STEP_FILES];
     int count = deleted_files_list(store, &store->unlinking.after, ids, STEP_FILES, err);
     if (count <= 0) return count;
+    // Without its volume, a file would seem to be gone already, and its bytes would stay.
+    const struct file_volume volume = store_file_volume(store);
+    if (volume.space.is_down) {
+        file_volume_describe(&volume, "the folder " FILES_FOLDER, err);
+        return -1;
+    }
     // A cluster node commits without a sync, and a power failure would bring back a file that has no bytes.
     if (store_sync(store, err) != 0 || store_begin(store, err) != 0) return -1;
     if (unlink_files(store, ids, count, err) == 0) return store_commit(store, err) == 0 ? 1 : -1;

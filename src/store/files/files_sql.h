@@ -60,7 +60,7 @@
       FILE_SELECT "INDEXED BY files_unattached WHERE uploader = ?1 AND role = 0 ORDER BY id")                \
     X(FILES_UNATTACHED_COUNT, false,                                                                         \
       "SELECT count(*) FROM files INDEXED BY files_unattached WHERE uploader = ?1 AND role = 0")             \
-    X(FILES_UNWRITTEN, false,                                                                                \
+    X(FILES_UNWRITTEN, true,                                                                                 \
       "SELECT coalesce(sum(size - received), 0) FROM files INDEXED BY files_unattached WHERE role = 0")      \
     X(FILE_OLDEST, true, "SELECT since_ms FROM files WHERE role = ?1 ORDER BY since_ms LIMIT 1")             \
     X(FILE_EXPIRED, false, FILE_SELECT "WHERE role = ?1 AND since_ms <= ?2 ORDER BY since_ms, id LIMIT 1")   \

@@ -2,9 +2,11 @@
 #include "store/files/full_disk.h"
 
 #include "store/files/file_check.h"
+#include "store/files/file_volume.h"
 #include "store/files/files_private.h"
 #include "store/files/missing_files.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -44,7 +46,8 @@ int full_disk_is_witness(struct store *reader, const struct uuid *file, const st
     int found = store_file(reader, file, &row, err);
     if (found != 1) return found < 0 ? -1 : 1;
     file_path(reader->directory, file, path);
-    return !missing_files_has(file) && file_length(path) >= row.received;
+    return !missing_files_has(file) && file_volume_latest().state != VOLUME_HUNG &&
+           file_length(path) >= row.received;
 }
 
 // Returns 1 if the chunk may be skipped, 0 if it must be written, or -1.
@@ -59,18 +62,24 @@ static int may_skip(struct store *store, const struct stored_file *file, size_t 
     return store_journal(store, &before, err) == 0 ? finder(finder_context, &file->id, &before, err) : -1;
 }
 
+static int skip(const struct stored_file *file, struct err *err) {
+    return missing_files_report(&file->id) ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+}
+
 int full_disk_write_or_skip(struct store *store, const struct stored_file *file, struct str bytes,
                             struct err *err) {
+    if (finder != NULL && store_file_volume(store).space.is_down) return skip(file, err);
     bool is_short = finder != NULL && !full_disk_has_space(store->directory, bytes.len);
     int skips = is_short ? may_skip(store, file, bytes.len, err) : 0;
     if (skips == 0) {
         struct file_writer *writer = &store->file_writer;
         int written = file_writer_put(writer, store->directory, &file->id, file->received, bytes, err);
         if (written == 1) return 0;
+        // The file itself can have the wrong owner.
+        if (finder != NULL && (writer->refusal == EACCES || writer->refusal == EPERM)) return skip(file, err);
         // A quota or a lack of inodes does not show in the free space.
         bool is_full = written < 0 && finder != NULL && !is_short && file_error_is_full(writer->refusal);
         skips = is_full ? may_skip(store, file, bytes.len, NULL) : written == 0;
     }
-    if (skips != 1) return -1;
-    return missing_files_report(&file->id) ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+    return skips == 1 ? skip(file, err) : -1;
 }

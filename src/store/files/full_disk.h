@@ -4,6 +4,9 @@
 // It skips a chunk only if a witness confirms that: another node that has applied the chunk's batch, and that either
 // holds the whole file or has deleted it. A witness is always further along the log, so the node with the longest copy
 // of a file never finds one. That node writes the chunk, or waits for space like a single server.
+//
+// A node whose folder is down (file_volume.h) needs no witness, because all nodes can share that mistake. An acknowledged
+// upload still has a copy, because a node acknowledges only the bytes that it holds.
 #pragma once
 
 #include "store/journal.h"

@@ -62,10 +62,10 @@ bool missing_files_has(const struct uuid *id) {
     return is_listed;
 }
 
-uint64_t missing_files_count(struct uuid *oldest) {
+uint64_t missing_files_count(struct missing_file *oldest) {
     pthread_mutex_lock(&mutex);
     uint64_t listed = atomic_load(&count);
-    if (entries != NULL && oldest != NULL) *oldest = entries->file.id;
+    if (entries != NULL && oldest != NULL) *oldest = entries->file;
     pthread_mutex_unlock(&mutex);
     return listed;
 }

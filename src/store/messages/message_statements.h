@@ -172,6 +172,8 @@
       "(SELECT max(author) FROM usage WHERE uuid = ?1), min(coalesce((SELECT min(author) FROM usage), 0), "  \
       "0) - 1)")                                                                                             \
     X(USAGE_LARGEST, false, "SELECT author FROM usage ORDER BY bytes DESC, author DESC LIMIT 1")             \
+    X(USAGE_RANKED, true,                                                                                    \
+      "SELECT uuid, bytes FROM usage ORDER BY bytes DESC, author DESC LIMIT 1 OFFSET ?1")                    \
     X(PURGE_ADD, false,                                                                                      \
       "INSERT INTO purges (author, room, until, progress) SELECT author, ?2, ?3, 0 FROM usage "              \
       "WHERE uuid = ?1 ORDER BY author")                                                                     \

@@ -41,6 +41,10 @@ int store_history_state(struct store *store, struct history_state *state, struct
 // UINT64_MAX if no row is due. Time must also advance now and then while history_state.rows is not 0, because
 // an age limit can be set later. Returns 0 or -1.
 int store_history_due(struct store *store, uint64_t *ms, struct err *err);
+// Finds the author with the most stored bytes if `rank` is 0, the next author if it is 1, and so on. The account may have been
+// deleted. Returns 1, or 0 if fewer authors have data, or -1.
+int store_largest_author(struct store *store, unsigned rank, struct uuid *author, uint64_t *bytes,
+                         struct err *err);
 
 // The next two functions change replicated state in the writer's transaction, which must be rolled back after -1.
 //

@@ -408,6 +408,19 @@ int store_remove_rows(struct store *store, struct err *err) {
     return sweep.budget <= 0;
 }
 
+int store_largest_author(struct store *store, unsigned rank, struct uuid *author, uint64_t *bytes,
+                         struct err *err) {
+    struct row row = row_begin(store, STATEMENT_USAGE_RANKED);
+    row_put_natural(&row, rank);
+    int found = row_next(&row, err);
+    if (found == 1) {
+        *bytes = row_natural(&row, 1);
+        found = row_uuid(&row, 0, author) ? *bytes > 0 : row_damaged(&row, err);
+    }
+    row_end(&row);
+    return found;
+}
+
 int store_history_due(struct store *store, uint64_t *ms, struct err *err) {
     struct history_state state;
     struct room_settings settings;

@@ -6,11 +6,12 @@ import shutil
 import signal
 import sqlite3
 import threading
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import eventually
+from herald_harness import control, eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import goes_on, recover, remove
 from herald_harness.file_folder import await_files, await_missing, count_missing, files_of, flip_bit, read_folder
@@ -304,6 +305,27 @@ def test_a_node_restarts_its_etcd_and_notices_its_removal_during_a_long_download
         node.wait_log("was removed from the cluster")
         (node.directory / "cluster" / "image.taken").unlink()
     assert node.wait_exit() == 0
+
+
+def test_a_new_node_is_online_during_a_long_download(start, tmp_path):
+    site = Site(start, tmp_path, 1)
+    site.members[0].stop()
+    data, first = site.folder / "member1", site.back(0, address="https://herald.example.org")
+    site.await_ready()
+    assert control(first, command="app_add", body={"name": "wiki", "everyone": True})["ok"]  # Nodes then compare `address`.
+    with stall_download(data) as pipe:
+        joining = site.join(address="https://herald.example.org", waits=False)
+        eventually(lambda: pipe.read(1), "the download has begun", 60)
+        end = time.monotonic() + 16  # A silent node is listed after 13 seconds.
+
+        def stays_online():
+            assert not [one for one in control(first, command="status")["status"]["problems"] if one["severity"] == "problem"]
+            return time.monotonic() > end
+        eventually(stays_online, "the time is over", 60)
+        assert [node["state"] for node in site.status()["members"]] == ["coordinator", "joining"]
+        site.ann().attach("to=team", site.upload(CHUNK))
+        joining.stop()
+    eventually(lambda: site.status()["members"][1]["state"] == "away", "a node that has stopped is offline")
 
 
 # --- full disks ------------------------------------------------------------------------------------------------------

@@ -162,7 +162,8 @@ def test_heraldd_8_has_every_variable_of_the_environment():
 def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
     data = tmp_path / "data"
     data.mkdir(mode=0o700)
-    (data / "files").mkdir(mode=0o700)
+    (tmp_path / "volume").mkdir(mode=0o700)
+    (data / "files").symlink_to(tmp_path / "volume")
     (data / "files" / str(uuid.uuid4())).write_text("The database does not name this file.")
     with contextlib.closing(MailServer(tmp_path)) as smtp:
         server = start(data=data, tls="auto", secret=None, under=JOURNAL, backup_dir=tmp_path, **smtp.options())
@@ -173,7 +174,7 @@ def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
         assert invite(site, add_user(site)).status == 202
         eventually((server.directory / "problems").exists, "the server has checked for problems")
     written = [name for tag, _ in items(parts("heraldd.8")["FILES"], r"\w+[.\w]*(, |$|  )") for name in tag.split(", ")]
-    there = {path.name for path in server.directory.iterdir()}
+    there = {path.name for path in server.directory.iterdir()} | {"damaged", "damaged_files"}  # Only damage creates these.
     server.stop()
     assert sorted(written) == sorted(there | {path.name for path in server.directory.iterdir()})
 

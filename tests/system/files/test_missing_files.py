@@ -65,16 +65,19 @@ def test_missing_files_are_reported_until_they_are_copied_back_or_deleted(start,
 
 
 @pytest.mark.long
-def test_a_single_server_keeps_and_reports_a_damaged_file(ann, tmp_path):
+def test_a_single_server_keeps_and_reports_a_damaged_file_also_after_a_restart(start, ann, tmp_path):
     file = ann.upload(DATA)
     damaged = flip_bit(path_on_disk(ann.server, file))
     with contextlib.suppress(AssertionError, OSError):  # The download fails, but perhaps only after its headers.
         ann.download(file)
     ann.server.wait_log(f"a file is missing or damaged.*{file}")
+    ann.server.stop()
+    ann = ann.at(start(data=ann.server.directory))
     assert file in eventually(lambda: problems(ann.server, tmp_path).get("files_missing"), "the problem is listed")["cause"]
     assert files_of(ann.server) == {file: damaged} and count_missing(ann.server) == 1
     assert ann.delete(file).status == 204
     eventually(lambda: "files_missing" not in problems(ann.server, tmp_path), "the problem ends")
+    eventually(lambda: not (ann.server.directory / "damaged_files").exists(), "the record is removed")
 
 
 def test_an_upload_whose_start_is_lost_is_not_acknowledged(ann):

@@ -104,6 +104,7 @@ class Site:
         server = self.start(data=disk.directory, under=disk.under, **self.options)
         server.directory = disk.inside(server)
         self.open(server)
+        self.set("herald.files.size", "0")  # The disk is too small for uploads.
         return disk
 
     def leave_free(self, mebibytes):
@@ -211,7 +212,7 @@ def moved_directory(site):
     site.school.ask("POST", "/v1/identities", {"login": "late"})
 
 
-def damage(site):
+def damage(site, restarts=False):
     path, intact = site.open().directory / "state.db", site.folder / "intact.db"
     site.fill_history(25)
 
@@ -225,8 +226,12 @@ def damage(site):
             file.write(b"\xff" * 64)
     site.restart(corrupt)
     assert request(site.server, site.school["ann"], "GET", "/v1/messages?to=team&after=0")[0] == 503
+    await_problems(site.server, "damage")
+    if restarts:
+        site.restart()
     yield ["damage"]
     site.restart(lambda: shutil.copy(intact, path))
+    assert not (site.server.directory / "damaged").exists()
     assert request(site.server, site.school["ann"], "GET", "/v1/messages?to=team&after=0")[0] == 200
 
 
@@ -332,6 +337,28 @@ def test_a_problem_appears_once_in_every_channel_and_clears(site, home, provoke)
     assert site.mailed() == ([] if names == ["mail"] else [summaries])
 
 
+def test_a_restart_does_not_hide_damage(site, home):
+    scenario = damage(site, restarts=True)
+    assert next(scenario) == list(problems(site.server))
+    check_repair(site, home, scenario)
+
+
+def test_only_admins_learn_who_fills_the_history(site, home):
+    control(site.open(), command="admin_add", login="ann")
+    others = School(site.server, {"club": ["flooder", "leaver", "quiet"]})
+    site.fill_history(10)
+    for login, size in ("flooder", 55000), ("leaver", 20000), ("quiet", 10):
+        assert request(site.server, others[login], "POST", "/v1/activities?to=club", {"text": "x" * size})[0] == 202
+    others.ask("DELETE", f"/v1/identities/{others['leaver'].uuid}")
+    names = rf"from flooder \(54 KiB\), {others['leaver'].uuid} \(20 KiB\), ann \([\d.]+ KiB\)$"
+    eventually(lambda: re.search(names, problems(site.server).get("history", {}).get("cause", "")), lambda: problems(site.server))
+    site.server.wait_log("problem=history .*flooder")
+    with Http(site.server) as http:
+        assert not any(b"flooder" in http.request("GET", path).body for path in ("/health/ready", "/metrics", "/v1/status"))
+    follow_remedy(site, home, "history", index=1, LOGIN="flooder")
+    await_problems(site.server)
+
+
 def test_a_full_history_is_reported_until_the_admin_accepts_it(site, home):
     scenario = eviction(site)
     check_channels(site, home, next(scenario))
@@ -356,10 +383,10 @@ def test_a_deleted_database_refuses_writes_and_can_be_rescued(start, home, tmp_p
     assert start(data=tmp_path / "rescued").lets_in(*user)
 
 
-def follow_remedy(site, home, name, **values):
-    """Runs the command in a remedy, as the admin ann, with `values` for its placeholders."""
+def follow_remedy(site, home, name, index=0, **values):
+    """Runs a command in a remedy, as the admin ann, with `values` for its placeholders."""
     remedy = next(one["remedy"] for one in control(site.server, command="status")["status"]["problems"] if one["name"] == name)
-    words = [({"ADMIN": "ann"} | values).get(word, word) for word in re.search(r"\bherald ([^;,]+)", remedy)[1].split()]
+    words = [({"ADMIN": "ann"} | values).get(word, word) for word in re.findall(r"\bherald ([^;,]+)", remedy)[index].split()]
     password = [site.school["ann"].secret] if words[-1] == "--password" else []
     said = herald_run(home, *words, *password, "--server", url(site.server))
     assert said.returncode == 0, said

@@ -1,0 +1,207 @@
+"""A folder of files that is unwritable, full, unmounted or hung refuses uploads, names the cause, and stops nothing else."""
+
+import contextlib
+import os
+import resource
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from herald_harness import control, eventually
+from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.command import herald_run, url
+from herald_harness.file_folder import await_missing, read_folder
+from herald_harness.file_volume import FileVolume
+from herald_harness.files import CHUNK, Files, available, contents
+from herald_harness.places import need_root
+from herald_harness.replicas import compact_log
+from herald_harness.rooms import School
+
+DATA = contents(2 * CHUNK)
+long = pytest.mark.long
+CAUSES = {"read_only": "Read-only file system", "unmounted": "is not mounted", "hung": "does not respond",
+          "full": "/files, and uploads are refused below 1.0 GiB", "without_inodes": "No space left on device"}
+
+
+def problems(server):
+    return {one["name"]: one for one in control(server, command="status")["status"]["problems"] if one["severity"] == "problem"}
+
+
+def await_problem(server, name, cause):
+    def find():
+        problem = problems(server).get(name)
+        return problem if problem and cause in problem["cause"] else None
+    return eventually(find, lambda: f"{name} says {cause!r}: {problems(server)}", 60)
+
+
+def await_no_problem(server):
+    eventually(lambda: not problems(server), lambda: f"the problems end: {problems(server)}")
+
+
+def post(user):
+    return user.request("POST", "/v1/activities?to=team", {"text": "hello"})
+
+
+@pytest.fixture
+def volume(start, tmp_path):
+    return start.keep(FileVolume(tmp_path / "data"))
+
+
+@pytest.fixture
+def school(start, volume):
+    return School(start(data=volume.directory.parent, under=volume.under), {"team": ["ann"]})
+
+
+@pytest.fixture
+def ann(school):
+    return Files(school.server, school["ann"])
+
+
+@pytest.mark.parametrize("fault", [fault if fault == "unmounted" else pytest.param(fault, marks=long) for fault in CAUSES])
+def test_a_fault_stops_only_uploads_outlasts_a_restart_and_ends_with_its_cause(start, volume, school, ann, fault):
+    kept, deleted, partial = ann.upload(DATA), ann.upload(DATA), ann.begin(len(DATA))
+    ann.write(partial, 0, DATA[:CHUNK])
+    with getattr(volume, fault)():
+        for refusal in ann.put(partial, CHUNK, DATA[CHUNK:]), ann.create(1):
+            assert refusal.status == (503 if fault == "hung" else 507) and "/" not in refusal.json["detail"]
+            assert ("no disk space" if fault in ("full", "without_inodes") else CAUSES[fault]) in refusal.json["detail"]
+        await_problem(ann.server, "uploads", CAUSES[fault])
+        ann.server.stop()
+        ann = ann.at(start(data=ann.server.directory, under=volume.under))
+        await_problem(ann.server, "uploads", CAUSES[fault])
+        status, health = ask(ann.server, "GET", "/health/ready")
+        assert status == 200 and "cannot store uploaded files" in health["trouble"] and "/" not in health["trouble"]
+        assert ann.download(kept).status == (503 if fault in ("unmounted", "hung") else 200)
+        assert ann.delete(deleted).status == 204 and post(ann).status == 202 and "writes" not in problems(ann.server)
+        if fault == "unmounted":
+            assert await_problem(ann.server, "files_missing", CAUSES[fault])["remedy"].startswith("mount the volume")
+        if fault in ("full", "without_inodes"):
+            eventually(lambda: deleted not in read_folder(volume.inside()), "a deletion frees space")
+        else:
+            ann.server.wait_log("cannot unlink deleted files yet")
+    await_no_problem(ann.server)
+    ann.write(partial, CHUNK, DATA[CHUNK:])
+    assert ann.download(kept).body == DATA
+    eventually(lambda: read_folder(volume.inside()) == {kept: DATA, partial: DATA}, "the deleted file is unlinked")
+
+
+def test_status_shows_the_volume_and_warns_before_it_is_full(volume, school, ann, home):
+    with volume.remounted("size=1100m"):
+        await_problem(ann.server, "disk", CAUSES["full"])
+        ann.upload(DATA)
+        (home / "token").touch(0o600)
+        (home / "token").write_text(school.token)
+        for way in ("--data", ann.server.directory), ("--server", url(ann.server), "--token-file", home / "token"):
+            said = herald_run(home, "status", *way)
+            assert "files:    128 KiB of 10 GiB; their disk has 1.1 GiB free of 1.1 GiB" in said.stdout
+        assert "files" not in school.ask("GET", "/v1/status") and list(problems(ann.server)) == ["disk"]
+        assert school.ask("GET", "/v1/status?files=true")["files"]["total"] == 1100 << 20
+        school.ask("PUT", "/v1/settings/herald.files.size", b"0")
+        await_no_problem(ann.server)
+
+
+@long
+def test_a_link_without_a_target_and_a_replaced_volume(start, tmp_path):
+    server, target = start(), tmp_path / "target"
+    ann = Files(server, School(server, {"team": ["ann"]})["ann"])
+    (server.directory / "files").symlink_to(target)
+    assert "ReadWritePaths" in await_problem(server, "uploads", "No such file")["remedy"] and ann.create(1).status == 507
+    target.mkdir()
+    lost = ann.upload(DATA)
+    target.rename(tmp_path / "old")
+    target.mkdir()
+    assert "delete files_volume" in await_problem(server, "uploads", "is not mounted")["remedy"]
+    (server.directory / "files_volume").unlink()
+    ann.upload(DATA)
+    await_problem(server, "files_missing", lost)
+
+
+@long
+@pytest.mark.parametrize("whole_folder", [False, True])
+def test_files_with_the_wrong_owner_are_reported_with_the_error(start, whole_folder):
+    need_root()
+    server = start()
+    ann = Files(server, School(server, {"team": ["ann"]})["ann"])
+    file = ann.upload(DATA)
+    path = server.directory / "files" / ("" if whole_folder else file)
+    server.stop()
+    os.chown(path, 65534, 65534)
+    server = start(data=server.directory, under=["setpriv", "--bounding-set=-dac_override,-dac_read_search"])
+    assert "owns the folder" in await_problem(server, "files_missing", "Permission denied")["remedy"].split(";")[0]
+    assert ann.at(server).create(1).status == (507 if whole_folder else 201)
+    os.chown(path, 0, 0)
+    await_no_problem(server)
+    assert ann.at(server).download(file).body == DATA
+
+
+@long
+def test_an_error_that_shows_only_in_a_write_is_listed_until_a_test_write_succeeds(ann):
+    file = ann.begin(len(DATA))
+    resource.prlimit(ann.server.process.pid, resource.RLIMIT_FSIZE, (CHUNK // 2, resource.RLIM_INFINITY))
+    assert [ann.put(file, 0, DATA).status for _ in range(2)] == [503, 507]
+    await_problem(ann.server, "uploads", "File too large")
+    resource.prlimit(ann.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+    await_no_problem(ann.server)
+
+
+@long
+def test_a_volume_that_hangs_in_the_middle_of_a_write_is_named(volume, ann):
+    file = ann.begin(1)
+    os.mkfifo(volume.inside() / file)  # Opening it blocks.
+    with ThreadPoolExecutor() as pool:
+        pool.submit(ann.put, file, 0, b"x")
+        await_problem(ann.server, "writes", "an uploaded file")
+        with volume.hung():
+            await_problem(ann.server, "writes", "the folder files does not respond")
+        os.close(os.open(volume.inside() / file, os.O_RDONLY))
+
+
+# --- clusters --------------------------------------------------------------------------------------------------------
+
+def start_pair(start, tmp_path):
+    """Returns a voter and a standby with their volumes."""
+    cluster = Cluster(start, tmp_path)
+    volumes = [start.keep(FileVolume(cluster.folder / f"member{number}")) for number in range(2)]
+    cluster.found(under=volumes[0].under)
+    cluster.join(under=volumes[1].under)
+    cluster.await_ready()
+    return cluster, volumes, School(cluster.members[0], {"team": ["ann", "bob"]})
+
+
+@needs_etcd
+@long
+@pytest.mark.parametrize("by_snapshot", [False, True])
+@pytest.mark.parametrize("fault", ["read_only", "unmounted", "hung"])
+def test_a_node_skips_files_applies_a_revocation_and_fetches_the_files_later(start, tmp_path, fault, by_snapshot):
+    cluster, volumes, school = start_pair(start, tmp_path)
+    ann = Files(cluster.members[0], school["ann"])
+    deleted = ann.at(cluster.members[1]).upload(DATA)
+    cluster.members[1].stop()
+    file = ann.upload(DATA)
+    assert ann.delete(deleted).status == 204
+    school.change("bob", disabled=True)
+    if by_snapshot:
+        compact_log(ann.server)
+    with getattr(volumes[1], fault)():
+        node = cluster.back(1, under=volumes[1].under)
+        available(lambda: post(ann.at(node)), 202)
+        assert Files(node, school["bob"]).request("GET", "/v1/files").status in (401, 403)
+        await_problem(node, "uploads", CAUSES[fault])
+        await_problem(ann.server, "uploads", "the node s2 reports this")
+        eventually(lambda: "node s2 cannot write" in ann.create(0).json.get("detail", ""), "the other node refuses uploads")
+    await_missing(node, 0)
+    eventually(lambda: read_folder(volumes[1].inside()) == {file: DATA}, node.log_text)
+    await_no_problem(ann.server)
+    eventually(lambda: ann.create(1).status == 201, "uploads resume")
+
+
+@needs_etcd
+@long
+def test_a_cluster_whose_folders_are_all_read_only_keeps_working(start, tmp_path):
+    cluster, volumes, school = start_pair(start, tmp_path)
+    users = [Files(node, school["ann"]) for node in cluster.members]
+    file = users[1].begin(len(DATA))
+    with contextlib.ExitStack() as faults:
+        for volume in volumes:
+            faults.enter_context(volume.read_only())
+        for user in users:
+            assert user.put(file, 0, DATA).status == 507 and post(user).status == 202
