@@ -70,7 +70,7 @@ def routes_with_mark(shown):
 
 def test_an_erasure_leaves_no_name_or_text_and_keeps_the_events(start, home):
     school = SchoolWithLeaver(start(), home)
-    school.import_users("login,name\n" + "".join(f"u{n},User {n}\n" for n in range(300)))  # The name index now has the leaver.
+    school.import_users("login,name\n" + "".join(f"u{n},User {n}\n" for n in range(512)))  # The name index now has the leaver.
     school.server.stop()
     school.server = server = start.restart(school.server)
     school.say(LEAVER, "", "quorr after a restart")

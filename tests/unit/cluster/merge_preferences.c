@@ -182,6 +182,7 @@ static void nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_de
 static void an_erasure_is_merged_unless_the_account_has_returned(void **state) {
     struct split *split = *state;
     struct erasure_extent extent;
+    struct account account;
     struct buf predecessors = {0};
     const struct uuid ann = id_of(ANN), bob = id_of(BOB);
     apply(split->cluster, from_machine(change_of(CHANGE_DELETE, BOB)));
@@ -191,7 +192,8 @@ static void an_erasure_is_merged_unless_the_account_has_returned(void **state) {
     merge(split);
     assert_int_equal(store_erasure_extent(split->cluster, &bob, &extent, &predecessors, NULL), 1);
     assert_string_equal(extent.login, "");
-    assert_int_equal(store_find_uuid(split->cluster, &ann, &(struct account){0}, NULL, NULL), 1);
+    assert_int_equal(store_find_uuid(split->cluster, &ann, &account, NULL, NULL), 1);
+    assert_true(account.created <= split->merge.shared);
     buf_free(&predecessors);
 }
 

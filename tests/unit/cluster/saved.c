@@ -121,6 +121,7 @@ static void hide_and_remove(struct store *store) {
 static void act(enum action action) {
     struct store *store = split.place.store;
     struct change leaving = joining(group_room(CLASS), BOB), edit = editing(ANN, split.first, "edited");
+    const struct change erasure = {.kind = CHANGE_USER_ERASE, .uuid = uuid_of(ANN), .machine = true};
     leaving.kind = CHANGE_MEMBER_REMOVE;
     switch (action) {
     case POST: post(store, ANN, group_room(CLASS), "more"); break;
@@ -132,9 +133,7 @@ static void act(enum action action) {
     case IMPORT: done(store, old_import()); break;
     case RENAME: done(store, change_renaming(CEM, "kim")); break;
     case DELETE: done(store, change_of(CHANGE_DELETE, BOB)); break;
-    case ERASE_USER:
-        done(store, (struct change){.kind = CHANGE_USER_ERASE, .uuid = uuid_of(ANN), .machine = true});
-        break;
+    case ERASE_USER: assert_int_equal(apply_to(store, &erasure, &(struct answer){0}), OUTCOME_DONE); break;
     case SET: set(store, "colour", "blue"); break;
     case LEAVE: done(store, leaving); break;
     case POST_IN_USER_ROOM: post(store, ANN, group_room(LUNCH), "more"); break;
