@@ -115,8 +115,17 @@ def disable_and_enable(site, held):
     site.change_user(held.user, disabled=False)
 
 
-def delete_and_create(site, held, method="DELETE", action=""):
-    site.manage(method, held.user.path + action)
+def delete_and_create(site, held):
+    site.manage("DELETE", held.user.path)
+    create_again(site, held)
+
+
+def erase_and_create(site, held):
+    held.erasure = site.manage("POST", f"{held.user.path}/erasure")
+    create_again(site, held)
+
+
+def create_again(site, held):
     as_chief(site, "DELETE", f"/v1/reserved-logins/{held.user.login}")
     site.manage("PUT", membership(held, site.add_user(held.user.login).uuid), {})
 
@@ -154,7 +163,7 @@ EVENTS = {
     "Reassign the login": reassign,
     "Disable, then enable": disable_and_enable,
     "Delete, then create the login again": delete_and_create,
-    "Erase, then create the login again": lambda site, held: delete_and_create(site, held, "POST", "/erasure"),
+    "Erase, then create the login again": erase_and_create,
     "The user changes the password": change_password,
     "An admin sets the password": lambda site, held: site.change_user(held.user, password=new_secret()),
     "An import lists another password, which is ignored": import_password,
@@ -274,9 +283,9 @@ def probe_avatar(site, held):
 
 
 def probe_files(site, held):
-    """The file stays with its message in any case."""
+    """The file stays with its message unless the user was erased."""
     messages = site.request("GET", f"/v1/messages?with={held.user.uuid}", user=held.friend.basic).json["messages"]
-    assert any("files" in message for message in messages)
+    assert any("files" in message for message in messages) != hasattr(held, "erasure")
     uploaders = site.manage("GET", "/v1/file-usage")["uploaders"]
     return kept_if(owner(site, held)["uuid"] in [uploader["uuid"] for uploader in uploaders])
 
