@@ -44,6 +44,12 @@ uint8_t batch_revised_level(enum change_kind kind) {
     return kind == CHANGE_DELETE ? BATCH_FEWER_UPDATES : BATCH_REVISED;
 }
 
+// An older node cannot change General at all, so that change always has the flag, and is refused below the level.
+bool batch_enforces_moderation(const struct change *change, uint8_t level) {
+    return change_has_moderation_rules(change) &&
+           (level >= BATCH_MODERATION || change->kind == CHANGE_GROUP_MODIFY);
+}
+
 static bool uses_site_passwords(const struct change *change) {
     struct uuid app;
     if (change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY)

@@ -82,6 +82,8 @@ bool batch_only_reads(const struct proposal *first);
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 uint8_t batch_level_of(enum change_kind kind);      // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
+// Returns the value of moderation.enforced for a change that is proposed while every node has `level`.
+bool batch_enforces_moderation(const struct change *change, uint8_t level);
 uint8_t batch_level(const struct proposal *first); // the feature level that the whole list needs
 
 struct batch_header {

@@ -534,10 +534,7 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     proposal->change.strict = level >= BATCH_STRICT && change_has_strict_rules(&proposal->change);
     proposal->change.revised =
         level >= batch_revised_level(proposal->change.kind) && change_has_revised_rules(&proposal->change);
-    // An older node cannot change General at all, so that write is refused instead.
-    proposal->change.moderation.enforced =
-        change_has_moderation_rules(&proposal->change) &&
-        (level >= BATCH_MODERATION || proposal->change.kind == CHANGE_GROUP_MODIFY);
+    proposal->change.moderation.enforced = batch_enforces_moderation(&proposal->change, level);
     if (change_is_of_lifetime_setting(&proposal->change))
         proposal->change.signin.lifetimes = level >= BATCH_LIFETIMES;
     if (level < BATCH_PRIVACY) proposal->change.creator = CREATOR_UNKNOWN;

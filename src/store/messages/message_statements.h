@@ -161,9 +161,6 @@
       "SELECT first, entries FROM signatures WHERE room = ?1 AND first >= coalesce(" BLOCK_FIRST ", 0) "     \
       "ORDER BY first")                                                                                      \
     X(USAGE_ADD, false, "INSERT INTO usage (author, bytes, uuid) VALUES (?1, ?2, ?3)")                       \
-    X(USAGE_START, false,                                                                                    \
-      "INSERT OR IGNORE INTO usage (author, bytes, uuid) SELECT created, 0, uuid FROM accounts "             \
-      "WHERE created = ?1")                                                                                  \
     X(USAGE_CHANGE, false, "UPDATE usage SET bytes = bytes + ?2 WHERE author = ?1")                          \
     X(USAGE_CHANGE_BY_MESSAGE, false,                                                                        \
       "UPDATE usage SET bytes = bytes + ?2 WHERE author = (SELECT author FROM messages WHERE id = ?1)")      \

@@ -38,6 +38,9 @@
       "UPDATE general SET speakers = ?1, version = ?2, modified_ms = ?3 WHERE id = 0")                       \
     X(MESSAGE_ROOM_LOCKS, false,                                                                             \
       "SELECT locks FROM user_rooms WHERE id = (SELECT room FROM messages WHERE id = ?1)")                   \
+    X(USAGE_START, false,                                                                                    \
+      "INSERT OR IGNORE INTO usage (author, bytes, uuid) SELECT created, 0, uuid FROM accounts "             \
+      "WHERE created = ?1")                                                                                  \
     X(ROOM_JOINS, true,                                                                                      \
       "SELECT revision, account, added_by, kind, at_ms FROM room_joins WHERE room = ?1 AND revision < ?2 "   \
       "AND (?3 IS NULL OR account = ?3 OR added_by = ?3 OR kind = 1) ORDER BY revision DESC LIMIT ?4")       \

@@ -1,4 +1,4 @@
-// The record of who has added whom to a user room, and of who has joined a private room, which only admins can do.
+// Records the users who were added to a user room, and the admins who joined a private room.
 // Entries are not messages, so nobody can delete them, and subscribers, unread counts and retention never see them.
 // They outlast the membership, and are deleted with their room. Deleting an account makes its entries anonymous.
 #pragma once
