@@ -53,13 +53,12 @@ static enum owner find_owner(const struct list_record *record, const struct line
                    ? OWNER_OTHER
                    : OWNER_SAME;
     if (!renames(record, account)) return OWNER_SAME;
-    // A disabled account usually belongs to a user who has left. If it only got the new name now, the next import would
-    // find nothing suspicious in enabling it.
-    if (account->disabled && (account->lacks_group || enables(record, account, options))) return OWNER_OTHER;
-    if (account->disabled) return record->disabled ? OWNER_SAME : OWNER_UNCLEAR;
-    if (!account->lacks_group) return OWNER_SAME;
-    if (record->email.len == 0) return OWNER_UNCLEAR;
-    return has_other_address(record, account) ? OWNER_OTHER : OWNER_SAME;
+    // A disabled account usually belongs to a user who has left.
+    bool gains_access = account->lacks_group || enables(record, account, options);
+    if (gains_access && (account->disabled || has_other_address(record, account))) return OWNER_OTHER;
+    if (account->name.len == 0 || is_address(buf_str(&record->email), account->email)) return OWNER_SAME;
+    // If a disabled account only got the new name now, the next import would find nothing suspicious in enabling it.
+    return gains_access || (account->disabled && !record->disabled) ? OWNER_UNCLEAR : OWNER_SAME;
 }
 
 static struct line_plan refuse_owner(const struct line_account *account, enum owner owner) {
@@ -207,6 +206,7 @@ bool line_plan_creates(const struct line_plan *plan) {
 int line_mention_groups(const struct list_record *record, struct seen *mentioned) {
     const struct buf *names = &record->groups;
     struct login name;
+    if (names->len == 0 || line_check(record, IMPORTER_ADMIN, NULL) != 0) return 0;
     for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1)
         if (group_name_parse(str_of(names->data + at), &name, NULL) == 0 &&
             seen_put(mentioned, str_of(name.fold), 1) < 0)

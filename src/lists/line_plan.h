@@ -73,7 +73,8 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
                            bool address_taken, const struct line_options *options);
 bool line_plan_creates(const struct line_plan *plan); // Returns true if the line gets a new account.
 
-// Adds the line's groups to `mentioned`. Call it for refused lines too. Returns -1 if out of memory.
+// Adds the line's groups to `mentioned`, unless the line fails line_check. Call it also for lines that line_plan refuses.
+// Returns -1 if out of memory.
 int line_mention_groups(const struct list_record *record, struct seen *mentioned);
 // Returns true if the user of an accepted line leaves a group that is not on that line. `fold` is the group's case-folded
 // name, and `mentioned` has the groups of the whole file.

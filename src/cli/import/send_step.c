@@ -71,11 +71,12 @@ int work_write_update(struct slot *slot) {
     return status || buf_append_text(out, "}") ? -1 : 0;
 }
 
-// The line has no full name, so that the preview applies no rule about new owners.
+// The line has no full name and keeps `bot`, so that the preview applies no rule about new owners.
 int work_write_guard(struct slot *slot, struct str address) {
     struct buf *out = &slot->change;
     buf_truncate(out, 0);
     int status = add(out, "login", buf_str(&slot->record.login));
+    if (!status && line_is_bot(&slot->record)) status = buf_append_text(out, ",\"bot\":true");
     if (!status && slot->plan.verifies)
         status = add(out, "email", address) || buf_append_text(out, ",\"email_verified\":true");
     return status ? -1 : end_with_groups(&slot->record, out);
@@ -138,7 +139,8 @@ static void fill_preview(struct import *import, struct slot *slot) {
                    reassigns || slot->plan.enables ? "&enable_listed=true" : "",
                    guards && import->api.args->allow_self_registered ? "&allow_self_registered=true" : "");
     if (guards)
-        (void)snprintf(columns, sizeof columns, "login=login%s",
+        (void)snprintf(columns, sizeof columns, "login=login%s%s",
+                       line_is_bot(&slot->record) ? ",bot=bot" : "",
                        slot->plan.verifies ? ",email_verified=email_verified" : "");
     else
         line_columns(&slot->record, import->api.parser, columns);

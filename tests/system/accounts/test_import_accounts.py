@@ -196,6 +196,24 @@ def test_a_new_name_with_a_new_group_and_no_address_is_refused_until_the_admin_d
     assert [site.user(login)["uuid"] for login in (same, f"{leaver}.former1")] == [one["uuid"] for one in before]
 
 
+def test_nobody_leaves_a_group_because_of_an_invalid_line(site):
+    group = new_name("choir")
+    login = site.add([group])
+    text = f"login,groups\n{login},\nanonymous,{group}\n"
+    for option in "update", "replace_groups":
+        assert refused_lines(site.load(text, "--" + option.replace("_", "-"))) == {3} and site.groups(login) == {group}
+        assert site.api("POST", f"/v1/import?{option}=true", text.encode())["refused"] == 1 and site.groups(login) == {group}
+
+
+def test_a_line_that_describes_a_bot_can_give_it_a_new_verified_address(site):
+    bot = site.add(bot=True)
+    for flags in ["--dry-run"], []:
+        done = site.load(f"login,email,email_verified,bot\n{bot},{bot}@example.org,yes,yes\n", "--update", "--columns", "bot=bot",
+                         *flags)
+        assert done.returncode == DONE, done
+    assert site.user(bot)["email_verified"]
+
+
 def test_a_reassignment_names_the_old_account_and_does_not_warn_about_its_groups(site):
     login = site.add([new_name()], name="Ida Roth")
     site.api("POST", "/v1/identities", {"login": f"{login}.former1"})

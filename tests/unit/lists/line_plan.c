@@ -27,6 +27,7 @@ enum {
     BOT = 1 << 11,
     NEW_GROUP = 1 << 12,
     TAKEN = 1 << 13,
+    NAMELESS = 1 << 14,
 };
 
 #define HEADING "login,full name,email,disabled,email_verified,first_name,last_name\n"
@@ -51,7 +52,7 @@ static struct line_plan plan(const char *cells, unsigned facts) {
     assert_int_equal(list_next(&reader, &record, &err), LIST_RECORD);
     list_close(&reader);
     parser_close(parser);
-    account = (struct line_account){.name = STR("Jon Lee"),
+    account = (struct line_account){.name = str_of(facts & NAMELESS ? "" : "Jon Lee"),
                                     .email = STR("jon@x.example"),
                                     .attributes = {STR("Jon"), STR("Lee")},
                                     .verified = facts & VERIFIED,
@@ -107,6 +108,7 @@ static void another_person_needs_a_reassignment(void **state) {
         const char *cells;
         unsigned facts;
     } cases[] = {{JADE, NEW_GROUP},
+                 {JADE, NAMELESS | NEW_GROUP},
                  {RENAMED, DISABLED | NEW_GROUP},
                  {RENAMED, DISABLED | ENABLE},
                  {RENAMED, BOT},
@@ -127,6 +129,19 @@ static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
     assert_int_equal(plan(RENAMED, REASSIGN).action, LINE_UPDATE);
     assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).action, LINE_UPDATE);
     assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
+}
+
+static void an_account_without_a_name_gets_one(void **state) {
+    (void)state;
+    assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | NEW_GROUP).action, LINE_UPDATE);
+    assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | DISABLED).action, LINE_UPDATE);
+}
+
+static void a_disabled_account_is_renamed_if_the_line_has_its_address(void **state) {
+    (void)state;
+    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | DISABLED).action, LINE_UPDATE);
+    assert_int_equal(plan("Jon Li,JON@x.example,,,,", ENABLE | DISABLED).refusal, LINE_OTHER_OWNER);
+    assert_int_equal(plan(JADE, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
 }
 
 static void another_unicode_form_of_a_name_is_the_same_person(void **state) {
@@ -176,6 +191,7 @@ static void users_leave_only_mentioned_groups_unless_groups_are_replaced(void **
     struct line_options update = {.update = true}, replace = {.update = true, .replace_groups = true};
     struct seen mentioned = {0};
     assert_false(line_leaves_group(STR("7b"), &mentioned, &replace));
+    (void)plan(JON, 0);
     assert_int_equal(buf_append(&record.groups, "7B", 3), 0);
     assert_int_equal(line_mention_groups(&record, &mentioned), 0);
     assert_true(line_leaves_group(STR("7b"), &mentioned, &update));
@@ -203,6 +219,8 @@ int main(void) {
         cmocka_unit_test(an_account_is_enabled_only_on_request),
         cmocka_unit_test(another_person_needs_a_reassignment),
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
+        cmocka_unit_test(an_account_without_a_name_gets_one),
+        cmocka_unit_test(a_disabled_account_is_renamed_if_the_line_has_its_address),
         cmocka_unit_test(another_unicode_form_of_a_name_is_the_same_person),
         cmocka_unit_test(a_cell_overrides_the_option_to_verify),
         cmocka_unit_test(a_shared_address_stays_unverified_unless_the_file_insists),
