@@ -68,7 +68,8 @@ struct round {
     bool lacked_space; // This process took the last backup, and had no space for some files.
     bool inspected;    // `health` is current.
     struct backup_health health;
-    const char *remedy; // NULL while all is well
+    struct err rotation_error; // of the last backup
+    const char *remedy;        // NULL while all is well
     char text[BACKUP_REMEDY_SIZE];
     struct err err;
 };
@@ -154,6 +155,7 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
         return err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
     }
     round->lacked_space = added.backup.lacks_space;
+    round->rotation_error = added.rotation_error;
     round->inspected = false;
     if (!round->lacked_space) backups_warn_of_missing(&added.backup.files);
     round->last_ms = order.at_ms / 1000 * 1000; // as in the file's name
@@ -233,10 +235,13 @@ static void report_health(const struct round *round) {
         (void)snprintf(cause, sizeof cause,
                        "the backup %s is unreadable, so rotation deletes no shared files",
                        health->unreadable);
-        problem_list_set(
-            LISTED_BACKUP, cause,
-            "check the owner of that backup and the disk of backup_dir; replace or delete a damaged backup; "
-            "then reload the server");
+        problem_list_set(LISTED_BACKUP, cause,
+                         "give that backup to the user that runs heraldd (chown), or replace or delete it if "
+                         "it is damaged; then reload the server");
+    } else if (round->rotation_error.text[0] != '\0') {
+        problem_list_set(LISTED_BACKUP, round->rotation_error.text,
+                         "check the disk and the permissions of backup_dir; the next backup tries again to "
+                         "verify and delete older shared files");
     } else {
         problem_list_clear(LISTED_BACKUP);
     }

@@ -146,8 +146,7 @@ static int request_space(const struct backup_request *request, uint64_t database
     const int64_t needed = (int64_t)growth, wanted = (int64_t)(growth + margin);
     if (growth == 0 || spare >= wanted || request->free_space == NULL) return 0;
     if (check_integrity(request->path, request->stop, err) != 0) return -1;
-    request->free_space(request->context, spare < needed ? (uint64_t)(needed - spare) : 0,
-                        (uint64_t)(wanted - spare));
+    request->free_space(request, spare < needed ? (uint64_t)(needed - spare) : 0, (uint64_t)(wanted - spare));
     return 0;
 }
 
@@ -232,7 +231,6 @@ static int add_files(const struct backup_request *request, int fd, struct store_
 
 static int read_back(const struct backup_request *request, int fd, struct err *err) {
     struct backup_summary summary;
-    if (fsync(fd) != 0) return err_system(err, errno, "cannot sync %s", request->path);
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); // Read from the disk instead of the page cache.
     struct {
         struct backup_check check;
@@ -253,11 +251,20 @@ static int read_back(const struct backup_request *request, int fd, struct err *e
     return rc;
 }
 
+bool store_backup_is_intact(const struct backup_request *request, const char *path) {
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) return false;
+    int rc = read_back(request, fd, NULL);
+    close(fd);
+    return rc == 0;
+}
+
 static int write_rest(const struct backup_request *request, struct store_backup *made, struct err *err) {
     int fd = open(request->path, O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) return err_system(err, errno, "cannot open %s", request->path);
     int rc = add_files(request, fd, made, err);
     backup_watch_release(request->watch);
+    if (rc == 0 && fsync(fd) != 0) rc = err_system(err, errno, "cannot sync %s", request->path);
     if (rc == 0) rc = read_back(request, fd, err);
     close(fd);
     return rc;

@@ -46,7 +46,7 @@ struct backup_request {
     uint64_t number; // It selects the shared copies to verify, and grows by one with each backup.
     // Called if space for the files is short and the new snapshot is intact. The files fit if it frees `needed` bytes,
     // which can be 0. Freeing `wanted` bytes also leaves space for uploads and for the next snapshot. It may be NULL.
-    void (*free_space)(void *context, uint64_t needed, uint64_t wanted);
+    void (*free_space)(const struct backup_request *request, uint64_t needed, uint64_t wanted);
     void *context;
 };
 // Advances the request's progress. Returns -1 with ERR_BUSY if the backup must stop.
@@ -72,6 +72,8 @@ struct backup_stream *store_backup_open(const struct backup_request *request, st
 //   ERR_INVALID  the database or its copy is damaged
 //   ERR_BUSY     *stop became true
 int store_backup_verified(const struct backup_request *request, struct store_backup *made, struct err *err);
+// Reads an older backup as a part of the request. Returns true if it was read to its end and has the right checksum.
+bool store_backup_is_intact(const struct backup_request *request, const char *path);
 
 // --- restoring --------------------------------------------------------------------------------------------
 struct store_restore {
@@ -109,6 +111,6 @@ struct store_restored {
 //   ERR_EXISTS   the directory already has a database
 //   ERR_BUSY     a server is using the directory or the source file, or `on` cancelled the restore
 //   ERR_INVALID  the file is damaged, truncated or not a backup
-//   ERR_ABSENT   the folder of a shared backup was not found
+//   ERR_ABSENT   the folder of a shared backup was not found, or has no intact file
 //   ERR_VERSION  a newer Herald created the backup
 int store_restore(const struct store_restore *how, struct store_restored *restored, struct err *err);

@@ -10,6 +10,7 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <pwd.h>
@@ -213,6 +214,15 @@ int backup_files_latest(const struct backup_series *series, int64_t until_ms, in
 
 // --- shared copies -----------------------------------------------------------------------------------------
 
+// Returns true if an unreadable file may list copies in the folder, such as a backup that root has copied.
+static bool may_need_copies(const struct shared_folder *folder, const char *path, const char *name) {
+    struct stat found;
+    const bool is_of_other_series = fnmatch(PREFIX "[0-9]*T*Z-*-*-*-*", name, 0) == 0 &&
+                                    strstr(name, folder->name + strlen(BACKUP_FOLDER_PREFIX)) == NULL;
+    if (is_of_other_series || fnmatch("*.backup", name, 0) != 0) return false;
+    return stat(path, &found) == 0 ? S_ISREG(found.st_mode) : errno != ENOENT;
+}
+
 // Collects the records of all copies that the files in the directory list.
 static int read_lists(const struct backup_series *series, const struct shared_folder *folder,
                       struct buf *records, char unreadable[BACKUP_NAME_SIZE], struct err *err) {
@@ -221,7 +231,6 @@ static int read_lists(const struct backup_series *series, const struct shared_fo
     DIR *directory = opendir(series->directory);
     if (directory == NULL) return err_system(err, errno, "cannot read %s", series->directory);
     while (rc >= 0) {
-        struct file file;
         errno = 0;
         const struct dirent *entry = readdir(directory);
         if (entry == NULL && errno != 0) rc = err_system(err, errno, "cannot read %s", series->directory);
@@ -229,8 +238,8 @@ static int read_lists(const struct backup_series *series, const struct shared_fo
         if (strstr(entry->d_name, ".backup") == NULL) continue;
         (void)snprintf(path, sizeof path, "%s/%s", series->directory, entry->d_name);
         rc = shared_lists_read(folder, path, records, err);
-        if (rc == 0 && parse_name(series, entry->d_name, &file))
-            (void)str_copy(str_of(file.name), unreadable, BACKUP_NAME_SIZE);
+        if (rc == 0 && may_need_copies(folder, path, entry->d_name))
+            (void)snprintf(unreadable, BACKUP_NAME_SIZE, "%.*s", BACKUP_NAME_SIZE - 1, entry->d_name);
     }
     closedir(directory);
     return rc < 0 ? -1 : 0;
@@ -265,13 +274,14 @@ static int rotate_copies(const struct backup_series *series, const struct backup
     // A power failure must not bring back a deleted backup without its copies.
     if (atomic_file_sync_name(path) != 0) return err_system(err, errno, "cannot sync %s", series->directory);
     int rc = read_lists(series, &run.folder, &records, unreadable, err);
-    if (rc == 0 && unreadable[0] == '\0') rc = shared_lists_prune(&run.folder, buf_str(&records), err);
+    const bool prune_failed =
+        rc == 0 && unreadable[0] == '\0' && shared_lists_prune(&run.folder, buf_str(&records), err) != 0;
     if (rc == 0 && shared_lists_read(&run.folder, path, &verified, err) < 0) rc = -1;
     shared_lists_subtract(&records, buf_str(&verified));
     if (rc == 0) rc = shared_copies_maintain(&run, buf_str(&records), err);
     buf_free(&records);
     buf_free(&verified);
-    return rc;
+    return prune_failed ? -1 : rc;
 }
 
 // --- adding and rotating -----------------------------------------------------------------------------------
@@ -293,24 +303,41 @@ static bool delete_backup(struct adding *adding, struct file *file) {
     return file->is_deleted;
 }
 
-// Returns true if the backup has files, and a newer backup is at least as complete.
-static bool is_superseded(const struct listing *older, size_t index) {
-    if (older->files[index].completeness == BACKUP_WITHOUT_FILES) return false;
-    for (size_t i = index + 1; i < older->count; i++)
-        if (older->files[i].completeness >= older->files[index].completeness) return true;
+// Checks the backup's checksum, and that its shared copies exist.
+static bool is_restorable(const struct backup_series *series, const struct backup_request *request,
+                          const struct file *file) {
+    char path[PATH_SIZE];
+    struct shared_folder folder;
+    struct buf records = {0};
+    (void)snprintf(path, sizeof path, "%s/%s", series->directory, file->name);
+    shared_folder_locate(&folder, series->directory, series->node, series->epoch);
+    const bool has_copies = shared_lists_read(&folder, path, &records, NULL) == 1 &&
+                            shared_lists_count_lost(&folder, buf_str(&records)) == 0;
+    buf_free(&records);
+    if (has_copies && store_backup_is_intact(request, path)) return true;
+    if (backup_note_progress(request, NULL) == 0)
+        log_warn(L_MSG("keeping older backups, because a backup is damaged or unreadable"),
+                 L_STR("file", path), L_STR("cure", "check the disk and the permissions of backup_dir"));
     return false;
 }
 
-// Deletes nothing if the files would still not fit.
-static void free_space(void *context, uint64_t needed, uint64_t wanted) {
-    struct adding *adding = context;
+// Deletes only backups with files that precede the newest complete backup, because an incomplete backup can have a
+// file's last copy. Deletes nothing if the files would still not fit.
+static void free_space(const struct backup_request *request, uint64_t needed, uint64_t wanted) {
+    struct adding *adding = request->context;
     struct listing *older = &adding->older;
     uint64_t available = 0, freed = 0;
+    size_t kept = 0;
     for (size_t i = 0; i < older->count; i++)
-        if (is_superseded(older, i)) available += older->files[i].size;
-    if (available < needed || adding->added->backup.epoch != adding->series->epoch) return;
-    for (size_t i = 0; i < older->count && freed < wanted; i++) {
-        if (!is_superseded(older, i) || !delete_backup(adding, &older->files[i])) continue;
+        if (older->files[i].completeness == BACKUP_COMPLETE) kept = i;
+    for (size_t i = 0; i < kept; i++)
+        if (older->files[i].completeness != BACKUP_WITHOUT_FILES) available += older->files[i].size;
+    if (available == 0 || available < needed || adding->added->backup.epoch != adding->series->epoch ||
+        !is_restorable(adding->series, request, &older->files[kept]))
+        return;
+    for (size_t i = 0; i < kept && freed < wanted; i++) {
+        if (older->files[i].completeness == BACKUP_WITHOUT_FILES || !delete_backup(adding, &older->files[i]))
+            continue;
         freed += older->files[i].size;
         log_warn(L_MSG("deleted an old backup early, because disk space is short"),
                  L_STR("file", older->files[i].name),
@@ -318,17 +345,19 @@ static void free_space(void *context, uint64_t needed, uint64_t wanted) {
     }
 }
 
-static void rotate(struct adding *adding, unsigned keep) {
+// An older backup makes its predecessors unnecessary only if it can still be restored.
+static void rotate(const struct backup_request *request, unsigned keep) {
+    struct adding *adding = request->context;
     enum backup_completeness best = completeness_of(&adding->added->backup);
     unsigned count = 1;
     for (size_t i = adding->older.count; i-- > 0;) {
         struct file *file = &adding->older.files[i];
         if (file->is_deleted) continue;
         count++;
-        if (file->completeness > best)
-            best = file->completeness;
-        else if (count > keep)
+        if (file->completeness <= best && count > keep)
             (void)delete_backup(adding, file);
+        else if (file->completeness > best && i > 0 && is_restorable(adding->series, request, file))
+            best = file->completeness;
     }
 }
 
@@ -373,13 +402,11 @@ int backup_files_add(struct backup_series *series, const struct backup_order *or
         rc = publish(unfinished, series->directory, added->name, err);
     }
     if (rc == 0)
-        rotate(&adding, order->keep);
+        rotate(&request, order->keep);
     else
         (void)unlink(unfinished);
     free(adding.older.files);
     // The backup exists, so this is no failure. Retries would quickly rotate all older backups away.
-    if (rc == 0 && rotate_copies(series, &request, added->name, err) != 0 && err->code != ERR_BUSY)
-        log_warn(L_MSG("cannot verify or delete the files of older shared backups"), L_STR("why", err->text),
-                 L_STR("cure", "check the disk and the permissions of backup_dir"));
+    if (rc == 0 && rotate_copies(series, &request, added->name, err) != 0) added->rotation_error = *err;
     return rc;
 }

@@ -8,9 +8,9 @@
 // at each start. The number orders a server's backups, because the times are wrong if the clock was.
 //
 // The name ends with ".incomplete.backup" if some uploaded files were missing, and with ".nofiles.backup" if all were
-// left out. Rotation spares a backup until a newer one is at least as complete. It deletes a shared copy only if
-// no file with ".backup" in its name lists the copy, so a renamed backup stays whole. It deletes no copy while a backup
-// of the series is unreadable.
+// left out. Rotation spares a backup until a newer one is intact and at least as complete. It deletes a shared copy only
+// if no file with ".backup" in its name lists the copy, so a renamed backup stays whole. It deletes no copy while a file
+// *.backup is unreadable, unless its name shows another node or epoch.
 #pragma once
 
 #include "store/backup/backup.h"
@@ -68,12 +68,14 @@ struct backup_added {
     char name[BACKUP_NAME_SIZE];
     struct store_backup backup;
     unsigned deleted; // the number of old backups that were deleted
+    // Why older shared copies could not be verified or deleted. Its text is empty if nothing failed.
+    struct err rotation_error;
 };
 // Writes a backup under a temporary name, verifies it, and gives it its name durably. Only then does it delete
 // all but the newest `keep` backups of the series. If the database has meanwhile begun a new epoch, it updates
 // series->epoch. The error codes are those of store_backup_verified.
 //
-// If the files fit only without some older backups, it deletes those first, but never one that rotation would spare.
+// If space is short (see backup_request.free_space), it first deletes older backups, but never one that rotation would spare.
 // Otherwise a failure deletes no backup.
 int backup_files_add(struct backup_series *series, const struct backup_order *order,
                      struct backup_added *added, struct err *err);

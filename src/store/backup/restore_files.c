@@ -6,6 +6,7 @@
 #include "store/backup/restore_private.h"
 
 #include "base/atomic_file.h"
+#include "store/backup/shared_copies.h"
 #include "store/files/file_bytes.h"
 #include "store/files/file_check.h"
 #include "store/files/files.h"
@@ -189,12 +190,16 @@ static int fetch_contents(struct fetching *fetching, const struct backup_record 
 }
 
 static int fetch_file(struct fetching *fetching, const struct backup_record *record, struct err *err) {
-    char name[BACKUP_RECORD_NAME_SIZE];
+    char name[BACKUP_RECORD_NAME_SIZE], damaged[sizeof name + sizeof SHARED_DAMAGED];
+    const int flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
     const struct restore_files *files = fetching->files;
     if (restore_report(files->how, fetching->copied, NULL, err) != 0) return -1;
     if (is_in_place(files, record)) return 1;
     backup_record_name(record, name);
-    int from = openat(fetching->folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    (void)snprintf(damaged, sizeof damaged, "%s" SHARED_DAMAGED, name);
+    int from = openat(fetching->folder, name, flags);
+    // The server may only have been unable to read the copy, so the CRC decides.
+    if (from < 0 && errno == ENOENT) from = openat(fetching->folder, damaged, flags);
     if (from < 0 && (errno == EACCES || file_error_is_transient(errno)))
         return err_system(err, errno, "cannot read %s in the folder beside the backup", name);
     if (from < 0) return 0;
@@ -218,6 +223,11 @@ int restore_files_fetch(struct restore_files *files, const struct backup_list *l
         restored->lost_copies += rc == 0;
     }
     close(fetching.folder);
+    if (rc == 0 && restored->lost_copies == list->records.len / BACKUP_RECORD_SIZE)
+        return err_set(err, ERR_ABSENT,
+                       "the folder %s has no intact file of this backup: copy it again from backup_dir, or "
+                       "restore only the database with --without-files",
+                       list->folder);
     return rc < 0 ? -1 : 0;
 }
 

@@ -38,7 +38,7 @@ void restore_files_clear(struct restore_files *files);
 // that the data directory already has.
 int restore_files_unpack(struct restore_files *files, struct restore_input *input, struct err *err);
 // Does the same for the copies that a shared backup lists, and counts the missing and damaged ones in `restored`.
-// Fails with ERR_ABSENT if their folder is not beside the backup.
+// Fails with ERR_ABSENT if their folder is not beside the backup, or if it provides none of them.
 int restore_files_fetch(struct restore_files *files, const struct backup_list *list,
                         struct store_restored *restored, struct err *err);
 // Moves the files that the restored database names into DATA/files durably, and counts the files in `restored`. Only a

@@ -69,28 +69,30 @@ static int write_copy(const struct shared_run *run, const struct shared_copy *co
     return rc;
 }
 
-// The last byte of an ID is random.
+// The last byte of an ID is random. The number is always 1 if another program moves the backups away.
 static bool is_due(const struct shared_run *run, const struct backup_record *record) {
-    return record->id.bytes[sizeof record->id.bytes - 1] % SHARED_PARTS ==
-           run->request->number % SHARED_PARTS;
+    const uint64_t number = run->request->number;
+    return number == 1 ||
+           record->id.bytes[sizeof record->id.bytes - 1] % SHARED_PARTS == number % SHARED_PARTS;
 }
 
-// Fills *copy, and writes or replaces the copy if necessary. Returns 1 if the folder has it afterwards, 0 if not, or -1.
-static int provide_copy(struct shared_run *run, const char *encoded, struct shared_copy *copy,
-                        struct err *err) {
+// Writes or replaces the copy if necessary. Returns 1 if the folder has it afterwards, 0 if not, or -1.
+static int provide_copy(struct shared_run *run, const char *encoded, bool must_verify, struct err *err) {
     char damaged[SHARED_PATH_SIZE + sizeof SHARED_DAMAGED];
-    int rc = shared_copy_find(&run->folder, encoded, copy);
+    struct shared_copy copy;
+    int rc = shared_copy_find(&run->folder, encoded, &copy);
     if (backup_note_progress(run->request, err) != 0) return -1;
-    if (rc == 1 && is_due(run, &copy->record)) rc = read_file(run, copy->path, &copy->record, -1, err);
+    if (rc == 1 && (must_verify || is_due(run, &copy.record)))
+        rc = read_file(run, copy.path, &copy.record, -1, err);
     if (rc != 0) return rc;
-    (void)snprintf(damaged, sizeof damaged, "%s" SHARED_DAMAGED, copy->path);
-    if (rename(copy->path, damaged) == 0)
-        log_warn(L_MSG("a file of the shared backups is damaged"), L_STR("file", copy->path),
+    (void)snprintf(damaged, sizeof damaged, "%s" SHARED_DAMAGED, copy.path);
+    if (rename(copy.path, damaged) == 0)
+        log_warn(L_MSG("a file of the shared backups is damaged"), L_STR("file", copy.path),
                  L_STR("cure",
                        "check the disk of backup_dir; the server replaces the file if it has the original"));
     else if (errno != ENOENT)
         return write_failed(run, err);
-    if (!run->lacks_space) rc = write_copy(run, copy, err);
+    if (!run->lacks_space) rc = write_copy(run, &copy, err);
     if (rc < 0 && err->code != ERR_LIMIT) return -1;
     if (rc < 0) run->lacks_space = true;
     if (rc == 1) {
@@ -98,8 +100,8 @@ static int provide_copy(struct shared_run *run, const char *encoded, struct shar
         return 1;
     }
     // A read error may have been temporary, as on a network mount.
-    rc = file_length(damaged) == copy->record.size ? read_file(run, damaged, &copy->record, -1, err) : 0;
-    return rc == 1 && rename(damaged, copy->path) != 0 ? write_failed(run, err) : rc;
+    rc = file_length(damaged) == copy.record.size ? read_file(run, damaged, &copy.record, -1, err) : 0;
+    return rc == 1 && rename(damaged, copy.path) != 0 ? write_failed(run, err) : rc;
 }
 
 // Nothing else reads a live file that has a copy and that no user downloads.
@@ -108,7 +110,7 @@ static int check_live_file(const struct shared_run *run, const struct backup_rec
     char live[FILE_PATH_SIZE];
     file_path(run->request->directory, &record->id, live);
     if (file_length(live) < record->size) return 0;
-    return is_due(run, record) ? read_file(run, live, record, -1, err) : 1;
+    return is_due(run, record) || missing_files_has(&record->id) ? read_file(run, live, record, -1, err) : 1;
 }
 
 static int sync_folder(const struct shared_run *run, struct err *err) {
@@ -136,12 +138,12 @@ int shared_copies_save(struct shared_run *run, struct buf *records, struct err *
     if (records->len == 0) return 0;
     if (atomic_file_directory(run->folder.path, err) != 0) return -1;
     for (size_t at = 0; at < records->len; at += BACKUP_RECORD_SIZE) {
-        struct shared_copy copy;
-        int saved = provide_copy(run, records->data + at, &copy, err);
+        struct backup_record record;
+        (void)backup_record_decode(records->data + at, &record);
+        int intact = check_live_file(run, &record, err);
+        int saved = intact < 0 ? -1 : provide_copy(run, records->data + at, intact == 0, err);
         if (saved < 0) return -1;
-        int intact = saved == 1 || run->lacks_space ? check_live_file(run, &copy.record, err) : 0;
-        if (intact < 0) return -1;
-        if (intact == 0) (void)missing_files_report(&copy.record.id);
+        if (intact == 0 || (saved == 0 && !run->lacks_space)) (void)missing_files_report(&record.id);
         if (saved == 0) continue;
         memmove(records->data + kept, records->data + at, BACKUP_RECORD_SIZE);
         kept += BACKUP_RECORD_SIZE;
@@ -151,8 +153,7 @@ int shared_copies_save(struct shared_run *run, struct buf *records, struct err *
 }
 
 int shared_copies_maintain(struct shared_run *run, struct str records, struct err *err) {
-    struct shared_copy copy;
     for (size_t at = 0; at < records.len; at += BACKUP_RECORD_SIZE)
-        if (provide_copy(run, records.ptr + at, &copy, err) < 0) return -1;
+        if (provide_copy(run, records.ptr + at, false, err) < 0) return -1;
     return records.len > 0 ? sync_folder(run, err) : 0;
 }

@@ -5,8 +5,9 @@
 // A copy never changes, so an upload that has grown gets another copy. It is never a hard link, which would share the
 // live file's bad sectors. Each backup lists the copies that it needs (backup_format.h).
 //
-// Every run checks the size of all copies, and reads one in SHARED_PARTS. A damaged copy gets the suffix ".damaged" until
-// it can be replaced. The folder and the lists therefore show every known loss, also after a restart.
+// Every run checks the size of all copies. It reads one in SHARED_PARTS, and each copy whose live file is known to be
+// missing or damaged. A damaged or unreadable copy gets the suffix ".damaged" until it can be replaced. The folder and the
+// lists therefore show every known loss, also after a restart.
 #pragma once
 
 #include "store/backup/backup.h"

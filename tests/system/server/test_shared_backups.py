@@ -13,7 +13,7 @@ from herald_harness.backups import age, backup_problem, restore, uploader
 from herald_harness.clock import Deadline
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import REFUSED, herald_run
-from herald_harness.files import bytes_on_disk, contents
+from herald_harness.files import bytes_on_disk, contents, path_on_disk
 from herald_harness.places import Volume, need_root
 
 MADE = "backup created"
@@ -152,7 +152,7 @@ def small_site(site, tmp_path):
 
 
 def test_a_shared_backup_restores_only_beside_its_folder_or_without_files(site, home, tmp_path):
-    file = site.upload(100_000)
+    file, other = site.upload(100_000), site.upload(100)
     backup = site.back_up()
     assert bytes_on_disk(site.server, file)[:100] not in backup.read_bytes()
     copy = site.copies()[file]
@@ -164,7 +164,7 @@ def test_a_shared_backup_restores_only_beside_its_folder_or_without_files(site, 
         done = herald_run(home, "restore", source, "--data", tmp_path / "bare", input=backup.read_bytes())
         assert done.returncode == REFUSED and os.listdir(tmp_path / "bare") == ["lock"]
         assert cause in done.stderr and copy.parent.name in done.stderr and "--without-files" in done.stderr
-    assert "1 uploaded file is missing" in restore(home, alone, tmp_path / "bare", "--without-files")
+    assert "2 uploaded files are missing" in restore(home, alone, tmp_path / "bare", "--without-files")
 
     (tmp_path / "latest").symlink_to(backup)
     printed = restore(home, tmp_path / "latest", tmp_path / "restored")
@@ -172,6 +172,9 @@ def test_a_shared_backup_restores_only_beside_its_folder_or_without_files(site, 
     assert checksums(tmp_path / "restored") == site.files
     copy.write_bytes(contents(100_000))
     assert "1 file is missing or damaged in the folder" in restore(home, backup, tmp_path / "damaged")
+    site.copies()[other].unlink()
+    done = herald_run(home, "restore", backup, "--data", tmp_path / "empty")
+    assert done.returncode == REFUSED and "has no intact file" in done.stderr and os.listdir(tmp_path / "empty") == ["lock"]
 
 
 def test_the_problems_of_backups_survive_a_restart(site):
@@ -186,6 +189,22 @@ def test_the_problems_of_backups_survive_a_restart(site):
     os.truncate(backup, 5000)
     site.restart()
     site.await_problem(f"the backup {backup.name} is unreadable")
+
+
+@pytest.mark.long
+def test_a_failed_deletion_is_a_problem_and_does_not_stop_the_verification(site):
+    file = site.upload(100)
+    site.back_up()
+    copy = site.copies()[file]
+    undeletable = copy.with_name(f"{file}-1-00000000")
+    undeletable.mkdir()
+    copy.write_bytes(b"truncated")
+    site.back_up(backup_files="yes")
+    assert copy.read_bytes() == bytes_on_disk(site.server, file)
+    site.await_problem("cannot delete a file in")
+    undeletable.rmdir()
+    site.back_up()
+    assert not backup_problem(site.server)
 
 
 @pytest.mark.long
@@ -310,6 +329,30 @@ def test_older_complete_backups_give_way_only_if_the_files_then_fit(small_site):
     site.delete(large)
     site.upload(4 * MIB)
     assert site.back_up(backup_files="shared").name.endswith("-7.backup") and site.numbers() == [5, 6, 7]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault", ["damaged", "lost copy", "incomplete"])
+def test_short_space_does_not_cost_the_last_copy_of_a_file(small_site, home, tmp_path, fault):
+    site = small_site
+    file, other, _ = site.upload(1000), site.upload(1000), site.upload(7 * MIB)
+    if fault == "incomplete":
+        path_on_disk(site.server, other).unlink()
+    site.back_up(backup_files="yes")
+    if fault == "damaged":
+        with site.back_up(backup_files="yes").open("r+b") as newest:
+            newest.seek(3 * MIB)
+            newest.write(b"a bad sector")
+    elif fault == "lost copy":
+        site.back_up()
+        site.copies()[file].unlink()
+    path_on_disk(site.server, file).unlink()
+    if fault == "incomplete":
+        site.back_up(backup_files="yes")
+    assert site.back_up(backup_files="yes").name.endswith("-3.nofiles.backup") and site.numbers() == [1, 2, 3]
+    assert bool(site.server.count_log("keeping older backups")) == (fault != "incomplete")
+    restore(home, min(site.folder.glob("*.backup"), key=number_of), tmp_path / "restored")
+    assert checksums(tmp_path / "restored")[file] == site.files[file]
 
 
 @pytest.mark.long

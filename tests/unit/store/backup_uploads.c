@@ -318,6 +318,15 @@ static void rotation_spares_a_backup_until_a_newer_one_is_as_complete(void **sta
     add(place, OWN_FILES, "-6.backup", 1);
 }
 
+static void a_damaged_backup_does_not_replace_its_predecessor(void **state) {
+    add_keeping(*state, OWN_FILES, 3);
+    add_keeping(*state, OWN_FILES, 3);
+    add_keeping(*state, OWN_FILES, 3);
+    assert_int_equal(truncate(path, (off_t)file_length(path) - 1), 0);
+    add(*state, NO_FILES, "-4.nofiles.backup", 3);
+    add(*state, OWN_FILES, "-5.backup", 1);
+}
+
 // --- shared backups ------------------------------------------------------------------------------------------
 
 static const char *copy_of(unsigned number, const char *bytes) {
@@ -410,6 +419,55 @@ static void a_damaged_copy_is_replaced_only_with_verified_bytes(void **state) {
     assert_int_equal(count_copies(), 6);
 }
 
+static void an_unreadable_backup_of_any_name_protects_the_copies(void **state) {
+    struct place *place = *state;
+    static const char *const names[] = {"herald-before-upgrade.backup", "old.backup.sha256",
+                                        "herald-20270131T031500Z-b-89abcdef-1-1.backup"};
+    char other[sizeof path];
+    add_keeping(place, SHARED_FILES, 1);
+    done(place->store, file_change(CHANGE_FILE_DELETE, ANN, SMALL));
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        (void)snprintf(other, sizeof other, "%s/%s", backup_dir, names[i]);
+        write_text(other, "unreadable");
+        add_keeping(place, SHARED_FILES, 1);
+        assert_string_equal(health.unreadable, i == 0 ? names[i] : "");
+        assert_int_equal(count_copies(), i == 0 ? 3 : 2);
+        assert_int_equal(unlink(other), 0);
+    }
+}
+
+// In this test and the next, at most one of the two damaged copies has its regular turn.
+static void a_copy_is_always_verified_if_its_original_is_lost(void **state) {
+    struct place *place = *state;
+    const struct uuid partial = uuid_of(PARTIAL);
+    add_keeping(place, SHARED_FILES, 1);
+    write_text(copy_of(SMALL, "small"), "smXll");
+    write_text(copy_of(PARTIAL, "half"), "hXlf");
+    assert_int_equal(unlink(path_of(place->scratch.directory, SMALL)), 0);
+    overwrite(place->scratch.directory, PARTIAL, "haXf");
+    assert_true(missing_files_report(&partial));
+    add_keeping(place, SHARED_FILES, 1);
+    assert_true(health.lost_copies == 2 && health.newest == BACKUP_INCOMPLETE);
+}
+
+static void copies_are_verified_if_the_backups_are_moved_away(void **state) {
+    add_keeping(*state, SHARED_FILES, 1);
+    write_text(copy_of(SMALL, "small"), "smXll");
+    write_text(copy_of(PARTIAL, "half"), "hXlf");
+    assert_int_equal(unlink(path), 0);
+    add_keeping(*state, SHARED_FILES, 1);
+    restore(4, 0);
+}
+
+static void a_restore_uses_an_intact_copy_that_is_marked_as_damaged(void **state) {
+    char damaged[SHARED_PATH_SIZE + sizeof SHARED_DAMAGED];
+    add_keeping(*state, SHARED_FILES, 1);
+    (void)snprintf(damaged, sizeof damaged, "%s" SHARED_DAMAGED, copy_of(SMALL, "small"));
+    assert_int_equal(rename(copy_of(SMALL, "small"), damaged), 0);
+    restore(4, 0);
+    assert_file(target.directory, SMALL, "small");
+}
+
 static void the_folder_is_deleted_with_the_last_shared_backup(void **state) {
     struct place *place = *state;
     add(place, OWN_FILES, "-1.backup", 1);
@@ -451,9 +509,14 @@ int main(void) {
         TEST(only_files_that_the_database_describes_are_restored),
         TEST(a_killed_restore_leaves_no_database_and_can_be_repeated),
         TEST(rotation_spares_a_backup_until_a_newer_one_is_as_complete),
+        TEST(a_damaged_backup_does_not_replace_its_predecessor),
         TEST(a_copy_stays_while_any_backup_lists_it),
         TEST(no_copy_is_deleted_while_a_backup_is_unreadable),
         TEST(a_damaged_copy_is_replaced_only_with_verified_bytes),
+        TEST(an_unreadable_backup_of_any_name_protects_the_copies),
+        TEST(a_copy_is_always_verified_if_its_original_is_lost),
+        TEST(copies_are_verified_if_the_backups_are_moved_away),
+        TEST(a_restore_uses_an_intact_copy_that_is_marked_as_damaged),
         TEST(the_folder_is_deleted_with_the_last_shared_backup),
         cmocka_unit_test(a_list_is_refused_if_it_is_damaged_or_names_a_path),
     };
