@@ -117,7 +117,8 @@ static void watch_links(struct membership *membership) {
     const struct member_view *view = &membership->view;
     char names[MEMBER_UNLINKED_SIZE] = "";
     size_t len = 0;
-    for (size_t i = 0; i < view->roster.count && len < sizeof names; i++) {
+    // A node that rejoins after a recovery opens its links once it has the new database.
+    for (size_t i = 0; !view->moves && i < view->roster.count && len < sizeof names; i++) {
         const struct roster_member *node = &view->roster.members[i];
         if (!view->there[i] || node->server[0] == '\0' || strcmp(node->id, view->self) == 0 ||
             stream_reaches_member(membership->stream, node->server))

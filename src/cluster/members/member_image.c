@@ -240,8 +240,9 @@ static bool tell_conflicts(const struct member *member) {
 
 struct fetch {
     struct replacement replacement;
-    struct proposer *proposer; // NULL during startup
-    struct store *writer;      // only during startup
+    // One of these two installs the snapshot. If both are NULL, the caller installs it and calls end_replacement.
+    struct proposer *proposer;
+    struct store *writer;
     atomic_bool done;
     int rc;
     struct err err;
@@ -250,43 +251,43 @@ struct fetch {
 static void *download_and_install(void *context) {
     struct fetch *fetch = context;
     char path[4200];
+    bool installs = fetch->proposer != NULL || fetch->writer != NULL;
     file_of(fetch->replacement.member, path);
     fetch->rc = take_any(&fetch->replacement, &fetch->err);
-    if (fetch->rc == 0)
+    if (fetch->rc == 0 && installs)
         fetch->rc = fetch->proposer != NULL ? proposer_take_image(fetch->proposer, path, &fetch->err)
                                             : store_image_take(fetch->writer, path, &fetch->err);
-    end_replacement(&fetch->replacement, fetch->rc == 0);
+    if (fetch->rc != 0 || installs) end_replacement(&fetch->replacement, fetch->rc == 0);
     atomic_store(&fetch->done, true);
     return NULL;
 }
 
 // A snapshot with many files takes hours, during which the cluster needs this node's vote. Another thread therefore
 // does the work, while the cluster thread keeps the node online.
-static int fetch_while_online(struct member *member, struct proposer *proposer, struct store *writer,
+static int fetch_while_online(struct member *member, struct proposer *proposer, struct fetch *fetch,
                               struct err *err) {
     const struct timespec pause = {.tv_nsec = 10 * 1000000};
-    struct fetch fetch = {
-        .replacement = plan_replacement(member, proposer), .proposer = proposer, .writer = writer};
     pthread_t thread;
-    fetch.replacement.continues = proposer != NULL && !member_has_diverged(member);
-    int errnum = pthread_create(&thread, NULL, download_and_install, &fetch);
+    fetch->replacement = plan_replacement(member, proposer);
+    fetch->replacement.continues = fetch->proposer != NULL && !member_has_diverged(member);
+    int errnum = pthread_create(&thread, NULL, download_and_install, fetch);
     if (errnum != 0) return err_system(err, errnum, "cannot start a thread");
     // Reports are a second apart, so a report during a short first download would only delay the node's readiness.
-    uint64_t delay_ms = proposer != NULL ? MEMBER_TURN_MS : UINT64_C(2) * MEMBER_REPORT_MS;
-    for (uint64_t due_ms = clock_monotonic_ms() + delay_ms; !atomic_load(&fetch.done);) {
+    uint64_t delay_ms = fetch->proposer != NULL ? MEMBER_TURN_MS : UINT64_C(2) * MEMBER_REPORT_MS;
+    for (uint64_t due_ms = clock_monotonic_ms() + delay_ms; !atomic_load(&fetch->done);) {
         (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
         if (clock_monotonic_ms() < due_ms) continue;
         member_stay_online(member, proposer, clock_monotonic_ms());
         due_ms = clock_monotonic_ms() + MEMBER_TURN_MS;
     }
     (void)pthread_join(thread, NULL);
-    *err = fetch.err;
-    return fetch.rc;
+    *err = fetch->err;
+    return fetch->rc;
 }
 
 void member_fetch_image(struct member *member, struct proposer *proposer) {
     struct err err;
-    int rc = fetch_while_online(member, proposer, NULL, &err);
+    int rc = fetch_while_online(member, proposer, &(struct fetch){.proposer = proposer}, &err);
     // No other node has a snapshot as recent as this database yet.
     if (rc != 0 && err.code == ERR_ABSENT) return;
     if (rc == 0)
@@ -310,7 +311,7 @@ int member_first_image(struct member *member, struct err *err) {
     int rc = store_journal(store, &journal, err);
     bool another = rc == 0 && strcmp(journal.identity, member->state.journal) != 0;
     member->reach.last_ms = clock_monotonic_ms();
-    if (another) rc = fetch_while_online(member, NULL, store, err);
+    if (another) rc = fetch_while_online(member, NULL, &(struct fetch){.writer = store}, err);
     store_close(store);
     if (rc == 0 && another) member_tell_conflicts(member);
     return rc;
@@ -323,9 +324,10 @@ static int put_image(void *context, struct store *store, struct err *err) {
 }
 
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err) {
-    struct replacement replacement = plan_replacement(member, proposer);
-    int rc = take_any(&replacement, err);
-    if (rc == 0) rc = proposer_change_order(proposer, member_order, put_image, member, err);
-    end_replacement(&replacement, rc == 0);
+    struct fetch fetch = {0};
+    if (fetch_while_online(member, proposer, &fetch, err) != 0) return -1;
+    // This replaces the connection to the log, so member_stay_online must not run meanwhile.
+    int rc = proposer_change_order(proposer, member_order, put_image, member, err);
+    end_replacement(&fetch.replacement, rc == 0);
     return rc;
 }

@@ -290,16 +290,18 @@ static void send_report(struct member *member, struct proposer *proposer, uint64
         now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer);
         now.holds = member_holds(member, now_ms);
         member_measure_log(member, proposer);
-    } else if (!member->start.done) {
-        // The node is downloading its first database. The others must not elect it, or compare its address or data.
+    } else if (!member->start.done || member->moves) {
+        // The node lacks the cluster's database. The others must not elect it, or compare its address or data.
         now.ready = false;
         now.wall_ms = 0;
         now.roll = (struct roster_roll){0};
     }
     pthread_mutex_lock(&member->mutex);
-    memcpy(now.http, member->served.http, sizeof now.http);
-    memcpy(now.stream, member->served.stream, sizeof now.stream);
-    memcpy(now.server, member->served.server, sizeof now.server);
+    if (!member->moves) { // Neither clients nor nodes are sent to the database of another generation.
+        memcpy(now.http, member->served.http, sizeof now.http);
+        memcpy(now.stream, member->served.stream, sizeof now.stream);
+        memcpy(now.server, member->served.server, sizeof now.server);
+    }
     memcpy(now.url, member->url, sizeof now.url);
     pthread_mutex_unlock(&member->mutex);
     (void)str_copy(str_of(member->settings.version), now.version, sizeof now.version);
@@ -403,7 +405,8 @@ void member_stay_online(struct member *member, struct proposer *proposer, uint64
     if (member->gone || !observe(member, proposer, now_ms) || has_left(member) || member_has_twin(member))
         return;
     play_role(member);
-    if (member->etcd) send_report(member, proposer, now_ms);
+    // A position in the log of another generation means nothing to the other nodes.
+    if (member->etcd) send_report(member, member->moves ? NULL : proposer, now_ms);
 }
 
 static void turn(struct member *member, struct proposer *proposer) {

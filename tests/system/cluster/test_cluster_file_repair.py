@@ -328,6 +328,31 @@ def test_a_new_node_is_online_during_a_long_download(start, tmp_path):
     eventually(lambda: site.status()["members"][1]["state"] == "away", "a node that has stopped is offline")
 
 
+def test_a_node_that_rejoins_after_a_recovery_is_online_during_a_long_download(start, tmp_path):
+    site = Site(start, tmp_path, 3)
+    site.upload(CHUNK)
+    site.kill(1)
+    site.kill(2)
+    recover(site, 0)
+    site.members[0].stop()
+    node = site.back(1)
+    with stall_download(node.directory) as pipe:
+        first = site.back(0)
+        eventually(lambda: pipe.read(1), "the download has begun", 60)
+        end = time.monotonic() + 16  # A silent node is listed after 13 seconds.
+
+        def stays_online():
+            listed = {one["name"]: one["cause"] for one in control(first, command="status")["status"]["problems"]}
+            assert not listed.keys() & {"offline", "cluster", "quorum"} and not site.is_ready(node), str(listed)
+            return time.monotonic() > end
+        eventually(stays_online, "the time is over", 60)
+        assert [one["state"] for one in site.status()["members"]] == ["coordinator", "joining"]
+        site.ann().attach("to=team", site.upload(CHUNK))
+        (node.directory / "cluster" / "image.taken").unlink()
+    site.await_ready()
+    site.await_files()
+
+
 # --- full disks ------------------------------------------------------------------------------------------------------
 
 def make_small(start, site, number, folder, size):
