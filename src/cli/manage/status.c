@@ -115,7 +115,13 @@ static enum exits print_status(const struct args *args, struct parser *parser, c
 
 static enum exits ask_socket(const struct args *args) {
     struct control_response response = {0};
-    enum exits outcome = control_command(args, "status", &response);
+    struct buf line = {0};
+    // Only the text has the figures of the files, because the released JSON gains no field.
+    enum exits outcome =
+        buf_printf(&line, "{\"command\":\"status\",\"files\":%s", args->json ? "false" : "true") == 0
+            ? control_request(args, &line, &response)
+            : output_out_of_memory();
+    buf_free(&line);
     if (outcome == EXIT_DONE)
         outcome = print_status(args, response.parser, value_member(response.value, "status"));
     control_response_fini(&response);
@@ -173,7 +179,7 @@ static enum exits ask_health(struct api *api) {
 // A server of an earlier release lacks the route, and a server in trouble may be unable to check credentials.
 static enum exits ask_route(struct api *api) {
     struct ask ask;
-    api_fill(api, &ask, "GET", "/v1/status?files=true", STR(""));
+    api_fill(api, &ask, "GET", api->args->json ? "/v1/status" : "/v1/status?files=true", STR(""));
     enum exits outcome = EXIT_REFUSED;
     (void)api_wait(api, &ask);
     if (ask.status == 400) { // Release 0.2.0 does not know the parameter.

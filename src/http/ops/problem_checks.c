@@ -156,8 +156,8 @@ static void name_largest_authors(struct store *store, char cause[LISTED_TEXT_SIZ
          i++) {
         size_t len = strlen(cause);
         if (store_find_uuid(store, &author, &account, NULL, NULL) != 1) uuid_format(&author, account.login);
-        (void)snprintf(part, sizeof part, "%s%s (%s)", i == 0 ? "; the most data is from " : ", ",
-                       account.login, size_text(bytes, size));
+        (void)snprintf(part, sizeof part, "%s%s (%s)", i == 0 ? LARGEST_AUTHORS : ", ", account.login,
+                       size_text(bytes, size));
         if (len + strlen(part) >= LISTED_TEXT_SIZE) return;
         memcpy(cause + len, part, strlen(part) + 1);
     }

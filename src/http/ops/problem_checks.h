@@ -8,6 +8,8 @@
 
 #define DAMAGE_REMEDY   "check the disk, then stop heraldd and restore a backup"
 #define DAMAGE_SENTENCE STORE_DAMAGED ": " DAMAGE_REMEDY
+// This text begins the end of a cause, which names users. A token with scopes does not get that end.
+#define LARGEST_AUTHORS "; the most data is from "
 
 struct http_server;
 struct member_view;

@@ -131,7 +131,7 @@ static void put_saved_databases(struct json_writer *json, const char *data) {
 }
 
 int status_write(const struct http_server *server, const struct http_settings *settings, struct store *store,
-                 bool with_files, struct buf *out) {
+                 struct status_parts parts, struct buf *out) {
     struct listed_problem problems[LISTED_COUNT];
     struct member_view *view = NULL;
     if (server->member != NULL) {
@@ -146,11 +146,15 @@ int status_write(const struct http_server *server, const struct http_settings *s
     json_put_text(&json, "version", HERALD_VERSION);
     json_put_bool(&json, "private", settings->is_private);
     if (view != NULL) put_node(&json, server, view);
-    put_usage(&json, store, with_files);
+    put_usage(&json, store, parts.files);
     backups_put_status(&server->backups, &json);
     put_saved_databases(&json, server->backups.directory);
     json_begin_array(&json, "problems");
-    for (size_t i = 0; i < count; i++) put_problem(&json, &problems[i], NULL);
+    for (size_t i = 0; i < count; i++) {
+        char *logins = strstr(problems[i].cause, LARGEST_AUTHORS);
+        if (logins != NULL && !parts.logins) *logins = '\0';
+        put_problem(&json, &problems[i], NULL);
+    }
     if (view != NULL) put_other_nodes(&json, view);
     json_end_array(&json);
     free(view);
@@ -159,11 +163,11 @@ int status_write(const struct http_server *server, const struct http_settings *s
 
 static void status_get(struct call *call) {
     struct http_worker *worker = call->worker;
-    bool with_files;
-    if (!call_switch(call, "files", &with_files)) return;
+    struct status_parts parts = {.logins = call->principal.token_scopes == 0};
+    if (!call_switch(call, "files", &parts.files)) return;
     call_fresh(call);
     call->secret = true; // This sends Cache-Control: no-store.
-    if (status_write(worker->server, &worker->settings, worker_store(worker), with_files, &worker->body) != 0)
+    if (status_write(worker->server, &worker->settings, worker_store(worker), parts, &worker->body) != 0)
         call->conn->doomed = true;
     call_json(call, 200);
 }

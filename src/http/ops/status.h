@@ -7,8 +7,13 @@
 
 extern const struct api_section status_api;
 
+struct status_parts {
+    bool files;  // the field `files`
+    bool logins; // the names of users in the causes of problems
+};
+
 struct http_server;
 // Appends the status as a JSON object. `settings` and `store` belong to the calling thread. Figures that cannot be
 // read are 0. Returns -1 when out of memory.
 int status_write(const struct http_server *server, const struct http_settings *settings, struct store *store,
-                 bool with_files, struct buf *out);
+                 struct status_parts parts, struct buf *out);

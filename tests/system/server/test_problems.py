@@ -355,6 +355,9 @@ def test_only_admins_learn_who_fills_the_history(site, home):
     site.server.wait_log("problem=history .*flooder")
     with Http(site.server) as http:
         assert not any(b"flooder" in http.request("GET", path).body for path in ("/health/ready", "/metrics", "/v1/status"))
+    token = control(site.server, command="scoped_token_add", label="monitor", scopes=["metrics"])["token"]
+    scoped = ask(site.server, "GET", "/v1/status", None, {"Authorization": f"Bearer {token}"})[1]
+    assert scoped["problems"][0]["cause"].endswith("%)") and "flooder" in str(others.ask("GET", "/v1/status"))
     follow_remedy(site, home, "history", index=1, LOGIN="flooder")
     await_problems(site.server)
 
