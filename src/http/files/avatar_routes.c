@@ -12,6 +12,7 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "store/files/avatars.h"
+#include "store/files/missing_files.h"
 #include "store/messages/rooms.h"
 
 // --- reading -------------------------------------------------------------------------------------------------
@@ -131,7 +132,12 @@ static enum step_result step_respond(struct call *call) {
     if (answer->outcome == OUTCOME_FAILED && is_rate_limited(call))
         rate_table_refund(call->worker->server->avatar_changes, &call->target);
     if (answer->outcome != OUTCOME_DONE && answer->outcome != OUTCOME_ABSENT) return file_refuse_change(call);
-    call_changed(call, answer);
+    // A node acknowledges only an image that it holds, because all other nodes may have skipped it too.
+    if (missing_files_has(&call->edit->proposal.change.uuid))
+        call_problem(call, PROBLEM_FILE_MISSING, "this server could not store the image; repeat the request",
+                     NULL);
+    else
+        call_changed(call, answer);
     return STEP_OVER;
 }
 

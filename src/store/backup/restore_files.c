@@ -9,6 +9,7 @@
 #include "store/backup/shared_copies.h"
 #include "store/files/file_bytes.h"
 #include "store/files/file_check.h"
+#include "store/files/file_volume.h"
 #include "store/files/files.h"
 
 #include <dirent.h>
@@ -262,6 +263,8 @@ int restore_files_place(struct restore_files *files, struct store *store, struct
     struct placing placing = {.files = files, .restored = restored};
     open_existing(files);
     if (store_files(store, &(struct uuid){0}, UINT32_MAX, place_file, &placing, err) < 0) return -1;
+    if (files->created)
+        (void)unlinkat(files->directory, FILE_VOLUME_RECORD, 0); // The new folder is no volume.
     if (placing.errnum == 0 && files->staged >= 0 &&
         (fsync(files->folder) != 0 || fsync(files->directory) != 0))
         placing.errnum = errno;

@@ -54,6 +54,15 @@ static bool is_link_or_bind_mount(const char *folder) {
            (S_ISLNK(entry.stx_mode) || (entry.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
 }
 
+static bool holds_uploads(const char *folder) {
+    struct uuid id;
+    DIR *listing = opendir(folder);
+    if (listing == NULL) return false;
+    bool has_any = file_folder_next(listing, &id) == 1;
+    closedir(listing);
+    return has_any;
+}
+
 static bool lacks_inodes(const char *folder) {
     struct statvfs disk;
     return statvfs(folder, &disk) == 0 && disk.f_files > 0 && disk.f_favail == 0;
@@ -67,22 +76,24 @@ static enum volume_state find_state(const char *directory, struct file_volume *v
     file_folder_path(directory, folder);
     (void)snprintf(mark, sizeof mark, "%s/" FILES_FOLDER "/" FILE_VOLUME_MARK, directory);
     (void)snprintf(record, sizeof record, "%s/" FILE_VOLUME_RECORD, directory);
-    bool is_marked = access(record, F_OK) == 0, has_folder = !is_absent(folder);
-    if (is_marked && is_absent(mark)) return VOLUME_UNMOUNTED;
+    bool is_separate =
+        stat(folder, &files) == 0 && stat(directory, &data) == 0 && files.st_dev != data.st_dev;
+    bool is_volume = is_separate || is_link_or_bind_mount(folder);
+    bool has_record = access(record, F_OK) == 0, has_mark = !is_absent(mark), has_folder = !is_absent(folder);
+    volume->is_plain = !is_volume;
+    if (has_record && !has_mark && !(is_volume && holds_uploads(folder))) return VOLUME_UNMOUNTED;
     (void)store_room(has_folder ? folder : directory, &volume->disk);
     if (!has_folder) { // The first upload creates it.
         atomic_store(&is_suspect, false);
         return VOLUME_USABLE;
     }
-    bool is_separate =
-        stat(folder, &files) == 0 && stat(directory, &data) == 0 && files.st_dev != data.st_dev;
     volume->is_fuller = is_separate && store_room(directory, &database) && volume->disk.free < database.free;
     volume->errnum = test_writing(directory, folder);
     if (volume->errnum == 0 && lacks_inodes(folder)) volume->errnum = ENOSPC;
     if (volume->errnum != 0 && !file_error_is_transient(volume->errnum))
         return file_error_is_full(volume->errnum) ? VOLUME_FULL : VOLUME_UNWRITABLE;
-    if (!is_marked && (is_separate || is_link_or_bind_mount(folder)) && write_durably(mark, STR("")) == 0)
-        (void)write_durably(record, STR(""));
+    if (is_volume && !has_mark) has_mark = write_durably(mark, STR("")) == 0;
+    if (is_volume && has_mark && !has_record) (void)write_durably(record, STR(""));
     return VOLUME_USABLE;
 }
 
@@ -177,6 +188,9 @@ struct file_volume file_volume_check(const char *directory) {
 }
 
 struct file_volume store_file_volume(const struct store *store) {
+    // Each chunk needs a check, and a hand-over is slow on a busy machine. A plain folder hangs only with the database.
+    const struct file_volume latest = file_volume_latest();
+    if (latest.is_plain && latest.state == VOLUME_USABLE) return inspect(store->directory);
     return file_volume_check(store->directory);
 }
 

@@ -4,7 +4,8 @@
 // check writes a test file only at startup and after a failed write.
 //
 // An empty mount point looks like a folder that has lost its files. A folder that is a mount or a symbolic link therefore
-// gets the entry FILE_VOLUME_MARK, and DATA/FILE_VOLUME_RECORD says that this entry must exist.
+// gets the entry FILE_VOLUME_MARK, and DATA/FILE_VOLUME_RECORD says that this entry must exist. A mount or link that
+// holds uploads without the entry is a replacement, to which the files were moved or restored, and gets the entry too.
 #pragma once
 
 #include "store/disk.h"
@@ -27,6 +28,7 @@ struct file_volume {
     struct file_space space; // what uploads may use; `is_down` is set in the last three states
     struct store_room disk;  // the folder's file system, or zeros if it is not known
     bool is_fuller; // That is a file system of its own, with less free space than the data directory has.
+    bool is_plain;  // The folder is neither a mount nor a symbolic link.
 };
 
 // Starts the thread of this process. Returns 0 or -1.
@@ -38,7 +40,8 @@ void file_volume_unwatch(void);
 
 // Waits for a new check, or until the volume counts as hung. Without the thread, the caller checks `directory` itself.
 struct file_volume file_volume_check(const char *directory);
-struct file_volume store_file_volume(const struct store *store); // The same for the store's data directory.
+// The same for the store's data directory, except that the caller checks a plain, usable folder itself.
+struct file_volume store_file_volume(const struct store *store);
 // Returns the latest result without waiting. It is all zeros before the first check, and without the thread.
 struct file_volume file_volume_latest(void);
 // Reports a failed write. Each check then writes a test file, until that succeeds.

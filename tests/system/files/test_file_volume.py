@@ -1,14 +1,19 @@
 """A folder of files that is unwritable, full, unmounted or hung refuses uploads, names the cause, and stops nothing else."""
 
 import contextlib
+import json
 import os
 import resource
+import signal
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import control, eventually
+from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run, url
+from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.file_folder import await_missing, read_folder
 from herald_harness.file_volume import FileVolume
 from herald_harness.files import CHUNK, Files, available, contents
@@ -93,10 +98,58 @@ def test_status_shows_the_volume_and_warns_before_it_is_full(volume, school, ann
         for way in ("--data", ann.server.directory), ("--server", url(ann.server), "--token-file", home / "token"):
             said = herald_run(home, "status", *way)
             assert "files:    128 KiB of 10 GiB; their disk has 1.1 GiB free of 1.1 GiB" in said.stdout
+            assert "files" not in json.loads(herald_run(home, "status", "--json", *way).stdout)
         assert "files" not in school.ask("GET", "/v1/status") and list(problems(ann.server)) == ["disk"]
         assert school.ask("GET", "/v1/status?files=true")["files"]["total"] == 1100 << 20
         school.ask("PUT", "/v1/settings/herald.files.size", b"0")
         await_no_problem(ann.server)
+
+
+@long
+def test_status_works_with_a_release_that_does_not_report_its_files(start, home, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(LEVEL_12)))
+        server = start()
+    (home / "token").touch(0o600)
+    (home / "token").write_text(School(server, {}).token)
+    for way in ("--data", server.directory), ("--server", url(server), "--token-file", home / "token"):
+        said = herald_run(home, "status", *way)
+        assert said.returncode == 0 and "version 0.2.0" in said.stdout and "files:" not in said.stdout and not said.stderr, said
+
+
+@long
+@pytest.mark.parametrize("has_new_volume", [False, True])
+def test_uploads_work_after_a_restore_has_replaced_a_lost_volume(start, home, tmp_path, has_new_volume):
+    server, target = start(), tmp_path / "target"
+    school = School(server, {"team": ["ann"]})
+    target.mkdir()
+    (server.directory / "files").symlink_to(target)
+    ann = Files(server, school["ann"])
+    file = ann.upload(DATA)
+    (home / "token").touch(0o600)
+    (home / "token").write_text(school.token)
+    assert herald_run(home, "backup", home / "backup", "--server", url(server), "--token-file", home / "token").returncode == 0
+    server.stop()
+    target.rename(tmp_path / "lost")
+    if has_new_volume:
+        target.mkdir()
+    else:
+        (server.directory / "files").unlink()
+    for path in list(server.directory.glob("state.db*")):
+        path.unlink()
+    restore(home, home / "backup", server.directory)
+    ann = ann.at(start(data=server.directory))
+    assert ann.create(1).status == 201 and ann.download(file).body == DATA
+    assert (target / ".volume").exists() == (server.directory / "files_volume").exists() == has_new_volume
+
+
+@long
+def test_old_files_below_the_mount_point_are_not_taken_for_the_volume(volume, ann):
+    file = ann.upload(DATA)
+    with volume.unmounted():
+        (volume.inside() / file).write_bytes(DATA)
+        assert ann.create(1).status == 507
+        (volume.inside() / file).unlink()
 
 
 @long
@@ -205,3 +258,31 @@ def test_a_cluster_whose_folders_are_all_read_only_keeps_working(start, tmp_path
             faults.enter_context(volume.read_only())
         for user in users:
             assert user.put(file, 0, DATA).status == 507 and post(user).status == 202
+
+
+def count_unread_bytes(node):
+    """Returns the length of the longest receive queue of the node's etcd."""
+    rows = subprocess.check_output(["ss", "-xH"], text=True).splitlines()
+    return max((int(row.split()[2]) for row in rows if f"{node.directory}/" in row), default=0)
+
+
+@needs_etcd
+@long
+def test_an_avatar_is_not_acknowledged_if_the_folder_fails_while_it_is_replicated(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    volume = start.keep(FileVolume(cluster.folder / "member0"))
+    node = cluster.found(under=volume.under)
+    ann = Files(node, School(node, {"team": ["ann"]})["ann"])
+    path, image = f"/v1/identities/{ann.person.uuid}/avatar", b"\x89PNG\r\n\x1a\n" + DATA[:30000]
+    available(lambda: ann.request("PUT", path, image[:100]), 204)
+    (etcd,) = node.children()
+    with ThreadPoolExecutor() as pool:
+        os.kill(etcd, signal.SIGSTOP)
+        response = pool.submit(ann.request, "PUT", path, image)
+        eventually(lambda: count_unread_bytes(node) > len(image), "the avatar has passed the check of the folder")
+        with volume.read_only():
+            os.kill(etcd, signal.SIGCONT)
+            assert response.result().status == 503
+    available(lambda: ann.request("PUT", path, image), 204)
+    assert ann.request("GET", path).body == image
+    await_no_problem(node)
