@@ -41,6 +41,8 @@ static_assert(MESSAGE_POSTED == 1 && MESSAGE_TOMBSTONE == 2 && CHANGE_KEYS_ADD =
     "  AND (SELECT elapsed_ms FROM main.meta) - s.elapsed_ms >= "                                            \
     "    coalesce(nullif(max_age_ms, 0), nullif(?1, 0))) "
 
+#define GENERAL_UUID "(SELECT group_uuid FROM saved.rooms WHERE id = 0)"
+
 #define LATER_CHANGES "FROM main.changes WHERE clock > (SELECT coalesce(max(clock), 0) FROM saved.changes)"
 
 // No later change is about the object with this UUID.
@@ -71,15 +73,22 @@ static const char *const queries[] = {
     "SELECT 1 FROM saved.groups s WHERE NOT EXISTS (SELECT 1 FROM main.groups c WHERE c.created = s.created "
     "AND c.uuid = s.uuid AND c.name = s.name) AND uuid" UNCHANGED,
     "SELECT 1 FROM saved.membership s WHERE NOT EXISTS (SELECT 1 FROM main.membership c "
-    "WHERE c.account = s.account AND c.grp = s.grp AND c.muted = s.muted AND c.moderator = s.moderator) "
+    "WHERE c.account = s.account AND c.grp = s.grp AND c.muted = s.muted AND c.moderator = s.moderator "
+    "AND c.locks = s.locks) "
     "AND (SELECT uuid FROM saved.accounts WHERE created = s.account)" UNCHANGED
-    "AND (SELECT uuid FROM saved.groups WHERE created = s.grp)" UNCHANGED,
+    "AND coalesce((SELECT uuid FROM saved.groups WHERE created = s.grp), " GENERAL_UUID ")" UNCHANGED,
+    "SELECT 1 FROM saved.general s, main.general c WHERE c.speakers IS NOT s.speakers "
+    "AND " GENERAL_UUID UNCHANGED,
     "SELECT 1 FROM saved.user_rooms s WHERE NOT EXISTS (SELECT 1 FROM main.user_rooms c WHERE c.id = s.id "
-    "AND c.uuid = s.uuid AND c.name = s.name AND c.private_since = s.private_since) AND uuid" UNCHANGED,
+    "AND c.uuid = s.uuid AND c.name = s.name AND c.private_since = s.private_since "
+    "AND c.archived = s.archived AND c.locks = s.locks) AND uuid" UNCHANGED,
     "SELECT 1 FROM saved.user_room_members s WHERE NOT EXISTS (SELECT 1 FROM main.user_room_members c "
     "WHERE c.account = s.account AND c.room = s.room AND c.joined = s.joined AND c.muted = s.muted "
-    "AND c.moderator = s.moderator AND c.removed = s.removed) "
+    "AND c.moderator = s.moderator AND c.removed = s.removed AND c.locks = s.locks) "
     "AND (SELECT uuid FROM saved.accounts WHERE created = s.account)" UNCHANGED
+    "AND (SELECT uuid FROM saved.user_rooms WHERE id = s.room)" UNCHANGED,
+    "SELECT 1 FROM saved.room_joins s WHERE NOT EXISTS (SELECT 1 FROM main.room_joins c "
+    "WHERE c.revision = s.revision AND c.room = s.room AND c.kind = s.kind AND c.at_ms = s.at_ms) "
     "AND (SELECT uuid FROM saved.user_rooms WHERE id = s.room)" UNCHANGED,
     "SELECT 1 FROM saved.credentials s WHERE NOT EXISTS (SELECT 1 FROM main.credentials c WHERE c.id = s.id "
     "AND c.account = s.account AND c.lookup = s.lookup AND c.data = s.data) "

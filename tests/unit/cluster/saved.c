@@ -30,6 +30,9 @@ static void begin(void) {
     assert_int_equal(order_begin(store, "11111111111111111111111111111111", false, NULL), 0);
     set(store, "colour", "red");
     done(store, creating_room(ANN, LUNCH, "lunch", false));
+    struct change addition = about_member(CHANGE_ROOM_MEMBER_SET, ANN, LUNCH, CEM);
+    addition.moderation.enforced = true;
+    done(store, addition);
     split.first = post(store, ANN, group_room(CLASS), "first");
     fill(store);
     post(store, ANN, direct_room(BOB), "direct");
@@ -92,6 +95,7 @@ enum action {
     POST_IN_USER_ROOM,
     JOIN_USER_ROOM,
     DROP_USER_ROOM,
+    RESTRICT_GENERAL,
     EVICT,
     EXPIRE,
     HIDE,
@@ -122,6 +126,11 @@ static void act(enum action action) {
     struct store *store = split.place.store;
     struct change leaving = joining(group_room(CLASS), BOB), edit = editing(ANN, split.first, "edited");
     const struct change erasure = {.kind = CHANGE_USER_ERASE, .uuid = uuid_of(ANN), .machine = true};
+    const struct change restriction = {.kind = CHANGE_GROUP_MODIFY,
+                                       .uuid = room_general,
+                                       .sets = CHANGE_SETS_SPEAKERS,
+                                       .speakers = uuid_of(CLASS),
+                                       .moderation.enforced = true};
     leaving.kind = CHANGE_MEMBER_REMOVE;
     switch (action) {
     case POST: post(store, ANN, group_room(CLASS), "more"); break;
@@ -139,6 +148,7 @@ static void act(enum action action) {
     case POST_IN_USER_ROOM: post(store, ANN, group_room(LUNCH), "more"); break;
     case JOIN_USER_ROOM: done(store, joining_room(LUNCH, BOB)); break;
     case DROP_USER_ROOM: done(store, about_member(CHANGE_USER_ROOM_DELETE, 0, LUNCH, 0)); break;
+    case RESTRICT_GENERAL: done(store, restriction); break;
     case EVICT: set(store, "herald.history.size", "64KiB"); break;
     case EXPIRE: set(store, "herald.history.age", "1h"); break;
     case HIDE: hide_and_remove(store); break;
@@ -206,6 +216,13 @@ static void a_difference_that_no_log_explains_keeps_it(void **state) {
         "UPDATE membership SET moderator = 1",
         "UPDATE user_rooms SET private_since = 1",
         "UPDATE user_room_members SET muted = 1",
+        "UPDATE user_room_members SET locks = 1",
+        "UPDATE user_rooms SET locks = 32",
+        "UPDATE user_rooms SET archived = 1",
+        "UPDATE membership SET locks = 1",
+        "UPDATE membership SET grp = 0 WHERE grp = (SELECT min(created) FROM groups)",
+        "UPDATE general SET speakers = zeroblob(16)",
+        "UPDATE room_joins SET revision = 1",
         "INSERT INTO tokens VALUES (1, zeroblob(16), 'token', zeroblob(32), 0, 0)",
         "INSERT INTO apps VALUES (1, 1, zeroblob(16), 'wiki', zeroblob(32), 1, 0, 0, 0, x'')",
         "INSERT INTO keys VALUES (1, 1, zeroblob(16), 0, 0, x'41')",
@@ -216,6 +233,7 @@ static void a_difference_that_no_log_explains_keeps_it(void **state) {
         begin();
         assert_int_equal(store_exec(split.place.store, statements[i], NULL), 0);
         rejoin();
+        act(RENAME);
         if (finish() != 0) fail_msg("it was not kept after %s", statements[i]);
     }
 }
