@@ -4,7 +4,8 @@
 #include "store/backup/backup_format.h"
 #include "store/internal.h"
 
-#define OLDEST_SCHEMA 14 // The queries use no later table or column.
+#define OLDEST_SCHEMA 14 // The queries use no later table or column, except for `room_joins`.
+#define JOINS_SCHEMA  19
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -40,6 +41,9 @@ static const char *const queries[] = {
      "'moderator', " FLAG("moderator") ", 'muted', " FLAG("muted") ", 'removed', " FLAG("removed") ") "
      "FROM user_rooms LEFT JOIN user_room_members ON room = id AND account = " OWNER " "
      "WHERE account NOT NULL OR creator = " OWNER " ORDER BY fold"),
+    (RECORD("room_join") "'room', name, 'user', " LOGIN("account") ", 'added_by', CASE WHEN kind = 1 THEN NULL "
+     "WHEN kind = 3 AND added_by IS NULL THEN '(an admin)' ELSE " LOGIN("added_by") " END, 'at', " TIME("at_ms") ") "
+     "FROM room_joins JOIN user_rooms ON id = room WHERE account = ?1 OR added_by = ?1 ORDER BY revision"),
     (RECORD("session") "'client', client, 'address', address, 'signed_in_at', " TIME("made_ms") ", "
      "'push_notifications', " FLAG("id IN (SELECT session FROM push_subscriptions)") ") "
      "FROM sessions WHERE account = " OWNER " AND kind = 1 ORDER BY number"),
@@ -114,8 +118,11 @@ static int open_database(struct reading *reading, uint64_t size, struct err *err
     if (schema > STORE_SCHEMA_VERSION)
         return err_set(err, ERR_VERSION,
                        "the server is newer than this herald; use the herald of its release");
-    return store_exec(
+    rc = store_exec(
         store, "PRAGMA temp_store = MEMORY; CREATE TEMP TABLE contents (id PRIMARY KEY, size, start)", err);
+    if (rc != 0 || schema >= JOINS_SCHEMA) return rc;
+    return store_exec(store, "CREATE TEMP TABLE room_joins (revision, room, account, added_by, kind, at_ms)",
+                      err);
 }
 
 // Notes where the contents of each file start.
