@@ -4245,7 +4245,7 @@ paths:
       tags: [rooms]
       summary: List who was added to a user room
       description: >-
-        Returns a page of the users who were added to the room, or who joined it while it was private, newest first. Only members and admins can read the list. With `directory = admin`, a member does not see whom other users have added.
+        Returns a page of the users who were added to the room, or who joined it while it was private, newest first. Only members and admins can read the list. With `directory = admin`, a member does not see whom other users have added, unless both are admins.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid

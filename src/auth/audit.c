@@ -223,21 +223,20 @@ static void audit_credential(const struct change *change, const struct answer *a
     audit_account(adds ? AUDIT_credential_added : AUDIT_credential_removed, change, answer, what);
 }
 
-// Users who delete or unpin their own messages are audited only if they are admins.
+// Users who delete their own messages are audited only if they are admins.
 static void audit_message(enum audit_event event, const struct change *change, const struct answer *answer,
                           struct audit what) {
     const struct message_change *message = &change->message;
     const struct room_ref *room = &answer->message_room;
     char group[UUID_TEXT_SIZE];
-    bool clears = change->kind == CHANGE_EMOJI_CLEAR;
-    if (uuid_is_nil(&room->uuid)) return;
-    if (!clears && !is_by_admin(change) && uuid_equal(&answer->account.uuid, &message->author)) return;
+    bool deletes_own = change->kind == CHANGE_ERASE && uuid_equal(&answer->account.uuid, &message->author);
+    if (uuid_is_nil(&room->uuid) || (deletes_own && !is_by_admin(change))) return;
     if (answer->account.login[0] != '\0') what.login = str_of(answer->account.login);
     what.uuid = &answer->account.uuid;
     add_detail(&what, L_STR("origin", message->origin[0] != '\0' ? message->origin : MESSAGE_ORIGIN));
     add_detail(&what, L_UINT("number", message->id));
     if (!room->direct) add_detail(&what, uuid_field("group_uuid", &room->uuid, group));
-    if (clears) add_detail(&what, L_STRN("emoji", change->value));
+    if (change->kind == CHANGE_EMOJI_CLEAR) add_detail(&what, L_STRN("emoji", change->value));
     audit(event, &what);
 }
 
@@ -317,6 +316,7 @@ static void audit_silent_change(const struct change *change, const struct answer
         else
             audit_bulk_deletion(&change->message, what);
         break;
+    case CHANGE_PIN: audit_message(AUDIT_message_pinned, change, answer, what); break;
     case CHANGE_UNPIN: audit_message(AUDIT_message_unpinned, change, answer, what); break;
     case CHANGE_EMOJI_CLEAR: audit_message(AUDIT_reactions_removed, change, answer, what); break;
     case CHANGE_SESSION_ADD: audit_link(change, what); break;
@@ -331,7 +331,6 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_READ:
     case CHANGE_REACT:
     case CHANGE_UNREACT:
-    case CHANGE_PIN:
     case CHANGE_FILE_ADD:
     case CHANGE_FILE_WRITE:
     case CHANGE_FILE_DELETE:

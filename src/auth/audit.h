@@ -57,6 +57,7 @@
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted")                                                                    \
+    X(message_pinned, "message pinned")                                                                      \
     X(message_unpinned, "message unpinned")                                                                  \
     X(reactions_removed, "reactions removed")                                                                \
     X(files_deleted, "files of a user deleted by an admin")                                                  \

@@ -155,7 +155,7 @@ struct answer {
     unsigned also_sets;           // DONE of a MODIFY: the result of attributes_apply (directory/attributes.h)
     char app[APP_NAME_MAX + 1];   // DONE of a CREDENTIAL_ADD: the application of an app password, or empty
     bool ban_lifted;              // DONE of a ROOM_MEMBER_SET: The account may join again, but was not added.
-    // DONE: The room of a message that was deleted, or lost its pin or an emoji. `account` is then its author.
+    // DONE: The room of a message that was deleted, pinned or unpinned, or lost an emoji. `account` is its author.
     struct room_ref message_room;
 };
 

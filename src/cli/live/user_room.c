@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define ROOMS "/v1/rooms"
 
@@ -113,8 +114,9 @@ static enum exits each_room(struct room_command *command, const char *search,
 static enum exits list(struct api *api) {
     struct room_command command = {.api = api};
     enum exits outcome = find_rights(&command);
-    // Programs that read the JSON may reject a field that they do not know.
-    command.with_creator = command.all && !api->args->json && server_features_has(api, "moderation");
+    // Scripts keep getting the released output.
+    command.with_creator =
+        command.all && !api->args->json && isatty(STDOUT_FILENO) && server_features_has(api, "moderation");
     return outcome == EXIT_DONE ? each_room(&command, NULL, add_row) : outcome;
 }
 
@@ -269,7 +271,7 @@ static const struct cli_row subcommands[] = {
      .more = "Every user can find and join the room, unless it is private.\n" NEEDS_USER,
      .manual = "With an admin token, the room has no members and no moderator."},
     {"list", "", 0, 0, "list the open rooms and your private rooms", .action = list,
-     .more = "An admin sees all private rooms, and without --json also each room's creator.\n" NEEDS_USER,
+     .more = "An admin sees all private rooms, and on a terminal also each room's creator.\n" NEEDS_USER,
      .manual = "The list has each room's topic and number of members."},
     {"join", "NAME", 1, 1, "join an open room", .action = join,
      .more = "An admin can also join a private room.\n" NEEDS_USER},

@@ -40,7 +40,7 @@ static const struct route routes[] = {
      .about =
          "Returns a page of the users who were added to the room, or who joined it while it was private, "
          "newest first. Only members and admins can read the list. With `directory = admin`, a member "
-         "does not see whom other users have added.",
+         "does not see whom other users have added, unless both are admins.",
      .gives = "200 RoomJoinPage,404"},
     {METHOD_PUT, MEMBER, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_put_member, WRITE,
      .limited = true, .optional_body = true, .operation = "putRoomMember",

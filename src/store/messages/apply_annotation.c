@@ -167,8 +167,6 @@ static int clear_emoji(struct store *store, const struct change *change, const s
 
 // --- pins ----------------------------------------------------------------------------------------------------
 
-#define PINNER_ADMIN (-1)
-
 // A moderator or an admin who pins a pinned message takes the pin over, except from an admin.
 static enum outcome note_pinner(struct store *store, const struct change *change, const struct target *target,
                                 bool was_pinned, struct err *err) {
@@ -180,22 +178,17 @@ static enum outcome note_pinner(struct store *store, const struct change *change
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
+// answer->account must be the message's author.
 static enum outcome permit_unpinning(struct store *store, const struct change *change,
                                      const struct target *target, struct answer *answer, struct err *err) {
     const struct room_view *view = &target->message.view;
     struct membership author = {0};
-    int64_t pinner = 0;
-    if (view->ref.direct) return OUTCOME_DONE;
-    if (note_target(store, target, answer, err) != 0) return OUTCOME_FAILED;
-    if (!moderation_restricts(change)) return OUTCOME_DONE;
-    struct row row = row_begin(store, STATEMENT_PINNER);
-    row_put_natural(&row, target->message.id);
-    if (row_take_number(&row, &pinner, err) < 0 ||
-        store_member_of(store, view, &answer->account, &author, err) < 0)
-        return OUTCOME_FAILED;
-    if (pinner == PINNER_ADMIN)
-        return answer_refuse(answer, OUTCOME_MUTED,
-                             "an admin has pinned this message, so only an admin can unpin it");
+    int64_t pinner;
+    if (view->ref.direct || !moderation_restricts(change)) return OUTCOME_DONE;
+    enum outcome outcome = moderation_permit_unpinning(store, target->message.id, &pinner, answer, err);
+    // For a pin, FORBIDDEN would report a block.
+    if (outcome != OUTCOME_DONE) return outcome == OUTCOME_FORBIDDEN ? OUTCOME_MUTED : outcome;
+    if (store_member_of(store, view, &answer->account, &author, err) < 0) return OUTCOME_FAILED;
     if (author.moderator && !view->moderator && pinner != (int64_t)target->user.created)
         return answer_refuse(answer, OUTCOME_MUTED,
                              "only a moderator or an admin can unpin a moderator's message");
@@ -208,6 +201,8 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
     int64_t count = 0;
     if (annotations_find(store, target->message.id, &pinned, err) < 0) return OUTCOME_FAILED;
     if (pinned == pins) return pins ? note_pinner(store, change, target, true, err) : OUTCOME_DONE;
+    if (!target->message.view.ref.direct && note_target(store, target, answer, err) != 0)
+        return OUTCOME_FAILED;
     enum outcome outcome = pins ? OUTCOME_DONE : permit_unpinning(store, change, target, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_PIN_COUNT);

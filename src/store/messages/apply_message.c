@@ -216,7 +216,7 @@ static enum outcome may_erase(struct store *store, const struct change *change, 
     if (access.view.muted) return answer_refuse(answer, OUTCOME_FORBIDDEN, MODERATOR_IS_MUTED);
     if (answer->account.admin)
         return answer_refuse(answer, OUTCOME_FORBIDDEN, "only an admin can delete an admin's message");
-    return OUTCOME_DONE;
+    return moderation_permit_unpinning(store, target->id, &(int64_t){0}, answer, err);
 }
 
 enum outcome apply_erase(struct store *store, const struct change *change, struct answer *answer,

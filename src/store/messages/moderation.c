@@ -43,6 +43,17 @@ enum outcome moderation_permit_deletion(struct store *store, const struct change
     return locks & LOCK_ARCHIVED ? answer_refuse(answer, OUTCOME_FORBIDDEN, ARCHIVED_BY_ADMIN) : OUTCOME_DONE;
 }
 
+enum outcome moderation_permit_unpinning(struct store *store, uint64_t message, int64_t *pinner,
+                                         struct answer *answer, struct err *err) {
+    *pinner = 0;
+    struct row row = row_begin(store, STATEMENT_PINNER);
+    row_put_natural(&row, message);
+    if (row_take_number(&row, pinner, err) < 0) return OUTCOME_FAILED;
+    if (*pinner != PINNER_ADMIN) return OUTCOME_DONE;
+    return answer_refuse(answer, OUTCOME_FORBIDDEN,
+                         "an admin has pinned this message; ask an admin to unpin it");
+}
+
 int moderation_find_author(struct store *store, const struct uuid *author, struct answer *answer,
                            struct err *err) {
     int found = store_find_uuid(store, author, &answer->account, NULL, err);

@@ -7,6 +7,7 @@
 #define ARCHIVED_BY_ADMIN                                                                                    \
     "an admin has archived this room, so only admins can change or delete anything in it"
 #define MODERATOR_IS_MUTED "you cannot moderate this room while you are muted; ask an admin"
+#define PINNER_ADMIN       (-1)
 
 // Returns whether the rules apply to the change, and no admin has allowed it.
 bool moderation_restricts(const struct change *change);
@@ -20,6 +21,9 @@ enum outcome moderation_permit_member(const struct change *change, const struct 
 // Refuses to delete a message, or one of its files, in a room that an admin has archived.
 enum outcome moderation_permit_deletion(struct store *store, const struct change *change, uint64_t message,
                                         struct answer *answer, struct err *err);
+// Refuses to remove an admin's pin, with or without its message. Otherwise sets *pinner (see moderation_sql.h).
+enum outcome moderation_permit_unpinning(struct store *store, uint64_t message, int64_t *pinner,
+                                         struct answer *answer, struct err *err);
 // Puts a message's author into answer.account, which gets only the UUID if the account is deleted. Returns 0 or -1.
 int moderation_find_author(struct store *store, const struct uuid *author, struct answer *answer,
                            struct err *err);

@@ -43,7 +43,9 @@
       "WHERE created = ?1")                                                                                  \
     X(ROOM_JOINS, true,                                                                                      \
       "SELECT revision, account, added_by, kind, at_ms FROM room_joins WHERE room = ?1 AND revision < ?2 "   \
-      "AND (?3 IS NULL OR account = ?3 OR added_by = ?3 OR kind = 1) ORDER BY revision DESC LIMIT ?4")       \
+      "AND (?3 IS NULL OR account = ?3 OR added_by = ?3 OR kind = 1 "                                        \
+      "OR (kind = 3 AND (SELECT admin FROM accounts WHERE uuid = account))) "                                \
+      "ORDER BY revision DESC LIMIT ?4")                                                                     \
     X(ROOM_JOIN_EXISTS, true, "SELECT 1 FROM room_joins WHERE account = ?1 AND room = ?2 AND at_ms = ?3")    \
     X(ROOM_JOIN_ADD, false,                                                                                  \
       "INSERT INTO room_joins (revision, room, account, added_by, kind, at_ms) "                             \

@@ -5,7 +5,7 @@
 
 #include "store/store.h"
 
-// A room keeps this many entries for each account, so that nobody can push out the entries about another user.
+// A room keeps this many entries for each account, so that entries about one user never push out those about another.
 // Deleted accounts count as one account.
 #define ROOM_JOINS_KEPT 10
 
@@ -20,7 +20,8 @@ struct room_join {
 struct room_join_query {
     uint64_t room;   // the room's `created`
     uint64_t before; // The revision of the previous page's last entry, or 0.
-    // Unless this is nil, the list has only the entries that name this account, and those of the kind JOIN_SELF.
+    // Unless this is nil, the list has only the entries that name this account, and those of admins who joined
+    // or were added by an admin.
     struct uuid concerning;
     unsigned limit;
 };

@@ -1,10 +1,12 @@
 """Admins prevail over moderators, and the audit log and the rooms show who did what to whom."""
 
+import os
+import pty
 from contextlib import closing
 
 import pytest
 from herald_harness import new_name
-from herald_harness.command import herald_run, url
+from herald_harness.command import Command, herald_run, url
 from herald_harness.files import Files
 from herald_harness.moderation import GENERAL, READ_ONLY, Dispute
 from herald_harness.rooms import Pupil
@@ -125,6 +127,9 @@ def test_blocks_purges_and_moderators_stop_reactions_and_protect_pins(dispute):
     refused("a moderator's message", dispute.ask("member", "DELETE", pin))
     accepted(dispute.ask("admin", "PUT", pin), dispute.ask("friend", "PUT", pin))
     refused("an admin has pinned", dispute.ask("friend", "DELETE", pin))
+    accepted(dispute.ask("admin", "PUT", f"{message}/pin"))
+    refused("an admin has pinned", dispute.ask("friend", "DELETE", message))
+    accepted(dispute.ask("member", "DELETE", message))
     accepted(dispute.ask("admin", "DELETE", pin), dispute.ask("friend", "PUT", pin), dispute.ask("friend", "DELETE", pin))
 
 
@@ -135,8 +140,11 @@ def test_the_audit_log_names_who_did_what_to_whom_without_any_text(dispute):
     accepted(dispute.ask("stranger", "DELETE", dispute.post("stranger")), room.remove("stranger", "stranger"),
              dispute.react("friend", first), dispute.ask("member", "PUT", f"{first}/pin"))
     for _ in range(2):
-        accepted(dispute.clear("owner", first), dispute.ask("owner", "DELETE", f"{first}/pin"))
-    accepted(dispute.ask("owner", "DELETE", first), dispute.ask(None, "DELETE", second),
+        accepted(dispute.clear("owner", first), dispute.ask("owner", "DELETE", f"{first}/pin"),
+                 dispute.ask("owner", "PUT", f"{second}/pin"))
+    direct = dispute.post("owner", f"with={school['stranger'].uuid}")
+    accepted(dispute.ask("member", "DELETE", f"{second}/pin"), dispute.ask("stranger", "PUT", f"{direct}/pin"),
+             dispute.ask("owner", "DELETE", first), dispute.ask(None, "DELETE", second),
              dispute.ask("owner", "PUT", f"/v1/topic?{room.to}", {"topic": "confidential"}),
              room.change("owner", name="renamed"), room.put("owner", "member", muted=True), room.remove("owner", "member"))
     with closing(Pupil(server, school["owner"])) as client:
@@ -149,6 +157,7 @@ def test_the_audit_log_names_who_did_what_to_whom_without_any_text(dispute):
             ("room_made", by, 1), ("room_changed", by, 1), ("topic_changed", by, 1), ("room_member_set", f"{whom} {by}", 2),
             ("room_member_removed", f"{whom} {by}", 1), ("reactions_removed", f"{whom} {by}", 1),
             ("message_unpinned", f"{whom} {by}", 1), ("message_deleted", f"{whom} {by}", 2),
+            ("message_pinned", f"{whom} {by}", 1), ("message_unpinned", f"{whom} by={school['member'].login}", 1),
             ("message_deleted", f"{whom} token=", 1)]:
         assert server.count_log(f"event={event} address=127.0.0.1 {fields}.*{room.uuid}") == count, event
     assert server.count_log("event=message_deleted") == 3
@@ -170,20 +179,49 @@ def test_members_see_who_joined_and_admins_see_who_created_a_room(start, home):
     assert "creator" not in room.get("admin").json and room.get("admin", "?creator=true").json["creator"]["login"] == owner
     refused("only admins", room.get("member", "?creator=true"), dispute.ask("member", "GET", "/v1/rooms?creator=true"))
 
+    as_admin = {"HERALD_SERVERS": url(school.server), "HERALD_TOKEN": school.token}
+    ours, theirs = pty.openpty()
+    with open(ours) as terminal, closing(Command(home, "room", "list", stdout=theirs, **as_admin)) as command:
+        os.close(theirs)
+        command.expect_exit(0)
+        assert terminal.readline() == f"@{room.name}: 3 members, private, created by {owner}\n"
+
     def herald(*words):
-        return herald_run(home, "room", *words, HERALD_SERVERS=url(school.server), HERALD_TOKEN=school.token).stdout
-    assert herald("list") == f"@{room.name}: 3 members, private, created by {owner}\n"
+        return herald_run(home, "room", *words, **as_admin).stdout
+    assert herald("list") == f"@{room.name}: 3 members, private\n"
     assert "creator" not in herald("list", "--json")
     joins = herald("joins", room.name)
     assert all(text in joins for text in (f" {admin} joined\n", f" {member} was added by {owner}\n", " was added by an admin\n"))
-    for role in "owner", "friend":
-        school.ask("DELETE", f"/v1/identities/{school[role].uuid}")
+    school.ask("DELETE", f"/v1/identities/{school['friend'].uuid}")
+    assert herald_run(home, "user", "erase", owner, "--yes", **as_admin).returncode == 0
     assert dispute.joins()[-2:] == [("added", "member", ""), ("added", "", "")]
     assert "creator" not in room.get("admin", "?creator=true").json
 
     school.server.stop()
     school.server = start("--directory", "admin", data=school.server.directory)
     assert dispute.joins() == [("joined", "admin", ""), ("added", "member", "")] and len(dispute.joins("admin")) == 13
+    accepted(room.put(None, "admin"))
+    assert dispute.joins()[0] == ("added_by_admin", "admin", "")
+
+
+def test_a_restore_keeps_the_decisions_of_admins_and_the_joins(dispute, start, home, tmp_path):
+    room, school, pin = dispute.room, dispute.school, dispute.post("member") + "/pin"
+    accepted(dispute.ask("admin", "PUT", pin), room.put("admin", "member", muted=True), room.remove("admin", "friend"),
+             room.change("admin", name="polite", archived=True), dispute.set_in_general(None, "owner", moderator=True),
+             dispute.set_in_general(None, "friend", muted=True))
+    general, joins = school.ask("PATCH", GENERAL, READ_ONLY), dispute.joins()
+    (tmp_path / "backup").write_bytes(dispute.ask(None, "GET", "/v1/backup", check=False).body)
+    assert herald_run(home, "restore", tmp_path / "backup", "--data", tmp_path / "restored").returncode == 0
+    school.server = start(data=tmp_path / "restored")
+
+    assert school.ask("GET", GENERAL) == general
+    assert dispute.ask("member", "POST", "/v1/activities?to=@general", {}).status == 403
+    refused("an admin has archived", room.change("owner", archived=False))
+    accepted(room.change("admin", archived=False), room.put("owner", "stranger"))
+    refused("an admin has", room.change("owner", name="rude"), room.put("owner", "member", muted=False),
+            room.put("owner", "friend"), dispute.ask("owner", "DELETE", pin),
+            dispute.set_in_general("owner", "friend", muted=False))
+    assert dispute.joins() == [("added", "stranger", "owner"), *joins]
 
 
 def test_an_open_room_records_only_additions_and_shows_them_only_to_members(dispute):

@@ -63,10 +63,10 @@ def test_an_admin_names_and_lists_private_rooms(school):
     boss = Provider(school.server).add_admin()
     as_boss = ("-u", boss.login, "--password", boss.password)
     run(school, "tina", "room", "create", "secret", "--private")
-    assert run(school, None, "room", "list", *as_boss) == "@secret: 1 member, private, created by tina\n"
+    assert run(school, None, "room", "list", *as_boss) == "@secret: 1 member, private\n"
     assert run(school, None, "room", "join", "secret", *as_boss) == "@secret: joined\n"
     assert run(school, None, "room", "add", "secret", "carla", token=school.token) == "@secret: carla is a member\n"
-    assert run(school, None, "room", "list", token=school.token) == "@secret: 3 members, private, created by tina\n"
+    assert run(school, None, "room", "list", token=school.token) == "@secret: 3 members, private\n"
     private, absent = (run(school, "otto", "room", "leave", name, status=REFUSED) for name in ("secret", "absent"))
     assert private == absent.replace("absent", "secret") and run(school, "otto", "room", "list") == ""
 

@@ -483,7 +483,7 @@ def write_moderation(node):
     room, school, files = dispute.room, dispute.school, Files(node, dispute.school["owner"])
     direct, file = dispute.post("member", f"with={school['owner'].uuid}"), files.upload(b"evidence")
     files.attach(room.to, file)
-    own, warning, pinned, complaint = map(dispute.post, ("owner", "admin", "friend", "member"))
+    own, warning, pinned, kept, complaint = map(dispute.post, ("owner", "admin", "friend", "member", "member"))
     rules = {"joins": bool(room.get("member", "/joins", check=False).json.get("joins"))}
 
     def attempt(rule, *answers):
@@ -494,6 +494,7 @@ def write_moderation(node):
             dispute.react("admin", complaint))
     attempt("moderator's pin", dispute.ask("friend", "PUT", f"{pinned}/pin"), dispute.ask("member", "DELETE", f"{pinned}/pin"))
     attempt("admin's pin", dispute.ask("admin", "PUT", f"{own}/pin"), dispute.ask("owner", "DELETE", f"{own}/pin"))
+    attempt("pinned message", dispute.ask("admin", "PUT", f"{kept}/pin"), dispute.ask("owner", "DELETE", kept))
     assert dispute.ask(None, "DELETE", f"/v1/messages?by={school['friend'].uuid}").status == 204
     rules["purge"] = dispute.count_reactions() == 0
     rules["emoji"] = dispute.react("member", own).status == dispute.clear("owner", own).status
