@@ -342,30 +342,10 @@ const linkInAddress = (kind = "link") => new URLSearchParams(location.hash.slice
 /** @param {string} link @returns {Promise<{login: string, name: string} | null>} */
 async function linkOwner(link) {
   const owner = await insist(() => herald.request("POST", "/v1/links/check", { link })).catch(() => null);
-  return (
-    owner ||
-    new Promise((done) => {
-      const next = make("button", { className: "main", onclick: () => done(null) }, "Continue to sign-in");
-      byId("page").replaceChildren(
-        make(
-          "main",
-          "gate",
-          make(
-            "form",
-            "form",
-            make("h1", {}, "This link is no longer valid"),
-            make(
-              "p",
-              "soft",
-              "It has been used, has expired or was replaced. If you have already chosen a password, sign in with it. Otherwise use “Forgot password?” or ask an admin for a new link.",
-            ),
-            next,
-          ),
-        ),
-      );
-      next.focus();
-    })
-  );
+  if (owner) return owner;
+  const module = await import("./account/invalid_link.js").catch(explainImport).catch((why) => void toast(why.message));
+  await module?.explainInvalidLink();
+  return null;
 }
 
 // Returns whether the verification link has been dealt with.

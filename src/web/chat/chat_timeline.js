@@ -289,8 +289,9 @@ export class Timeline {
     // The text for screen readers may be that of the deleted message.
     this.#announcer.textContent = "";
     this.#unannounced = this.#unannounced.filter((message) => message.key !== key);
+    for (const message of [...this.#messages, ...this.#originals.values()])
+      if (message?.key === key) this.#originals.set(message.id, null);
     this.#messages = this.#messages.filter((message) => message.key !== key);
-    for (const [id, original] of this.#originals) if (original?.key === key) this.#originals.set(id, null);
   }
 
   pause() {
@@ -509,20 +510,20 @@ export class Timeline {
   #original(id) {
     if (!id) return undefined;
     if (this.#room.isPublic) return null;
+    // The window's messages are not remembered, because a reload of the window drops the purged ones.
+    const loaded = this.#messages.find((message) => message.id === id);
+    if (loaded) return loaded;
     if (!this.#originals.has(id)) {
-      const loaded = this.#messages.find((message) => message.id === id);
-      this.#originals.set(id, loaded);
-      if (!loaded) {
-        this.#state
-          .page(this.#room, "after", id - 1, 1)
-          .then(
-            ({ messages: [found] }) => (found?.id === id ? found : null),
-            // The next recovery asks again if there was no response.
-            (why) => (why.status < 500 ? null : undefined),
-          )
-          .then((found) => this.#originals.set(id, found))
-          .then(this.#changed);
-      }
+      this.#originals.set(id, undefined);
+      this.#state
+        .page(this.#room, "after", id - 1, 1)
+        .then(
+          ({ messages: [found] }) => (found?.id === id ? found : null),
+          // The next recovery asks again if there was no response.
+          (why) => (why.status < 500 ? null : undefined),
+        )
+        .then((found) => this.#originals.set(id, found))
+        .then(this.#changed);
     }
     return this.#originals.get(id);
   }

@@ -55,3 +55,25 @@ def test_a_public_message_does_not_pass_to_the_next_owner_of_its_login(start, dr
     page.wait(f"{ROW}?.innerText.includes('Jade Lin')", "from the successor")
     page.wait(f"{ROW}.innerText.includes('bob') && !{ROW}.innerText.includes('Jade')", "from the leaver")
     assert "Delete" in page.actions("from the successor") and "Delete" not in page.actions("from the leaver")
+
+
+@pytest.mark.long
+def test_an_open_page_forgets_an_erased_user_also_in_quotes(start, driver):
+    team = Team(start())
+    team.change("bob", name="Zelda Quorrimund")
+    original = team.post("bob", "7b", "to be forgotten")["id"]
+    reply = {"type": "Note", "content": "a reply", "inReplyTo": f"log.rooms/{original}"}
+    team.request("ann", "POST", "/v1/activities?to=7b", {"type": "Create", "object": reply})
+    page = Chat(driver.open("about:blank"), team).visit("ann", "7b")
+    page.wait(f"{ROW}?.innerText.includes('Zelda Quorrimund to be forgotten')", "a reply")
+    page.run("""const real = fetch, released = new Promise((done) => (window.release = done));
+                window.fetch = (address, how) =>
+                    address.includes("/v1/messages")
+                        ? (window.held = released).then(() => real(address, how)) : real(address, how)""")
+    team.ask("POST", f"/v1/identities/{team['bob'].uuid}/erasure")
+    page.wait("'held' in window")
+    team.post("mara", "7b", "drawn before the history is reloaded")
+    page.receives("drawn before the history is reloaded")
+    page.run("release()")
+    page.reads("The original message is not available.")
+    page.wait("!/Zelda|forgotten/.test(document.body.innerText)")
