@@ -21,7 +21,17 @@
 #include <unistd.h>
 
 enum part { PART_ACCOUNT, PART_MESSAGES, PART_JSON, PART_COUNT };
-static const char *const part_names[PART_COUNT] = {"account.txt", "messages.txt", "data.jsonl"};
+static const struct {
+    const char *name, *introduction;
+} parts[PART_COUNT] = {
+    {"account.txt",
+     "This folder has the data that a Herald server stores about one user. This file describes the account.\n"
+     "messages.txt has the messages, the folder files has the files, and data.jsonl is a copy for programs.\n"
+     "The export has no passwords, deleted messages, messages of the public stream or server logs.\n\n"},
+    {"messages.txt", "This file lists the user's room messages, and both sides of the user's direct "
+                     "conversations, if any.\n\n"},
+    {"data.jsonl", ""},
+};
 
 struct data_export {
     struct api *api;
@@ -89,13 +99,15 @@ static void warn_of_predecessors(void *context, struct str logins) {
 
 static int write_parts(struct data_export *export, struct str backup, struct err *err) {
     static const struct user_data_ops ops = {take_record, take_contents, warn_of_predecessors};
-    size_t opened = 0;
-    while (opened < PART_COUNT && (export->parts[opened] = create(export, part_names[opened])) >= 0) opened++;
-    int rc = opened == PART_COUNT && mkdirat(export->folder, "files", 0700) == 0
-                 ? user_data_read(backup, export->user, &ops, export, err)
-                 : write_failed(export, err);
-    while (opened > 0)
-        if (close(export->parts[--opened]) != 0 && rc == 0) rc = write_failed(export, err);
+    int rc = mkdirat(export->folder, "files", 0700) == 0 ? 0 : write_failed(export, err);
+    for (size_t i = 0; i < PART_COUNT; i++) {
+        int fd = export->parts[i] = create(export, parts[i].name);
+        if (fd < 0 || atomic_file_write_all(fd, str_of(parts[i].introduction)) != 0)
+            rc = write_failed(export, err);
+    }
+    if (rc == 0) rc = user_data_read(backup, export->user, &ops, export, err);
+    for (size_t i = 0; i < PART_COUNT; i++)
+        if (export->parts[i] >= 0 && close(export->parts[i]) != 0 && rc == 0) rc = write_failed(export, err);
     // The erasure of the user may follow at once.
     return rc == 0 && syncfs(export->folder) != 0 ? write_failed(export, err) : rc;
 }

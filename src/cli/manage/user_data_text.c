@@ -51,6 +51,12 @@ static int append_label(struct buf *out, struct str name) {
     return rc;
 }
 
+// Writes a time such as 2027-01-31T03:15:00Z as "2027-01-31 03:15:00 UTC".
+static int append_time(struct buf *out, const char *before, struct str time) {
+    if (time.len != strlen("2027-01-31T03:15:00Z")) return 0;
+    return buf_printf(out, "%s%.10s %.8s UTC", before, time.ptr, time.ptr + strlen("2027-01-31T"));
+}
+
 static bool starts_section(struct user_data_text *text, struct str section) {
     return !str_equal_text(section, text->section) && str_copy(section, text->section, sizeof text->section);
 }
@@ -73,16 +79,19 @@ int user_data_text_path(const struct value *file, struct buf *out) {
 
 int user_data_text_message(struct user_data_text *text, const struct value *record, struct buf *out) {
     const struct value *activity = value_member(record, "activity");
-    struct str with = value_member_text(record, "with"), edited = value_member_text(record, "edited_at");
+    struct str with = value_member_text(record, "with"), name = value_member_text(record, "author_name");
     int rc = 0;
     if (starts_section(text, value_member_text(record, "room_number"))) {
         rc |= with.len > 0 ? plain_append_after(out, "== Conversation with ", with)
                            : plain_append_after(out, "== Room ", value_member_text(record, "room"));
         rc |= buf_append_text(out, " ==\n\n");
     }
-    rc |= buf_append_str(out, value_member_text(record, "at"));
+    rc |= append_time(out, "", value_member_text(record, "at"));
     rc |= plain_append_after(out, " ", value_member_text(record, "author"));
-    if (edited.len > 0) rc |= plain_append_after(out, ", edited ", edited);
+    if (name.len > 0) rc |= plain_append_after(out, " (", name) || buf_append_text(out, ")");
+    if (value_member(value_member(activity, "object"), "inReplyTo") != NULL)
+        rc |= buf_append_text(out, ", as a reply");
+    rc |= append_time(out, ", edited ", value_member_text(record, "edited_at"));
     rc |= buf_append_text(out, "\n");
     text->reader.verbatim = true;
     rc |= activity_render(&text->reader, text->parser, activity, &text->content);
@@ -109,7 +118,8 @@ int user_data_text_other(struct user_data_text *text, const struct value *record
         struct str shown = value_is_true(field) ? STR("yes") : value_text(field);
         if (shown.len == 0) continue;
         rc |= append_label(out, fields.name);
-        rc |= plain_append_after(out, ": ", shown);
+        bool is_time = fields.name.len > 3 && memcmp(fields.name.ptr + fields.name.len - 3, "_at", 3) == 0;
+        rc |= is_time ? append_time(out, ": ", shown) : plain_append_after(out, ": ", shown);
         rc |= buf_append_text(out, "\n");
     }
     return rc | buf_append_text(out, "\n");

@@ -27,10 +27,11 @@
 static const char *const queries[] = {
     (RECORD("account") "'uuid', uuid_text(?1), 'login', login, 'name', name, 'email', email, "
      "'email_verified', " FLAG("verified") ", 'disabled', " FLAG("disabled") ", 'admin', " FLAG("admin") ", "
-     "'deleted', " FLAG("login IS NULL") ", 'created_at', " TIME("created_ms") ", 'created_from', created_from, "
-     "'modified_at', " TIME("modified_ms") ") FROM (SELECT 1) LEFT JOIN accounts ON uuid = ?1"),
+     "'deleted', " FLAG("login IS NULL") ", 'created_at', " TIME("created_ms") ", "
+     "'created_from_network_address', created_from, 'modified_at', " TIME("modified_ms") ", "
+     "'exported_at', (SELECT " TIME("at_ms") " FROM backup_made)) FROM (SELECT 1) LEFT JOIN accounts ON uuid = ?1"),
     (RECORD("attribute") "field, value) FROM attributes WHERE account = " OWNER " ORDER BY field"),
-    (RECORD("earlier_name") "'login', login, 'name', name, 'since', " TIME("min(at_ms)") ") FROM changes "
+    (RECORD("earlier_name") "'login', login, 'name', name, 'set_at', " TIME("min(at_ms)") ") FROM changes "
      "WHERE " EVENT_IS_OF_ACCOUNT " AND login NOT NULL "
      "AND (login, name) NOT IN (SELECT login, name FROM accounts WHERE uuid = ?1) "
      "GROUP BY login, name ORDER BY min(clock)"),
@@ -42,9 +43,10 @@ static const char *const queries[] = {
      "FROM user_rooms LEFT JOIN user_room_members ON room = id AND account = " OWNER " "
      "WHERE account NOT NULL OR creator = " OWNER " ORDER BY fold"),
     (RECORD("room_join") "'room', name, 'user', " LOGIN("account") ", 'added_by', CASE WHEN kind = 1 THEN NULL "
-     "WHEN kind = 3 AND added_by IS NULL THEN '(an admin)' ELSE " LOGIN("added_by") " END, 'at', " TIME("at_ms") ") "
+     "WHEN kind = 3 AND added_by IS NULL THEN '(an admin)' ELSE " LOGIN("added_by") " END, "
+     "'joined_at', " TIME("at_ms") ") "
      "FROM room_joins JOIN user_rooms ON id = room WHERE account = ?1 OR added_by = ?1 ORDER BY revision"),
-    (RECORD("session") "'client', client, 'address', address, 'signed_in_at', " TIME("made_ms") ", "
+    (RECORD("session") "'client', client, 'network_address', address, 'signed_in_at', " TIME("made_ms") ", "
      "'push_notifications', " FLAG("id IN (SELECT session FROM push_subscriptions)") ") "
      "FROM sessions WHERE account = " OWNER " AND kind = 1 ORDER BY number"),
     (RECORD("application") "'name', name, 'signed_in_at', " TIME("made_ms") ") "
@@ -60,11 +62,12 @@ static const char *const queries[] = {
      "FROM reactions, " VISIBLE_MESSAGES "AND m.id = message AND account = " OWNER " ORDER BY message, serial"),
     (RECORD("message") "'id', m.id, 'room_number', r.id, " PLACE ", 'at', " TIME("m.at_ms") ", "
      "'edited_at', " TIME("m.edited_ms") ", 'author', " LOGIN("u.uuid") ", 'own', " FLAG("u.uuid = ?1") ", "
+     "'author_name', (SELECT name FROM accounts WHERE uuid = u.uuid), "
      "'files', (SELECT json_group_array(json_object('id', uuid_text(id), 'name', name)) "
      "FROM files WHERE message = m.id), 'activity', iif(json_valid(CAST(body AS TEXT)), "
      "json(CAST(body AS TEXT)), CAST(body AS TEXT))) FROM " MESSAGES "ORDER BY r.id < 0, abs(r.id), m.id"),
     // The further columns lead to the contents.
-    (RECORD("file") "'id', uuid_text(id), 'name', name, 'size', size, 'uploaded_by', " LOGIN("uploader") ", "
+    (RECORD("file") "'id', uuid_text(id), 'name', name, 'bytes', size, 'uploaded_by', " LOGIN("uploader") ", "
      "'avatar', " FLAG("role = 2") ", 'uploaded_at', " TIME("created_ms") "), size, crc, (SELECT start FROM contents c "
      "WHERE c.id = f.id AND c.size = f.size) FROM files f WHERE received = size AND "
      "iif(message IS NULL, uploader = ?1, message IN (SELECT m.id FROM " MESSAGES ")) ORDER BY created_ms, id"),

@@ -47,12 +47,12 @@ def test_the_export_has_the_account_own_messages_and_both_sides_of_conversations
     assert files_in(folder) == {"quorr.txt": b"essay", "quorr 2.txt": b"draft", "letter.txt": b"received", "avatar.png": png()}
     account, messages = (folder / "account.txt").read_text(), (folder / "messages.txt").read_text()
     for line in ("Name: Zelda Quorrimund-Lee", "Name: Zelda Quorrimund", "Last name: Quorrimund-Lee", "Email: quorr@example.org",
-                 "Name: 7b", "Name: @chess", "Label: quorr's phone", "Login: bob", "Emoji: 👍", "Address: 127.0.0.1"):
+                 "Name: 7b", "Name: @chess", "Label: quorr's phone", "Login: bob", "Emoji: 👍", "Network address: 127.0.0.1"):
         assert line in account.splitlines()
     assert f"== Room joins ==\n\nRoom: @chess\nUser: ann\nAdded by: {LEAVER}\nAt: " in account
     assert re.findall("^== (.*) ==$", messages, re.M) == ["Room General", "Room 7b", "Room @chess", "Conversation with ann"]
-    assert re.search(r"^\d{4}-\d\d-\d\dT[\d:]{8}Z ann\n    a direct reply$", messages, re.M)
-    assert re.search(rf"{LEAVER}, edited \S+\n    fixed$", messages, re.M)
+    assert re.search(r"^\d{4}-\d\d-\d\d [\d:]{8} UTC ann\n    a direct reply$", messages, re.M)
+    assert re.search(rf"{LEAVER} \(Zelda Quorrimund-Lee\), edited .* UTC\n    fixed$", messages, re.M)
     assert [(folder / path).read_bytes() for path in re.findall("Attached: (.*)", messages)] == [b"essay", b"received"]
     everything = account + messages + json.dumps(records_in(folder))
     for text in "for the class", "plan.txt", "between two others", "regretted", "misspelt", "argon2", school.app_password:
