@@ -293,5 +293,5 @@ const struct cli_row room_command = {
     .run = user_room_run,
     .subcommands = subcommands,
     .more = "Other commands name such a room with an @: herald chat -u USER --to @lunch\n"
-            "To delete a room or remove a member, use the web UI or the HTTP API.",
+            "To archive or delete a room, or to mute or remove a member, use the web UI or the HTTP API.",
 };
