@@ -229,8 +229,8 @@ static const char *const volume_remedies[] = {
     [VOLUME_USABLE] = "free or add space on that disk, or delete files; if the server needs no uploads, run "
                       "herald settings set herald.files.size 0" LISTED_AS_ADMIN,
     [VOLUME_FULL] = "free or add space on its disk, and check the disk's inodes and quotas",
-    [VOLUME_UNWRITABLE] = CHECK_FOLDER
-    "; the volume must be writable, and systemd needs the target of a symbolic link in ReadWritePaths",
+    [VOLUME_UNWRITABLE] = CHECK_FOLDER "; the folder needs mode 700 on a writable volume, and a symbolic "
+                                       "link needs an existing target in systemd's ReadWritePaths",
     [VOLUME_UNMOUNTED] =
         "mount the volume, which has the entry " FILE_VOLUME_MARK
         "; if you have replaced it on purpose, delete " FILE_VOLUME_RECORD " in the data directory",

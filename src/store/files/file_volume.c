@@ -68,10 +68,17 @@ static bool lacks_inodes(const char *folder) {
     return statvfs(folder, &disk) == 0 && disk.f_files > 0 && disk.f_favail == 0;
 }
 
+// The files of a folder that has been moved away or replaced are missing. Pass 0 if there is no folder.
+static void note_folder(uint64_t inode) {
+    static atomic_uint_fast64_t latest;
+    uint64_t previous = atomic_exchange(&latest, inode);
+    if (previous != 0 && previous != inode) missing_files_request_scan();
+}
+
 // Also sets the fields of `volume` other than `state` and `space`.
 static enum volume_state find_state(const char *directory, struct file_volume *volume) {
     char folder[FILE_PATH_SIZE], mark[FILE_PATH_SIZE], record[FILE_PATH_SIZE];
-    struct stat files, data;
+    struct stat files = {0}, data;
     struct store_room database;
     file_folder_path(directory, folder);
     (void)snprintf(mark, sizeof mark, "%s/" FILES_FOLDER "/" FILE_VOLUME_MARK, directory);
@@ -81,6 +88,7 @@ static enum volume_state find_state(const char *directory, struct file_volume *v
     bool is_volume = is_separate || is_link_or_bind_mount(folder);
     bool has_record = access(record, F_OK) == 0, has_mark = !is_absent(mark), has_folder = !is_absent(folder);
     volume->is_plain = !is_volume;
+    note_folder(files.st_ino);
     if (has_record && !has_mark && !(is_volume && holds_uploads(folder))) return VOLUME_UNMOUNTED;
     (void)store_room(has_folder ? folder : directory, &volume->disk);
     if (!has_folder) { // The first upload creates it.

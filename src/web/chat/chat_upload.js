@@ -22,7 +22,7 @@ async function explain(herald, why, size) {
   const { used, quota, max } = limits;
   if (max === 0) return { text: "Uploads are off on this site. Ask an admin." };
   if (why.field === "size") return { text: `This file is larger than the limit of ${byteSize(max)}. Send a smaller file.` };
-  if (used + size <= quota) return { text: "The server has no space for this file. Ask an admin." };
+  if (used + size <= quota) return { text: "The server cannot store this file. Ask an admin." };
   if (size > quota) return { text: `This file is larger than your storage of ${byteSize(quota)}. Send a smaller file.` };
   return {
     text: `You have used ${byteSize(used)} of your ${byteSize(quota)}, so this file does not fit. Delete some files, and retry.`,

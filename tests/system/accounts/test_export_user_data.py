@@ -49,7 +49,7 @@ def test_the_export_has_the_account_own_messages_and_both_sides_of_conversations
     for line in ("Name: Zelda Quorrimund-Lee", "Name: Zelda Quorrimund", "Last name: Quorrimund-Lee", "Email: quorr@example.org",
                  "Name: 7b", "Name: @chess", "Label: quorr's phone", "Login: bob", "Emoji: 👍", "Network address: 127.0.0.1"):
         assert line in account.splitlines()
-    assert f"== Room joins ==\n\nRoom: @chess\nUser: ann\nAdded by: {LEAVER}\nAt: " in account
+    assert f"== Room joins ==\n\nRoom: @chess\nUser: ann\nAdded by: {LEAVER}\nJoined at: " in account
     assert re.findall("^== (.*) ==$", messages, re.M) == ["Room General", "Room 7b", "Room @chess", "Conversation with ann"]
     assert re.search(r"^\d{4}-\d\d-\d\d [\d:]{8} UTC ann\n    a direct reply$", messages, re.M)
     assert re.search(rf"{LEAVER} \(Zelda Quorrimund-Lee\), edited .* UTC\n    fixed$", messages, re.M)

@@ -89,6 +89,17 @@ def test_a_fault_stops_only_uploads_outlasts_a_restart_and_ends_with_its_cause(s
     eventually(lambda: read_folder(volume.inside()) == {kept: DATA, partial: DATA}, "the deleted file is unlinked")
 
 
+@long
+def test_a_folder_that_is_moved_away_is_noticed_without_a_download(start, tmp_path):
+    server = start()
+    ann, folder = Files(server, School(server, {}, "ann")["ann"]), server.directory / "files"
+    ann.upload(DATA), ann.upload(DATA)
+    folder.rename(tmp_path / "moved")
+    await_problem(server, "files_missing", "2 files")
+    (tmp_path / "moved").rename(folder)
+    await_no_problem(server)
+
+
 def test_status_shows_the_volume_and_warns_before_it_is_full(volume, school, ann, home):
     with volume.remounted("size=1100m"):
         await_problem(ann.server, "disk", CAUSES["full"])

@@ -302,7 +302,7 @@ def test_the_reason_for_a_refusal_comes_into_view_in_a_full_tray(team, chat):
     team.set("herald.files.size", "1MiB")
     chat.look(1200, 800)
     chat.visit("ann", "7b").pick({f"{number}.txt": b"x" for number in range(8)} | {"large.bin": bytes(2**20 + 1)})
-    chat.reads("The server has no space for this file.")
+    chat.reads("The server cannot store this file.")
     chat.wait("""document.querySelector('.tray .wrong:not(:empty)').getBoundingClientRect().bottom
         <= document.querySelector('.tray').getBoundingClientRect().bottom""")
 
