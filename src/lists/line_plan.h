@@ -49,6 +49,7 @@ struct line_plan {
     enum line_action action;
     enum line_refusal refusal;
     // Static text for the admin. The caller adds the remedy of LINE_OTHER_NAME, and the cause of LINE_ADDRESS_TAKEN.
+    // The cause of LINE_UNCLEAR_OWNER ends at the first semicolon, so that the caller can replace the remedy.
     const char *why;
 
     unsigned sets; // the CHANGE_SETS_ flags of the account's fields that get the line's values

@@ -4,6 +4,7 @@
 
 #include "wire/change.h"
 
+#include <stdio.h>
 #include <string.h>
 
 // Removes the fields that an older server has refused as unknown.
@@ -80,6 +81,18 @@ static void refuse(struct import *import, struct slot *slot) {
         work_refuse(import, slot, err.text);
     } else if (plan->refusal == LINE_FORBIDDEN) {
         work_refuse(import, slot, plan->why);
+    } else if (plan->refusal == LINE_UNCLEAR_OWNER) {
+        char why[512];
+        (void)snprintf(why, sizeof why,
+                       "%.*s; for the same person, change the full name first with herald user modify LOGIN "
+                       "--name NAME; for another person, %simport only this line with --reassign "
+                       "--enable-listed --passwords FILE",
+                       (int)strcspn(plan->why, ";"), plan->why,
+                       read_account(import, slot).disabled
+                           ? ""
+                           : "disable the account first with herald user modify LOGIN --disabled yes, and ");
+        work_say_rename(import, slot, "refused, because ", why);
+        work_finish(import, slot, REFUSED);
     } else {
         work_say_rename(import, slot, "refused, because ",
                         plan->refusal == LINE_OTHER_OWNER

@@ -65,7 +65,8 @@ bool work_resume(struct import *import, struct err *err) {
         import->mark = mark;
         import->resumed = true;
         import->refused_earlier = mark.refused > 0;
-        say("resuming after line %" PRIu64 ", where the previous import stopped", mark.lines);
+        if (mark.lines > 0)
+            say("resuming after line %" PRIu64 ", where the previous import stopped", mark.lines);
         return true;
     }
     say("%s has changed since it was partly imported; starting again from the first line", args->words[0]);

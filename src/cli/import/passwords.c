@@ -122,6 +122,7 @@ void handout_close(struct handout *handout, const char *path) {
     handout->fd = -1;
     if (handout->count == 0 && handout->fresh) (void)unlink(path);
     if (handout->count > 0)
-        say("%s contains the passwords of %llu new accounts; print it, then delete it", path,
-            (unsigned long long)handout->count);
+        say("%s contains the password%s of %llu new account%s; print it, then delete it", path,
+            handout->count == 1 ? "" : "s", (unsigned long long)handout->count,
+            handout->count == 1 ? "" : "s");
 }

@@ -7,6 +7,7 @@
 #include "wire/change.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #define NAMED_MOST 10u // maximum number of accounts named in one warning
 #define SAID_MOST  20u // maximum number of refused lines that are reported
@@ -213,8 +214,10 @@ enum exits work_report(struct import *import) {
         import_mark_forget(import->name); // there is nothing to resume
     } else {
         import_mark_write(import->name, &import->mark);
-        say("stopped after line %" PRIu64 "; %srun the same command %s", import->mark.lines,
-            import->faulty ? "correct the file, then " : "",
+        char place[40] = "at the start of the file";
+        if (import->mark.lines > 0)
+            (void)snprintf(place, sizeof place, "after line %" PRIu64, import->mark.lines);
+        say("stopped %s; %srun the same command %s", place, import->faulty ? "correct the file, then " : "",
             import->name[0] ? "to resume" : "again, which creates no duplicates");
     }
     if (import->stopped) return import->outcome;

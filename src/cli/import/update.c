@@ -169,7 +169,9 @@ static enum exits leave_all(const struct moves *moves) {
         outcome = leave(moves->import, uuid, next_text(&moves->leaving, &at));
     }
     if (done > 0)
-        say("memberships removed because the file lists the group without the user: %llu",
+        say("memberships removed because %s: %llu",
+            moves->import->rules.replace_groups ? "--replace-groups keeps only the groups on the user's line"
+                                                : "the file lists the group without the user",
             (unsigned long long)done);
     return outcome;
 }

@@ -281,6 +281,15 @@ def test_a_quote_that_is_left_open_names_all_lines_it_has_taken_along(run, tmp_p
     assert "herald: lines 4 to 6: unexpected text after a closing quote\n" in done.stderr
 
 
+def test_the_summaries_for_no_finished_line_and_for_one_password(run, tmp_path):
+    path, sheet = tmp_path / "users.csv", tmp_path / "sheet.csv"
+    path.write_text(f'login,name\n{new_name()},"{"x" * 20000}\n')
+    assert "stopped at the start of the file; correct" in run("import", path, "--passwords", sheet).stderr
+    path.write_text(f"login,name\n{new_name()},Ida\n")
+    printed = run("import", path, "--passwords", sheet).stderr
+    assert "contains the password of 1 new account;" in printed and "line 0" not in printed
+
+
 def test_what_stands_before_the_fault_of_a_file_is_imported_and_counted(run, tmp_path, home):
     """All that was asked for is also told. Once the file is mended, the same command goes on there."""
     path = tmp_path / "people.csv"

@@ -284,6 +284,7 @@ def test_next_years_list_reports_old_groups_and_disabled_users_and_names_the_fla
 
     assert f"leave   {moves}  {old}" in site.load(text, "--replace-groups", "--dry-run").stdout
     done = site.load(text, "--replace-groups", "--enable-listed")
+    assert "memberships removed because --replace-groups keeps only" in done.stderr, done
     assert done.returncode == DONE and "stay" not in done.stderr, done
     assert site.groups(moves) == {new} and site.groups(unlisted) == {old}
     assert "disabled" not in site.user(returns) and site.user(blocked)["disabled"]

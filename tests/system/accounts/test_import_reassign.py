@@ -79,6 +79,16 @@ def test_a_reserved_login_is_released_only_after_an_interrupted_reassignment(sit
     assert site.load(f"login,name,groups\n{login},Ivo,{new_name()}\n") == counts
 
 
+@pytest.mark.parametrize("disabled", [False, True])
+def test_the_command_names_the_commands_for_an_unclear_line(server, home, disabled):
+    site, login = Site(server, home, "command"), new_name()
+    site.ask("POST", "/v1/identities", {"login": login, "name": "Ida", "disabled": disabled})
+    (home / "a.csv").write_text(f"login,name,groups\n{login},Ivo,{'' if disabled else new_name()}\n")
+    why = herald_run(home, "import", home / "a.csv", "--update", HERALD_SERVERS=url(server), HERALD_TOKEN=site.token).stderr
+    assert "could mean another person; for the same person, change the full name first with herald user modify" in why
+    assert "--reassign --enable-listed --passwords FILE\n" in why and ("--disabled yes" in why) != disabled
+
+
 def test_a_line_that_cannot_be_created_leaves_the_old_account_alone(site):
     login = new_name()
     old = site.ask("POST", "/v1/identities", {"login": login, "name": "Ida"})
