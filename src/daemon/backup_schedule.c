@@ -3,6 +3,7 @@
 
 #include "auth/audit.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/problem_list.h"
 #include "cluster/members/member.h"
 #include "net/loop.h"
@@ -63,10 +64,11 @@ struct round {
     int64_t made_ms; // elapsed time of the last backup
     int64_t retry_ms;
     unsigned backoff_ms;
-    bool failed;       // An attempt has failed in this round.
-    bool empty;        // A backup is due, but the database has no accounts.
-    bool lacked_space; // This process took the last backup, and had no space for some files.
-    bool inspected;    // `health` is current.
+    bool failed;        // An attempt has failed in this round.
+    bool empty;         // A backup is due, but the database has no accounts.
+    bool lacked_space;  // This process took the last backup, and had no space for some files.
+    bool inspected;     // `health` is current.
+    bool may_add_extra; // No backup was written since the start or the last reload.
     struct backup_health health;
     struct err rotation_error; // of the last backup
     const char *remedy;        // NULL while all is well
@@ -87,9 +89,14 @@ static int64_t due_ms(const struct round *round) {
     return round->anchored && round->last_ms != 0 ? round->made_ms + (int64_t)round->options.every_ms : 0;
 }
 
+static bool lacks_files(const struct round *round) {
+    return round->health.newest != BACKUP_COMPLETE && round->options.files != BACKUP_FILES_NO;
+}
+
 // Returns the time until the next attempt, which is 0 or negative if it is due.
 static int64_t remaining_ms(const struct round *round) {
-    return (due_ms(round) > round->retry_ms ? due_ms(round) : round->retry_ms) - elapsed_ms();
+    int64_t at_ms = round->may_add_extra && round->inspected && lacks_files(round) ? 0 : due_ms(round);
+    return (at_ms > round->retry_ms ? at_ms : round->retry_ms) - elapsed_ms();
 }
 
 #define RETRY_ADVICE "; then reload the server, or wait up to ten minutes for the next attempt"
@@ -147,7 +154,8 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .files = round->options.files != BACKUP_FILES_NO,
                                        .shared = round->options.files == BACKUP_FILES_SHARED,
                                        .stop = &schedule->stop,
-                                       .watch = &schedule->watch};
+                                       .watch = &schedule->watch,
+                                       .is_extra = began_ms < due_ms(round)};
     round->empty = is_empty(schedule->data);
     if (round->empty) return 0;
     if (backup_files_add(&round->series, &order, &added, &round->err) != 0) {
@@ -155,9 +163,15 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
         return err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
     }
     round->lacked_space = added.backup.lacks_space;
-    round->rotation_error = added.rotation_error;
+    round->may_add_extra = false;
     round->inspected = false;
     if (!round->lacked_space) backups_warn_of_missing(&added.backup.files);
+    if (added.name[0] == '\0') {
+        log_warn(L_MSG("discarded the new backup, because it also lacks files"),
+                 L_STR("cure", "fix the problems that herald status reports, and reload the server"));
+        return 0;
+    }
+    round->rotation_error = added.rotation_error;
     round->last_ms = order.at_ms / 1000 * 1000; // as in the file's name
     round->made_ms = began_ms;
     (void)snprintf(path, sizeof path, "%s/%s", round->options.directory, added.name);
@@ -201,25 +215,27 @@ static void take_options(struct backup_schedule *schedule, struct round *round) 
     round->retry_ms = 0;
     round->backoff_ms = 0;
     round->inspected = false;
+    round->may_add_extra = true;
     schedule->reloaded = false;
 }
 
-#define SPACE_ADVICE                                                                                         \
-    "free some disk space, lower backup_keep, use backup_files = shared, or set backup_dir to another disk"
-
 static void report_health(const struct round *round) {
-    char cause[LISTED_TEXT_SIZE];
+    char cause[LISTED_TEXT_SIZE], remedy[LISTED_TEXT_SIZE];
     const struct backup_health *health = &round->health;
-    if (health->newest != BACKUP_COMPLETE && round->options.files != BACKUP_FILES_NO) {
+    if (lacks_files(round)) {
         (void)snprintf(cause, sizeof cause, "the last backup omits %s uploaded files%s",
                        health->newest == BACKUP_INCOMPLETE ? "some" : "the",
                        round->lacked_space ? ", because disk space is short" : "");
-        problem_list_set(
-            LISTED_BACKUP, cause,
+        (void)snprintf(
+            remedy, sizeof remedy,
+            "%sfree some disk space, lower backup_keep, %sor set backup_dir to another disk; then reload the "
+            "server to take a new backup",
             round->lacked_space
-                ? "before the next backup, " SPACE_ADVICE
+                ? ""
                 : "keep your earlier backups until the next complete backup; repair any missing files that "
-                  "herald status reports; if the files did not fit, " SPACE_ADVICE);
+                  "herald status reports; if the files did not fit, ",
+            round->options.files == BACKUP_FILES_SHARED ? "" : "use backup_files = shared, ");
+        problem_list_set(LISTED_BACKUP, cause, remedy);
     } else if (health->lost_copies > 0) {
         (void)snprintf(cause, sizeof cause,
                        "%" PRIu64 " %s missing or damaged in the folder " BACKUP_FOLDER_PREFIX "%s-%" PRIu64

@@ -9,7 +9,8 @@
 // nor skips a backup, and another program may move the files away. A database without accounts gets no backup.
 //
 // At the same moments, after each backup and at each reload, the thread reads from the directory whether backups lack
-// files, so a restart hides no such problem.
+// files, so a restart hides no such problem. If the newest backup lacks files at startup or at a reload, the thread takes
+// an extra backup. It keeps that backup only if it is complete, so repeated reloads rotate nothing away.
 #pragma once
 
 #include "auth/serving.h"

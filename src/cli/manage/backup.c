@@ -231,8 +231,9 @@ static void report_files(const char *directory, const struct store_restored *res
             restored->lost_copies, restored->lost_copies == 1 ? " is" : "s are");
     if (restored->missing_files > 0)
         say("warning: %" PRIu64
-            " uploaded file%s missing; before you start the server, copy your folder files into "
-            "the data directory: rsync -a SOURCE/files/ %s/files/",
+            " uploaded file%s missing; before you start the server, run rsync -a SOURCE/files/ %s/files/, "
+            "where SOURCE is the old data directory or a copy of it; if only a backup has the files, first "
+            "restore it into a scratch directory: herald restore BACKUP --data SOURCE",
             restored->missing_files, restored->missing_files == 1 ? " is" : "s are", directory);
 }
 
@@ -249,6 +250,8 @@ static void report(const char *directory, const struct store_restored *restored)
     buf_free(&accounts);
     report_files(directory, restored);
     say("later changes and messages are lost, and messages that were deleted later are back");
+    say("users who were erased later are back, and will be in this server's first backup too; search the old "
+        "server's log for event=account_erased, and run herald user erase UUID for each");
     say("all sessions have ended, so users must sign in again");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64
@@ -275,6 +278,10 @@ static void report(const char *directory, const struct store_restored *restored)
     if (restored->accounts == 0)
         say("warning: this backup has no accounts; if it was taken after a loss, restore an earlier backup "
             "instead");
+    struct stat found;
+    if (stat(directory, &found) == 0 && found.st_uid == 0)
+        say("the data directory belongs to root; if the server runs as another user, run chown -R USER: %s",
+            directory);
     if (place_is_of_service(directory))
         say("start the server: systemctl start herald");
     else
@@ -317,6 +324,11 @@ static enum exits restore_run(struct args *args) {
         return EXIT_REFUSED;
     }
     const char *path = args->words[0];
+    struct stat found;
+    if (strcmp(path, "-") != 0 && stat(path, &found) == 0 && S_ISDIR(found.st_mode)) {
+        say("%s is a directory; name the .backup file to restore", path);
+        return EXIT_REFUSED;
+    }
     int from = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
     if (from < 0) {
         say("cannot open %s: %s", path, strerror(errno));

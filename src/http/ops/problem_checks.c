@@ -361,6 +361,10 @@ static void check_writes(struct problem_checks *checks) {
                    : "check the disk and the server's log; the next successful write clears this");
 }
 
+#define RESTORE_FILES                                                                                        \
+    "restore a backup into a scratch directory (herald restore FILE --data DIR) and copy the files from "    \
+    "DIR/files"
+
 // A cluster node usually repairs a file before the problem appears.
 static void check_missing_files(struct problem_checks *checks) {
     const struct file_volume volume = file_volume_latest();
@@ -372,9 +376,10 @@ static void check_missing_files(struct problem_checks *checks) {
     const char *remedy =
         is_node ? CHECK_FOLDER
             "; then free disk space and start all nodes, so that this node can fetch the files; if no node "
-            "has them, copy them from a backup into the folder files of any node, or delete them"
-                : CHECK_FOLDER "; otherwise copy the files from a backup into that folder, which needs no "
-                               "restart, or delete them; the log names them";
+            "has them, " RESTORE_FILES " into the folder files of any node, or delete them"
+                : CHECK_FOLDER
+            "; otherwise " RESTORE_FILES
+            " into that folder, which needs no restart, or delete them; the log names them";
     if (volume.space.is_down) {
         describe_volume(checks, &volume, &why);
         remedy = volume_remedies[volume.state];

@@ -392,9 +392,14 @@ int backup_files_add(struct backup_series *series, const struct backup_order *or
                                            .backup_dir = series->directory,
                                            .node = series->node,
                                            .number = next_number(&adding.older),
-                                           .free_space = free_space,
+                                           .free_space = order->is_extra ? NULL : free_space,
                                            .context = &adding};
     if (rc == 0) rc = store_backup_verified(&request, &added->backup, err);
+    if (rc == 0 && order->is_extra && completeness_of(&added->backup) != BACKUP_COMPLETE) {
+        (void)unlink(unfinished);
+        free(adding.older.files);
+        return 0;
+    }
     if (rc == 0) {
         if (added->backup.epoch != series->epoch) adding.older.count = 0;
         series->epoch = added->backup.epoch;

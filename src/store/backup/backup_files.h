@@ -63,9 +63,11 @@ struct backup_order {
     bool files, shared; // These four fields are as in struct backup_request.
     const atomic_bool *stop;
     struct backup_watch *watch;
+    // The backup is not due. It is discarded unless it is complete, and no older backup is deleted to make space for it.
+    bool is_extra;
 };
 struct backup_added {
-    char name[BACKUP_NAME_SIZE];
+    char name[BACKUP_NAME_SIZE]; // empty if the backup was discarded
     struct store_backup backup;
     unsigned deleted; // the number of old backups that were deleted
     // Why older shared copies could not be verified or deleted. Its text is empty if nothing failed.

@@ -51,7 +51,7 @@ def test_missing_files_are_reported_until_they_are_copied_back_or_deleted(start,
     ann = ann.at(server)
     await_missing(server, 3)
     problem = eventually(lambda: problems(server, tmp_path).get("files_missing"), "the problem is listed")
-    assert "3 files" in problem["cause"] and "backup" in problem["remedy"]
+    assert "3 files" in problem["cause"] and "restore a backup into a scratch directory" in problem["remedy"]
     server.wait_log(f"a file is missing or damaged.*{short}")
     assert ann.download(short).json["code"] == "file_missing" and ann.download(intact).body == DATA
 

@@ -181,7 +181,7 @@ def test_root_gives_the_files_to_the_owner_of_the_data_directory(start, home, tm
     back_up(home, ann.server, tmp_path / "all.backup")
     directory.mkdir(mode=0o700)
     os.chown(directory, 1234, 1234)
-    restore(home, tmp_path / "all.backup", directory)
+    assert "chown" not in restore(home, tmp_path / "all.backup", directory)
     found = [path.stat() for path in (directory / "files", directory / "files" / picture)]
     assert [(one.st_uid, one.st_mode & 0o777) for one in found] == [(1234, 0o700), (1234, 0o600)]
 

@@ -17,6 +17,7 @@ from herald_harness.files import bytes_on_disk, contents, path_on_disk
 from herald_harness.places import Volume, need_root
 
 MADE = "backup created"
+DISCARDED = "discarded the new backup"
 MIB = 1 << 20
 
 # Describes each of four system calls as "NAME PATH". The $PAUSE_AT-th call that matches the pattern $PAUSE creates the
@@ -164,7 +165,9 @@ def test_a_shared_backup_restores_only_beside_its_folder_or_without_files(site, 
         done = herald_run(home, "restore", source, "--data", tmp_path / "bare", input=backup.read_bytes())
         assert done.returncode == REFUSED and os.listdir(tmp_path / "bare") == ["lock"]
         assert cause in done.stderr and copy.parent.name in done.stderr and "--without-files" in done.stderr
-    assert "2 uploaded files are missing" in restore(home, alone, tmp_path / "bare", "--without-files")
+    printed = restore(home, alone, tmp_path / "bare", "--without-files")
+    assert "2 uploaded files are missing" in printed and "restore it into a scratch directory" in printed
+    assert "event=account_erased" in printed and ("chown -R USER:" in printed) == (os.geteuid() == 0)
 
     (tmp_path / "latest").symlink_to(backup)
     printed = restore(home, tmp_path / "latest", tmp_path / "restored")
@@ -177,11 +180,38 @@ def test_a_shared_backup_restores_only_beside_its_folder_or_without_files(site, 
     assert done.returncode == REFUSED and "has no intact file" in done.stderr and os.listdir(tmp_path / "empty") == ["lock"]
 
 
+def test_a_reload_after_an_incomplete_backup_adds_only_a_complete_backup(site):
+    site.upload(100)
+    site.back_up()
+    site.back_up()
+    path = path_on_disk(site.server, site.upload(100))
+    hidden = path.rename(site.tmp_path / "hidden")
+    assert site.back_up(backup_keep=3).name.endswith("-3.incomplete.backup")
+    site.await_problem("then reload the server")
+    assert "backup_files = shared" not in str(backup_problem(site.server))
+    for count in (1, 2, 3):
+        site.server.process.send_signal(signal.SIGHUP)
+        site.server.wait_log(DISCARDED, count=count)
+    assert site.numbers() == [1, 2, 3] and not list(site.folder.glob(".*")) and backup_problem(site.server)
+    hidden.rename(path)
+    site.server.process.send_signal(signal.SIGHUP)
+    eventually(lambda: not backup_problem(site.server), "the problem ends")
+    assert site.numbers() == [2, 3, 4] and site.server.count_log(DISCARDED) == 3
+
+
+def test_restore_refuses_a_directory_and_creates_nothing(home, tmp_path):
+    done = herald_run(home, "restore", tmp_path, "--data", tmp_path / "restored")
+    assert done.returncode == REFUSED and "name the .backup file" in done.stderr and not (tmp_path / "restored").exists()
+
+
 def test_the_problems_of_backups_survive_a_restart(site):
     file = site.upload(100)
     site.back_up(backup_files="no")
+    hidden = path_on_disk(site.server, file).rename(site.tmp_path / "hidden")
     site.restart()
+    site.server.wait_log(DISCARDED)
     site.await_problem("the last backup omits the uploaded files")
+    hidden.rename(path_on_disk(site.server, file))
     backup = site.back_up()
     site.copies()[file].unlink()
     site.restart()
@@ -368,6 +398,7 @@ def test_a_shared_backup_keeps_the_existing_copies_if_new_files_do_not_fit(small
     assert "1 uploaded file is missing" in restore(home, backup, tmp_path / "restored")
     assert checksums(tmp_path / "restored") == before
     site.restart()
+    site.server.wait_log(DISCARDED)
     site.await_problem("omits some uploaded files")
     site.delete(large)
     assert site.back_up().name.endswith("-5.backup") and not backup_problem(site.server)
