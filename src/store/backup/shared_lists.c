@@ -119,9 +119,9 @@ int shared_lists_prune(const struct shared_folder *folder, struct str records, s
     int rc = 0;
     DIR *listing = opendir(folder->path);
     if (listing == NULL) return err_system(err, errno, "cannot read %s", folder->path);
-    for (const struct dirent *entry; (entry = readdir(listing)) != NULL;)
-        if (is_unused(entry->d_name, records) && unlinkat(dirfd(listing), entry->d_name, 0) != 0 &&
-            errno != ENOENT)
+    int fd = dirfd(listing);
+    for (const struct dirent *entry; fd >= 0 && (entry = readdir(listing)) != NULL;)
+        if (is_unused(entry->d_name, records) && unlinkat(fd, entry->d_name, 0) != 0 && errno != ENOENT)
             rc = err_system(err, errno, "cannot delete a file in %s", folder->path);
     closedir(listing);
     if (records.len == 0) (void)rmdir(folder->path);

@@ -375,10 +375,10 @@ def test_every_screen_of_user_rooms_fits_and_passes_axe(team, chat):
     # A menu is placed when it opens.
     for width, height in SCREENS:
         chat.look(width, height)
-        for name, control, loaded in ("room-menu", ROOM_MENU, "Leave room"), ("add-menu", ADD_MENU, "Create a room"):
-            if control == ADD_MENU and width == 360:
+        for name, opener, loaded in ("room-menu", ROOM_MENU, "Leave room"), ("add-menu", ADD_MENU, "Create a room"):
+            if opener == ADD_MENU and width == 360:
                 chat.click(".chat-menu")
-            chat.click(control)
+            chat.click(opener)
             chat.reads(loaded)
             chat.check_screen(name, [(width, height)])
             chat.keys("Escape", "Escape")
