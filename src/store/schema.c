@@ -359,6 +359,8 @@ static const struct {
      search_fill},
     // The state behind batch level 16.
     {19, MODERATION_MIGRATION},
+    // The tables behind batch level 17.
+    {20, ""},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 
