@@ -13,6 +13,7 @@ the line numbers are the same as in the source. The HTML page gets a digest of a
 Applications load /web/herald.js as a library, so it keeps its comments. The web UI loads the stripped copy herald_lean.js,
 which loads the code for uploads and downloads from herald_transfer.js when it is first needed."""
 
+import ctypes
 import functools
 import gzip
 import hashlib
@@ -224,6 +225,21 @@ def versioned(files: Files) -> Files:
 # --- the table ---
 
 
+@functools.cache
+def compress(data: bytes) -> bytes:
+    """Returns the data in gzip format. The highest level of libdeflate, which heraldd needs anyway, saves 4% more than zlib."""
+    try:
+        library = ctypes.CDLL("libdeflate.so.0")
+    except OSError:  # In a cross build, only the target may have the library.
+        return gzip.compress(data, mtime=0)
+    library.libdeflate_alloc_compressor.restype = ctypes.c_void_p
+    library.libdeflate_gzip_compress.restype = ctypes.c_size_t
+    compressor, out = ctypes.c_void_p(library.libdeflate_alloc_compressor(12)), ctypes.create_string_buffer(2 * len(data) + 100)
+    size = library.libdeflate_gzip_compress(compressor, data, ctypes.c_size_t(len(data)), out, ctypes.c_size_t(len(out)))
+    library.libdeflate_free_compressor(compressor)
+    return out.raw[:size]
+
+
 def literal(data: bytes) -> str:
     """Returns a C string literal, which compiles many times faster than a list of numbers."""
     return '"\\x' + data.hex(" ").replace(" ", "\\x") + '"' if data else '""'
@@ -239,7 +255,7 @@ def table(served: Files, immutable: set[str], for_login: set[str]) -> str:
 
     rows = []
     for name, data in served.items():
-        compressed = gzip.compress(data, mtime=0)
+        compressed = compress(data)
         rows.append(f'    {{.name = "{name}", .type = "{TYPES[pathlib.Path(name).suffix]}", .plain = {body(data)}'
                     + (f", .gzip = {body(compressed)}" if len(compressed) < 0.9 * len(data) else "")
                     + ", .immutable = true" * (name in immutable) + ", .for_login = true" * (name in for_login) + "},\n")
