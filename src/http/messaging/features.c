@@ -19,7 +19,8 @@ static const struct {
                 {"site_passwords", BATCH_SITE_PASSWORDS},
                 {"details", BATCH_FEWER_UPDATES},
                 {"moderation", BATCH_MODERATION},
-                {"erasure", BATCH_MODERATION}};
+                {"erasure", BATCH_MODERATION},
+                {"own_avatar", BATCH_JOINING}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -29,6 +30,7 @@ bool features_has_uploads(struct http_worker *worker) {
 
 static bool is_turned_off(struct http_worker *worker, const char *feature) {
     if (strcmp(feature, "files") == 0) return !features_has_uploads(worker);
+    if (strcmp(feature, "own_avatar") == 0) return worker->configured.self_service != SELF_SERVICE_ALL;
     return strcmp(feature, "push") == 0 && worker->settings.push_origins[0] == '\0';
 }
 
@@ -77,7 +79,8 @@ static const struct route routes[] = {
               "`details`, and for the parameters `details`, `begins` and `users` of member lists. "
               "`moderation` stands for the precedence of admins over moderators, the joins and creators of "
               "user rooms, the removal of other users' reactions, and the speakers of General. "
-              "`erasure` stands for erasing users.",
+              "`erasure` stands for erasing users. "
+              "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
 
@@ -97,7 +100,7 @@ static const char *const schemas[] = {
     "        features:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords, details, moderation, erasure]}"),
+     "session_lifetimes, site_passwords, details, moderation, erasure, own_avatar]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -510,17 +510,23 @@ void credentials_record(const struct call *call, struct change *change) {
 }
 
 bool permit_self_service(struct call *call) {
-    if (call->worker->settings.self_service == SELF_SERVICE_ALL || call->route->who != WHO_OWNER ||
-        call->edit == NULL || call_is_admins(call))
-        return true;
+    if (call->route->who != WHO_OWNER || call->edit == NULL || call_is_admins(call)) return true;
     const struct change *change = &call->edit->proposal.change;
+    // A private server restricts what applications rely on, and they never receive avatars.
+    const struct http_settings *settings =
+        change->kind == CHANGE_AVATAR_PUT ? &call->worker->configured : &call->worker->settings;
+    if (settings->self_service == SELF_SERVICE_ALL) return true;
     // Users who remove their password lock themselves out, so that is treated like deleting the account.
     bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
     bool edits_profile =
         change->kind == CHANGE_AVATAR_PUT || (change->kind == CHANGE_MODIFY && !sets_password);
     if (change->kind != CHANGE_DELETE && !edits_profile) return true;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "on this server you can only change your password; ask an admin for other changes", NULL);
+    call_problem(
+        call, PROBLEM_FORBIDDEN,
+        call->worker->configured.self_service == SELF_SERVICE_ALL
+            ? "on this server you can only change your password and avatar; ask an admin for other changes"
+            : "on this server you can only change your password; ask an admin for other changes",
+        NULL);
     return false;
 }
 

@@ -18,6 +18,7 @@ const readOnlyAvatar = (user) =>
 /** @param {import("./account_section.js").AccountState} state */
 export async function ownAvatar({ page: { herald } }) {
   const user = await herald.request("GET", `/v1/identities/${herald.me?.uuid}`),
-    editor = await avatarEditor(herald, user);
-  return editor && section("Avatar", (await mayEditProfile(herald)) ? editor : readOnlyAvatar(user));
+    editor = await avatarEditor(herald, user),
+    mayChange = (await mayEditProfile(herald)) || (await herald.supports("own_avatar"));
+  return editor && section("Avatar", mayChange ? editor : readOnlyAvatar(user));
 }

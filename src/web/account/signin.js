@@ -49,7 +49,7 @@ export const serverOptions = (herald) =>
 /** @param {About} about */
 export const admitsGuests = (about) => about.anonymous === "accept" && about.public_stream !== false;
 
-// Returns whether the user may change their own full name, avatar and e-mail address. The options are read only once, so they
+// Returns whether the user may change their own full name and e-mail address. The options are read only once, so they
 // do not show that the server has become private since.
 /** @param {SessionClient} herald */
 export const mayEditProfile = async (herald) =>

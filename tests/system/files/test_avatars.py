@@ -110,7 +110,7 @@ def test_only_four_formats_of_at_most_64_kib_are_accepted(school):
 
 
 @pytest.mark.parametrize("self_service", ["all", pytest.param("password", marks=pytest.mark.long)])
-def test_an_avatar_needs_the_same_rights_as_the_full_name(start, self_service):
+def test_an_avatar_needs_the_same_rights_as_the_full_name_on_an_open_server(start, self_service):
     school = school_at(start(self_service=self_service))
     backend = control(school.server, command="scoped_token_add", label="app", scopes=["act-as"], act_for_everyone=True)["token"]
     clients = {"visitor": {}, "admin token": {"token": school.token}, "scoped token": {"token": backend},
@@ -127,6 +127,13 @@ def test_an_avatar_needs_the_same_rights_as_the_full_name(start, self_service):
             allowed |= {(client, owner)} if renamed == 200 else set()
     assert allowed - {("ann", "ann")} == {("admin token", "ann"), ("chief", "ann"), ("chief", "chief")}
     assert (("ann", "ann") in allowed) == (self_service == "all")
+
+    assert ask_as(school, None, "PUT", "/v1/settings/herald.private", b"on").status < 300
+    assert ask_as(school, "ann", "PATCH", f"/v1/identities/{school['ann'].uuid}", {"name": "Head"}).status == 403
+    for method, body in ("PUT", IMAGE), ("DELETE", None):
+        assert avatar(school, "ann", method, "ann", body).status == (204 if self_service == "all" else 403)
+        assert avatar(school, "bob", method, "ann", body).status == 403
+    assert ("own_avatar" in ask_as(school, "ann", "GET", "/v1/features").json["features"]) == (self_service == "all")
 
 
 @pytest.mark.long

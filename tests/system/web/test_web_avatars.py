@@ -215,17 +215,20 @@ def test_the_account_page_offers_only_what_the_server_allows(start, driver, opti
 
 
 @pytest.mark.long
-def test_an_open_page_stops_offering_an_avatar_when_the_server_becomes_private(team, chat):
+def test_an_open_page_still_offers_an_avatar_when_the_server_becomes_private(team, chat):
     team.ask("PUT", avatar_path(team["ann"].uuid), png())
     chat.visit("ann", "General").reads("can create an account")
     team.await_subscriptions(1)  # An earlier change would not reach the page.
     team.set("herald.private", "on")
     chat.wait("!document.body.innerText.includes('can create an account')")
     chat.go(f"{team.address}#account")
-    chat.reads(ADMINS_ONLY)
+    chat.reads("Replace avatar…")
     chat.wait(LOADED, ".image-editor")
-    assert "avatar…" not in chat.text()
+    assert "Add address…" not in chat.text()
     chat.check_screen("avatar-private")
+    chat.press("Remove avatar…")
+    chat.press("Remove")
+    chat.reads("Avatar removed.")
 
 
 @pytest.mark.long
