@@ -131,11 +131,12 @@ async function watchServers(page, left) {
   }
 }
 
-// Shows the site's current logo in the header.
-function watchLogo() {
+// Shows the site's current logo in the header, and gives iOS the site's name for the home screen.
+function watchBranding() {
   /** @type {number | undefined} */
   let shown;
   herald.on("change", () => {
+    byId("app-name").setAttribute("content", siteName(herald.about));
     if (shown === herald.about.logo) return;
     shown = herald.about.logo;
     document.querySelector(".place .logo")?.remove();
@@ -366,7 +367,7 @@ async function start() {
   navigator.serviceWorker?.addEventListener("message", ({ data }) => {
     if (data?.type === "clicked" && data.hash) location.hash = data.hash;
   });
-  watchLogo();
+  watchBranding();
   await finishSignOut();
   const secret = pendingLink("link");
   let verification = pendingLink("verify");

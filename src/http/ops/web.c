@@ -2,11 +2,15 @@
 // which come from src/web.
 #include "http/ops/web.h"
 
+#include "base/secret.h"
 #include "http/call_answer.h"
 #include "http/handlers.h"
+#include "http/ops/site_name.h"
 #include "http/server_private.h"
 #include "store/signin/apps.h"
+#include "wire/value.h"
 
+#include <stdio.h>
 #include <string.h>
 
 // Security headers: no resources or scripts from other origins, no inline scripts, and no conversion of
@@ -21,6 +25,7 @@
     "Referrer-Policy: no-referrer\r\n"
 
 #define LOGIN_PAGE     "authorize.html"
+#define MANIFEST       "manifest.webmanifest"
 #define SERVICE_WORKER "sw.js"
 
 static const struct web_file *find(struct str name) {
@@ -108,8 +113,30 @@ static void send_file(struct call *call, const struct web_file *file) {
     conn_reply(conn, &reply);
 }
 
+// Adds the site's name to the embedded manifest, which is a JSON object without a name. The ETag covers the name.
+static void send_manifest(struct call *call, const struct web_file *embedded) {
+    char site_name[SITE_NAME_MAX + 1], hex[2 * SECRET_DIGEST_SIZE + 1] = "", tag[sizeof hex + 2];
+    struct str name = str_of(site_name_read(worker_store(call->worker), site_name) ? site_name : "Herald");
+    struct buf json = {0};
+    struct secret_digest digest;
+    if (buf_append_text(&json, "{\"name\":") || value_write_text(&json, name) ||
+        buf_append_text(&json, ",\"short_name\":") || value_write_text(&json, name) ||
+        buf_append_text(&json, ",") ||
+        buf_append(&json, embedded->plain.bytes.ptr + 1, embedded->plain.bytes.len - 1))
+        call->conn->doomed = true;
+    secret_sha256(buf_str(&json), &digest);
+    hex_write(digest.bytes, sizeof digest.bytes, hex);
+    (void)snprintf(tag, sizeof tag, "\"%s\"", hex);
+    send_file(call, &(struct web_file){.type = embedded->type, .plain = {tag, buf_str(&json)}});
+    buf_free(&json);
+}
+
 void web_get(struct call *call) {
-    send_file(call, find(call->conn->params[0]));
+    const struct web_file *file = find(call->conn->params[0]);
+    if (file != NULL && strcmp(file->name, MANIFEST) == 0)
+        send_manifest(call, file);
+    else
+        send_file(call, file);
 }
 
 void web_get_service_worker(struct call *call) {

@@ -1,6 +1,7 @@
 """The page at / as what it is over HTTP: files, how they may be kept, and what they may do."""
 
 import gzip
+import json
 import re
 import subprocess
 import sys
@@ -9,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 from herald_harness import control, reserve_port
 from herald_harness.browser import Driver
-from herald_harness.http import Http
+from herald_harness.http import Http, admin
 from herald_harness.server import ROOT
 
 FIRST_LOAD_MOST = 90_000  # The bytes of an admin's page and its files, as they are sent.
@@ -93,6 +94,17 @@ def test_what_a_browser_has_is_not_sent_again(http):
     assert again.status == 304 and again.header("etag") == tag
     assert http.request("GET", "/web/herald.css", if_none_match='"another"', check=False).status == 200
     assert http.request("HEAD", "/", check=False).status == 200
+
+
+def test_the_manifest_has_the_current_site_name(start):
+    server, path, name = start(private=True), "/web/manifest.webmanifest", 'Zürich <b>\\","start_url":"/other'
+    with Http(server) as http:
+        first = http.request("GET", path, check=False)
+        assert json.loads(first.body)["name"] == "Herald"
+        assert http.request("GET", path, if_none_match=first.header("etag"), check=False).status == 304
+        assert http.request("PUT", "/v1/settings/herald.name", name.encode(), token=admin(server)).status < 300
+        renamed = http.request("GET", path, if_none_match=first.header("etag"), accept_encoding="gzip", check=False)
+        assert json.loads(renamed.body) == json.loads(first.body) | {"name": name, "short_name": name}
 
 
 def test_only_addresses_with_a_version_are_immutable(http):

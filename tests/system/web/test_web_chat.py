@@ -451,7 +451,9 @@ def test_a_window_without_input_for_three_minutes_marks_nothing_as_read(team, br
 
 def test_the_manifest_makes_the_page_installable(team, browse):
     window = browse(team)
+    team.set("herald.name", "Harbour <School>")
     window.go(team.address)
+    window.wait("document.querySelector('[name=apple-mobile-web-app-title]').content === 'Harbour <School>'")
     found = window.tell("Page.getAppManifest")
     manifest = json.loads(found["data"])
     assert (found["errors"], found["manifest"]["startUrl"], manifest["display"]) == ([], team.address, "standalone")
