@@ -57,6 +57,15 @@ def fits(window):
         assert (window.beyond(), window.barriers()) == ([], [])
 
 
+def check_screen(window, name):
+    """Checks that the screen fits and passes axe-core on a phone and on a desktop, in light and dark."""
+    for width, height in (360, 740), (1440, 900):
+        for dark in True, False:
+            window.look(width, height, dark)
+            look(window, f"{name}-{width}{'-dark' * dark}")
+            assert (window.beyond(), window.barriers()) == ([], [])
+
+
 def show(window, place):
     window.run("location.hash = arguments[0]", place)
     window.reload()

@@ -68,8 +68,11 @@ class Reader:
         """Returns the generated password."""
         self.choose(admin, "Users", "Add user")
         self.enter(admin, "Username", from_page("bob"))
-        self.choose(admin, "Create user")
+        self.choose(admin, "Create user", "Password", "Continue")
         password: str = admin.wait("document.querySelector('dialog code').textContent")
+        admin.tell("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
+        self.choose(admin, "Copy")
+        admin.reads("Copied")
         self.choose(admin, "Done")
         return password
 

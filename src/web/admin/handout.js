@@ -1,23 +1,30 @@
-// Creates passwords or invitation links for many users, as slips to print, as a CSV file or by e-mail.
+// Creates passwords or invitation links for one or many users, as slips to print, as a CSV file or by e-mail.
 import { failureList, fullName, progressBar, runBatch } from "./batch.js";
-import { box, button, closer, fill, inRow, make, name, siteName } from "../dom.js";
+import { box, button, closer, fill, form, inRow, make, name, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
 import { byName, date, people, sheet } from "../list.js";
 import { checkbox, lockDialog } from "../panel.js";
-import { newPassword } from "./user.js";
+import { copyButton, newPassword } from "./user.js";
 
 /** @typedef {"passwords" | "links" | "emails"} Kind */
 
-/** @type {Record<Kind, {label: string, hint: string, noun: string}>} */
+/** @type {Record<Kind, {label: string, single: string, hint: string, noun: string}>} */
 const KINDS = {
-  passwords: { label: "Passwords", hint: "Best on paper. Users can change them later.", noun: "password" },
+  passwords: {
+    label: "Passwords",
+    single: "Password",
+    hint: "Best on paper. Users can change their password later.",
+    noun: "password",
+  },
   links: {
     label: "Invitation links",
-    hint: "You pass them on. Users choose a password that you never see.",
+    single: "Invitation link",
+    hint: "You pass each link on. Users choose a password that you never see.",
     noun: "invitation link",
   },
   emails: {
     label: "Invitation e-mails",
+    single: "Invitation e-mail",
     hint: "Each user gets a link by e-mail and chooses a password.",
     noun: "invitation e-mail",
   },
@@ -120,13 +127,20 @@ async function createSlips(page, dialog, body, kind, users) {
   lockDialog(dialog);
   document.body.append(paper);
   dialog.addEventListener("close", () => paper.remove());
+  dialog.addEventListener("copy", () => (saved ||= slips.length === 1));
 
   const finish = () => {
     if (saved || !slips.length) return dialog.close();
     const keep = closer("Go back");
     const question = box(
       "Close without saving?",
-      make("p", {}, `You have not printed or downloaded the ${counted(slips.length, kind)}. They cannot be shown again.`),
+      make(
+        "p",
+        {},
+        slips.length === 1
+          ? "You have not copied, printed or downloaded it. It cannot be shown again."
+          : `You have not printed or downloaded the ${counted(slips.length, kind)}. They cannot be shown again.`,
+      ),
       inRow(
         keep,
         button("Close anyway", async () => [question, dialog].forEach((one) => one.close()), { className: "alarm" }),
@@ -173,10 +187,12 @@ async function createSlips(page, dialog, body, kind, users) {
         "p",
         { role: "status" },
         make("b", {}, `${counted(slips.length, kind)} created.`),
-        slips.length && " Print or download them now. They will not be shown again.",
+        slips.length === 1 && " Copy, print or download it now. It will not be shown again.",
+        slips.length > 1 && " Print or download them now. They will not be shown again.",
       ),
       failures.length && failureList(failures),
       inRow(
+        slips.length === 1 && copyButton(slips[0].secret, () => (saved = true)),
         saver("Print", () => print()),
         saver("Download CSV", () => download(page, kind, slips)),
         failures.length && make("button", { onclick: () => run(failures.map(({ item }) => item)) }, "Try again"),
@@ -261,6 +277,26 @@ async function mailInvitations(page, body, users, unsent, tally = { queued: 0, s
   done.focus();
 }
 
+/** @param {Page} page */
+const offeredKinds = ({ about }) => /** @type {Kind[]} */ (Object.keys(KINDS)).filter((one) => one !== "emails" || about.mail);
+
+/** @param {Kind[]} offered @param {Kind} preselected @param {(kind: Kind) => void} choose @param {"label" | "single"} [label] */
+const kindChoice = (offered, preselected, choose, label = "label") =>
+  make(
+    "fieldset",
+    {},
+    make("legend", {}, "Create"),
+    ...offered.map(
+      (one) =>
+        checkbox(KINDS[one][label], KINDS[one].hint, {
+          type: "radio",
+          name: "kind",
+          checked: one === preselected,
+          onchange: () => choose(one),
+        }).whole,
+    ),
+  );
+
 // Returns the reason why a user cannot be chosen, or an empty string.
 /** @param {Person} user */
 const exclusion = (user) => (user.admin ? "Admins are left out" : user.disabled ? "Disabled" : "");
@@ -317,15 +353,6 @@ function chooser(users, offered, kind, start) {
     submit.disabled = !chosen().length;
     unsent.whole.hidden = kind !== "emails";
   };
-  const kinds = offered.map(
-    (one) =>
-      checkbox(KINDS[one].label, KINDS[one].hint, {
-        type: "radio",
-        name: "kind",
-        checked: one === kind,
-        onchange: () => (kind = one),
-      }).whole,
-  );
   update();
   return make(
     "form",
@@ -337,7 +364,7 @@ function chooser(users, offered, kind, start) {
         start(kind, chosen(), unsent.input.checked);
       },
     },
-    make("fieldset", {}, make("legend", {}, "Create"), ...kinds),
+    kindChoice(offered, kind, (one) => (kind = one)),
     groups.length > 1 && make("label", {}, "Group", group),
     make(
       "fieldset",
@@ -350,6 +377,32 @@ function chooser(users, offered, kind, start) {
     warning,
     inRow(submit, closer("Cancel")),
   );
+}
+
+/** @param {Herald} herald @param {string} uuid @returns {Promise<Recipient>} */
+export async function loadRecipient(herald, uuid) {
+  const response = await herald.ask("GET", `/v1/identities/${uuid}?groups=true&has_password=true`);
+  return { ...(await response.json()), tag: response.headers.get("etag") };
+}
+
+// Works like handOut() for a user who has just been added. That user may be an admin.
+/** @param {Page} page @param {Recipient} user */
+export function welcome(page, user) {
+  const offered = offeredKinds(page).filter((one) => one !== "emails" || user.email);
+  /** @type {Kind} */
+  let kind = offered.includes("emails") ? "emails" : "passwords";
+  const start = () =>
+    kind === "emails" ? mailInvitations(page, body, [user], false) : createSlips(page, dialog, body, kind, [user]);
+  /** @type {HTMLElement} */
+  const body = make(
+    "div",
+    "form",
+    make("p", {}, "The account has been created. To sign in, the user needs a password or an invitation."),
+    addressWarning(page),
+    form([kindChoice(offered, kind, (one) => (kind = one), "single")], "Continue", start, closer("Later")),
+  );
+  const dialog = box(`Password or invitation for ${user.login}`, body);
+  /** @type {HTMLElement} */ (body.querySelector(":checked")).focus();
 }
 
 /**
@@ -365,10 +418,7 @@ export async function handOut(page, title, candidates, kind = "passwords", finis
   const users = [];
   const failures = await runBatch(
     candidates,
-    async ({ uuid, moderator }) => {
-      const response = await page.herald.ask("GET", `/v1/identities/${uuid}?groups=true&has_password=true`);
-      users.push({ ...(await response.json()), moderator, tag: response.headers.get("etag") });
-    },
+    async ({ uuid, moderator }) => users.push({ ...(await loadRecipient(page.herald, uuid)), moderator }),
     bar,
     () => !dialog.open,
   );
@@ -376,11 +426,10 @@ export async function handOut(page, title, candidates, kind = "passwords", finis
   const failure = failures.find(({ why }) => !(why instanceof Refused && why.status === 404));
   if (failure) fill(body, make("p", { className: "wrong", role: "alert" }, failure.why.message), inRow(closer("Close")));
   else {
-    const offered = /** @type {Kind[]} */ (Object.keys(KINDS)).filter((one) => one !== "emails" || page.about.mail);
     fill(
       body,
       addressWarning(page),
-      chooser(users, offered, kind, (wanted, chosen, unsent) =>
+      chooser(users, offeredKinds(page), kind, (wanted, chosen, unsent) =>
         (wanted === "emails"
           ? mailInvitations(page, body, chosen, unsent)
           : createSlips(page, dialog, body, wanted, chosen)

@@ -19,11 +19,25 @@ export function newPassword() {
   return digits.join("").replace(/....(?=.)/g, "$&-");
 }
 
+// Returns nothing outside a secure context, where the Clipboard API is missing.
+/** @param {string} text @param {() => void} [copied] */
+export function copyButton(text, copied) {
+  const onclick = () =>
+    navigator.clipboard.writeText(text).then(
+      () => {
+        copy.textContent = "Copied";
+        copied?.();
+      },
+      () => (copy.textContent = "Copying failed"),
+    );
+  /** @type {HTMLElement} */
+  const copy = make("button", { onclick, "aria-live": "polite" }, "Copy");
+  return navigator.clipboard && copy;
+}
+
 // Shows a password or reset link that cannot be retrieved again.
 /** @param {string} title @param {Content} words @param {string} secret */
 export function once(title, words, secret) {
-  // The Clipboard API is available only in secure contexts.
-  const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : [];
   const done = closer("Done");
   done.className = "main";
   lockDialog(
@@ -32,7 +46,7 @@ export function once(title, words, secret) {
       make("p", {}, ...words),
       make("p", {}, make("code", { className: "secret", translate: false }, secret)),
       make("p", "soft", "Copy it now. It will not be shown again."),
-      inRow(done, ...copy),
+      inRow(done, copyButton(secret)),
     ),
   );
 }

@@ -2,8 +2,9 @@
 import { button, form, box, closer, make, name, toast } from "../dom.js";
 import { address, byLogin, byName, list, search, sheet } from "../list.js";
 import { columns } from "../panel.js";
+import { loadRecipient, welcome } from "./handout.js";
 import { Selection } from "./selection.js";
-import { NAME_PARTS, newPassword, once, person, VERIFIED } from "./user.js";
+import { NAME_PARTS, newPassword, person, VERIFIED } from "./user.js";
 import { avatarOf, called } from "../avatar.js";
 import { memberPage } from "../chat/chat_people.js";
 
@@ -40,7 +41,8 @@ export const marks = (one) =>
  * Opens the "Add user" dialog, prefilled from the current search `at`.
  * @param {Page} page @param {{begins: string, group: string}} at @param {Group | undefined} group @param {(uuid: string) => void} made
  */
-function create({ herald }, at, group, made) {
+function create(page, at, group, made) {
+  const { herald } = page;
   const real = /\s/.test(at.begins.trim());
   // The idempotency key makes it safe to resubmit after a lost response.
   let key = newPassword();
@@ -51,7 +53,6 @@ function create({ herald }, at, group, made) {
       ...NAME_PARTS.map((field) => ({ ...field, hint: "" })),
       { name: "email", label: "E-mail", required: false, inputMode: "email" },
       { ...VERIFIED, checked: true },
-      { name: "password", label: "Password", hint: "Randomly generated. You can type a different one.", value: newPassword() },
       ...(group ? [{ name: "member", label: `Add to ${group.name}`, type: "checkbox", checked: true }] : []),
       { name: "admin", label: "Admin: can manage all users, settings and servers", type: "checkbox" },
     ],
@@ -64,14 +65,15 @@ function create({ herald }, at, group, made) {
         { "Idempotency-Key": key },
       );
       if (group && member) await herald.request("PUT", `/v1/groups/${group.uuid}/members/${uuid}`, {});
+      const user = await loadRecipient(herald, uuid);
       dialog.close();
       made(uuid);
-      once("Password", ["Password for ", name(values.login), ":"], values.password);
+      welcome(page, user);
     },
     closer("Cancel"),
   );
   fields.onchange = () => (key = newPassword());
-  const dialog = box("Add user", fields);
+  const dialog = box("Add user", make("p", "soft", "In the next step, you give the user a password or an invitation."), fields);
 }
 
 // Formats group names as a CSV cell, such as "7b; choir", like src/lists/row.c. A name that an import would

@@ -289,7 +289,7 @@ def test_the_first_and_last_name_of_an_added_user_are_exported(window, roll, sta
         window.type(f"dialog [name={field}]", text)
     look(window, "add-user-names")
     window.press("Create user")
-    window.find(".secret")
+    window.press("Later")
     show(window, "people")
     window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
     window.press("Export")

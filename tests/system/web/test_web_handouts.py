@@ -7,7 +7,7 @@ import re
 
 import pytest
 from herald_harness import control, eventually, new_name
-from herald_harness.admin_page import ask, fits, load, look, show, signed_in, signs_in, tick, user, with_admin
+from herald_harness.admin_page import ask, check_screen, fits, load, look, show, signed_in, signs_in, tick, user, with_admin
 from herald_harness.browser import Driver
 
 SLIPS = """Array.from(document.querySelectorAll('.slip'),
@@ -222,11 +222,14 @@ def test_an_address_that_the_admin_enters_is_verified_unless_unticked(window, se
     window.press("Add user")
     window.type("dialog [name=login]", login)
     window.type("dialog [name=email]", f"{login}@school.example")
-    look(window, "add-user")
+    check_screen(window, "add-user")
     window.press("Create user")
-    window.find(".secret")
+    window.press("Continue")
+    window.reads("1 password created.")
+    check_screen(window, "add-user-password")
     window.keys("Escape", "Escape")
     window.press("Done")
+    window.press("Close anyway")
     assert user(server, login)["email_verified"]
     window.type("aside [name=email]", "s")
     window.press("Save")

@@ -4,8 +4,8 @@ import contextlib
 
 import pytest
 from herald_harness import eventually, new_name
-from herald_harness.admin_page import (ADMIN, ask, fits, look, open_account_menu, show, sign_in, signed_in, signs_in, tick, user,
-                                       with_admin)
+from herald_harness.admin_page import (ADMIN, ask, check_screen, fits, look, open_account_menu, show, sign_in, signed_in,
+                                       signs_in, tick, user, with_admin)
 from herald_harness.browser import Driver
 from herald_harness.mail_server import MailServer
 from herald_harness.server import Server
@@ -70,6 +70,25 @@ def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver
     window.press("Sign in")
     window.find(".chat")
     assert signs_in(server, login, "a new password")
+    window.close()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_admin", [False, True])
+def test_an_added_user_is_invited_by_e_mail_and_gets_no_password(driver, server, smtp, is_admin):
+    window, login = signed_in(driver, server), new_name()
+    show(window, "people")
+    window.press("Add user")
+    window.type("dialog [name=login]", login)
+    window.type("dialog [name=email]", f"{login}@example.org")
+    if is_admin:
+        tick(window, "Admin")
+    window.keys("Enter")
+    window.wait("document.querySelector(':checked:focus').parentElement.innerText.startsWith('Invitation e-mail')")
+    check_screen(window, "add-user-invitation")
+    window.keys("Enter")
+    window.reads("1 invitation e-mail queued.")
+    assert "new password" not in smtp.wait(f"{login}@example.org").text and not user(server, login)["has_password"]
     window.close()
 
 

@@ -142,7 +142,11 @@ def test_who_is_not_found_is_made_in_the_group_that_was_chosen(window, roll):
     window.show(f"people?begins=carrol&group={roll.groups['10a']}")
     window.press("Create carrol")
     window.press("Create user")
-    assert roll.lets_in("carrol", text(window, ".secret"))
+    window.press("Continue")
+    assert roll.lets_in("carrol", text(window, "dialog code"))
+    window.tell("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
+    window.press("Copy")
+    window.reads("Copied")
     window.press("Done")
     lists(window, "carrol")
     assert text(window, "aside [name=login]") == "carrol"
@@ -157,7 +161,8 @@ def test_a_helper_is_let_in_as_an_admin_and_not_into_the_class_that_is_shown(win
     window.click("dialog [name=member]")
     window.click("dialog [name=admin]")
     window.press("Create user")
-    assert roll.lets_in("helper", text(window, ".secret"))
+    window.press("Continue")
+    assert roll.lets_in("helper", text(window, "dialog code"))
     helper = roll.ask("GET", "/v1/identities?login=helper&groups=true")
     assert helper["admin"] and not helper.get("groups")
 

@@ -102,7 +102,7 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.press("Add user")
     window.type("dialog [name=login]", "ann")
     window.press("Create user")
-    window.press("Done")
+    window.press("Later")
     window.press("Continue the setup")
     steps(window, "open done done skipped open")
     window.press("Go to Account settings")
