@@ -3808,6 +3808,14 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."
+        - name: by
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the author. A deleted account needs its UUID."
+        - name: mentions
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only mentions of the user, which include replies and `@all`, but not those by blocked users."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4868,7 +4876,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `own_avatar` is listed while users may change their avatar, even if the server is private.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `own_avatar` is listed while users may change their avatar, even if the server is private.
       security: []
       responses:
         "200":
@@ -7466,7 +7474,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, own_avatar]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, own_avatar]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object

@@ -438,7 +438,9 @@ export type Query = Room & {
     after?: number;
     limit?: number;
     q?: string;
+    by?: string;
     pinned?: true;
+    mentions?: true;
 };
 export type Author = {
     login: string;

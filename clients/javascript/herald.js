@@ -36,7 +36,7 @@
 /** @typedef {RoomSettings & {uuid: string, to: string, topic: string, members: number, joined: boolean}} UserRoom */
 /** @typedef {Message} Heard An alias of Message. */
 /** @typedef {RoomMessage} Word An alias of RoomMessage. */
-/** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string, pinned?: true}} Query */
+/** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true}} Query */
 /** @typedef {{login: string, name: string, bot?: true}} Author */
 /** @typedef {{messages: StoredMessage[], authors: Record<string, Author>, next: number | null}} Page */
 /** @typedef {{id?: number, name?: [string, number], stored?: false}} Receipt */

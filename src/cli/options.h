@@ -132,7 +132,7 @@
     X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from your read marker")          \
     X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
       "move your read marker to the last printed message")                                                   \
-    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message), "the author's login or UUID")                         \
+    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message) | CLI_IN(history), "the author's login or UUID")       \
     X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "only members can see the room")            \
     X(online, "--online", NULL, NULL, NONE, CLI_IN(group), "only the members who are online")                \
     X(keep_history, "--history", NULL, "yes|no", ONE, CLI_IN(group),                                         \

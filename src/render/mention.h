@@ -13,6 +13,9 @@
 #define MENTION_NAMES_MAX                                                                                    \
     500 // possible logins in a text that are examined. `@ann, hi` has two: `ann,` and `ann`.
 
+#define MENTION_EVERYONE       "all channel everyone here"
+#define MENTION_EVERYONE_WORDS 4
+
 struct mention_search {
     // Receives each text that could be a mentioned login. Returns 1 if that user exists and is therefore
     // mentioned, 0 if not, and -1 to end the search with a failure. It can receive a login more than once.

@@ -1220,7 +1220,7 @@ class Herald(_Client):
 
     def history(self, to: str | None = None, **query: Any) -> Page:
         """Returns one page of stored messages: newest first, or oldest first with `after`. The other parameters are `with_`,
-        `before`, `limit`, `q` and `pinned`. Without a room, the page covers all of the user's rooms."""
+        `before`, `limit`, `q`, `by`, `mentions` and `pinned`. Without a room, the page covers all of the user's rooms."""
         page: Page = self.request("GET", "/v1/messages" + _query(to=to, **query))
         return page
 

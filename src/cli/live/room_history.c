@@ -55,6 +55,7 @@ static enum exits fetch_page(struct api *api, const char *direction, uint64_t *p
     add_number(&ask, direction, *position);
     add_number(&ask, "limit", limit < PAGE_MAX ? limit : PAGE_MAX);
     api_add_parameter(&ask, "q", args_listed(api->args, CLI_OPTION_search));
+    api_add_parameter(&ask, "by", args_listed(api->args, CLI_OPTION_by));
     enum exits outcome = exchange_send(api, &ask, page);
     uint64_t next = number_of(*page, "next");
     if (outcome == EXIT_DONE && next != NONE && next == *position) {

@@ -6,7 +6,9 @@
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/messaging/history_pool.h"
+#include "http/messaging/mention_filter.h"
 #include "http/messaging/room_name.h"
+#include "http/signin/credentials.h"
 #include "store/messages/message_json.h"
 #include "store/messages/message_search.h"
 
@@ -16,14 +18,16 @@
 #define PAGE_BYTES     ((size_t)1024 * 1024) // of the messages in a page, unless it has only one
 #define MESSAGE_FIELDS 1024 // an upper bound on a message's bytes besides activity and reactions
 #define PAGE_TIME_MS   100  // A page ends after this time, even if it is empty.
-#define INDEX_TIME_MS  400  // the same for a search that can use the index, which then needs only one page
+#define INDEX_TIME_MS  400  // the same for a search that can use an index, which then needs only one page
 #define SCAN_ROWS      1000 // rows between two checks of the time, if none of them is returned
 
 struct page_request {
     struct history_job job;
     struct room_name name;
     uint64_t before, after;
-    bool forward, searches, pinned;
+    bool forward, searches, pinned, mentions, has_author;
+    struct room_ref author;
+    char login[LOGIN_MAX_BYTES + 1]; // the reader's login
     unsigned limit;
     char query[MESSAGE_SEARCH_MAX + 1];
 };
@@ -35,8 +39,10 @@ struct page {
     struct store *store;
     struct json_writer json;
     struct message_search search;
-    struct room_view view; // the room of the last message
-    struct buf authors;    // struct author
+    struct mention_filter mentions;
+    const struct probe *probe; // NULL if the search index cannot help
+    struct room_view view;     // the room of the last message
+    struct buf authors;        // struct author
     uint64_t deadline_ms;
     uint64_t last; // the ID of the last message in the page
     unsigned count;
@@ -132,6 +138,8 @@ static bool take_message(const struct stored_message *message, void *context) {
     }
     int matches = request->searches ? message_search_matches(&page->search, message->body) : 1;
     if (matches < 0) return out_of_memory(page);
+    if (matches == 1 && request->mentions) matches = mention_filter_matches(&page->mentions, message);
+    if (matches < 0) return fail(page);
     size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
     if (matches == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES))
         page->state = PAGE_FULL;
@@ -155,9 +163,10 @@ static int write_messages(struct page *page, uint64_t *next) {
                                   .backward = !request->forward,
                                   .pinned = request->pinned,
                                   .kinds = MESSAGES_HISTORY,
-                                  .scan_max = SCAN_ROWS};
-    if (request->searches) {
-        query.probe = &page->search.probe;
+                                  .scan_max = SCAN_ROWS,
+                                  .probe = page->probe,
+                                  .author = request->has_author ? &request->author.uuid : NULL};
+    if (request->job.lane == HISTORY_SEARCHES) {
         query.is_late = is_late;
         query.scan_max = UINT_MAX;
     }
@@ -182,7 +191,13 @@ static int write_page(struct page *page) {
     uint64_t next;
     if (request->searches && message_search_init(&page->search, str_of(request->query)) != 0)
         return err_set(&request->job.err, ERR_MEMORY, "out of memory");
-    page->deadline_ms = clock_monotonic_ms() + (page->search.probe.count > 0 ? INDEX_TIME_MS : PAGE_TIME_MS);
+    if (request->mentions && mention_filter_init(&page->mentions, page->store, &request->name.reader,
+                                                 request->login, &request->job.err) != 0)
+        return -1;
+    if (page->mentions.probes[0].count > 0) page->probe = page->mentions.probes;
+    if (page->search.probe.count > 0) page->probe = &page->search.probe;
+    page->deadline_ms =
+        clock_monotonic_ms() + (page->probe || request->has_author ? INDEX_TIME_MS : PAGE_TIME_MS);
     page->json = json_begin(&request->job.body);
     if (write_messages(page, &next) != 0 || write_authors(page) != 0) return -1;
     if (next != 0)
@@ -198,6 +213,7 @@ static int query_page(struct history_job *job, struct store *store) {
     int found = request->name.given ? room_name_find(&request->name, store, &page.view, &job->err) : 1;
     if (found == 1) found = write_page(&page);
     message_search_fini(&page.search);
+    mention_filter_fini(&page.mentions);
     buf_free(&page.authors);
     return found;
 }
@@ -221,28 +237,6 @@ static bool read_query(struct call *call, struct page_request *request) {
     return false;
 }
 
-static enum step_result step_page_request(struct call *call) {
-    struct page_request *request = history_job_new(call, sizeof *request);
-    bool bounded;
-    if (request == NULL) return STEP_OVER;
-    request->before = MESSAGE_ID_MAX;
-    if (!room_name_read(call, &request->name) || !read_id(call, "before", &bounded, &request->before) ||
-        !read_id(call, "after", &request->forward, &request->after) || !call_limit(call, &request->limit) ||
-        !call_switch(call, "pinned", &request->pinned) || !read_query(call, request))
-        return STEP_OVER;
-    request->job.query = query_page;
-    request->job.lane = request->searches ? HISTORY_SEARCHES : HISTORY_PAGES;
-    request->job.direct = request->name.direct;
-    return STEP_DONE;
-}
-
-static const struct step page_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),        STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_page_request), STEP(step_history_job),
-};
-
-// --- DELETE /v1/messages -----------------------------------------------------------------------------------
-
 // Resolves `by` or `to`, if the request has it. Returns false after it has sent an error response.
 static bool read_target(struct call *call, const char *parameter, bool *given, struct room_ref *target) {
     bool author = strcmp(parameter, "by") == 0;
@@ -253,6 +247,11 @@ static bool read_target(struct call *call, const char *parameter, bool *given, s
     struct store *store = worker_store(call->worker);
     int found =
         author ? store_peer_named(store, value, target, &err) : store_room_named(store, value, target, &err);
+    // A user who cannot read the directory must not learn which logins exist. No author has the UUID of General.
+    if (found == 0 && author && !permit_readers(&call->worker->settings, call->asker, call_is_admins(call))) {
+        target->uuid = room_general;
+        return true;
+    }
     if (found < 0)
         call_broken(call, &err);
     else if (found == 0 && author)
@@ -262,6 +261,32 @@ static bool read_target(struct call *call, const char *parameter, bool *given, s
         call_problem(call, PROBLEM_NO_GROUP, "no room has this name or UUID; check the spelling", parameter);
     return found == 1;
 }
+
+static enum step_result step_page_request(struct call *call) {
+    struct page_request *request = history_job_new(call, sizeof *request);
+    bool bounded;
+    if (request == NULL) return STEP_OVER;
+    request->before = MESSAGE_ID_MAX;
+    if (!room_name_read(call, &request->name) || !read_id(call, "before", &bounded, &request->before) ||
+        !read_id(call, "after", &request->forward, &request->after) || !call_limit(call, &request->limit) ||
+        !call_switch(call, "pinned", &request->pinned) ||
+        !call_switch(call, "mentions", &request->mentions) || !read_query(call, request) ||
+        !read_target(call, "by", &request->has_author, &request->author))
+        return STEP_OVER;
+    (void)str_copy(str_of(call->account.login), request->login, sizeof request->login);
+    request->job.query = query_page;
+    request->job.lane =
+        request->searches || request->mentions || request->has_author ? HISTORY_SEARCHES : HISTORY_PAGES;
+    request->job.direct = request->name.direct;
+    return STEP_DONE;
+}
+
+static const struct step page_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),        STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_page_request), STEP(step_history_job),
+};
+
+// --- DELETE /v1/messages -----------------------------------------------------------------------------------
 
 static bool prepare_deletion(struct call *call) {
     struct room_ref author = {0}, room = {0};
@@ -285,8 +310,8 @@ static bool prepare_deletion(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
-     .query = "to with before after limit q pinned", .operation = "listMessages", .tag = "activities",
-     .summary = "Read or search message history",
+     .query = "to with before after limit q pinned by mentions", .operation = "listMessages",
+     .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
               "first, unless `after` is given. A page has at most 1 MiB, and may be short or empty although "
@@ -316,6 +341,8 @@ static const struct openapi_parameter parameters[] = {
      "Return only messages with a higher ID, oldest first."},
     {"pinned", "query", "{type: boolean, default: false}",
      "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
+    {"mentions", "query", "{type: boolean, default: false}",
+     "Return only mentions of the user, which include replies and `@all`, but not those by blocked users."},
     {"q", "query", "{type: string, maxLength: 256}",
      "Return only messages that contain all of these words or parts of words, ignoring case, accents and "
      "width. "

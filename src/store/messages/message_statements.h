@@ -28,6 +28,11 @@
     "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED " "                      \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
+// The index of rooms has the author, whereas the index of authors would need a read of each row for its room.
+#define AUTHORED_SELECT                                                                                      \
+    "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 AND author = " \
+    "?4 "
+
 // Retention selects the rows to remove with these columns (retention.c).
 #define REMOVAL_SELECT "SELECT id, room, author, kind, elapsed_ms, length(body) FROM messages "
 
@@ -117,6 +122,8 @@
       "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")                 \
     X(MESSAGE_BEFORE, true,                                                                                  \
       "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")            \
+    X(AUTHORED_AFTER, true, AUTHORED_SELECT "ORDER BY id LIMIT 1")                                           \
+    X(AUTHORED_BEFORE, true, AUTHORED_SELECT "ORDER BY id DESC LIMIT 1")                                     \
     X(MESSAGE_NEXT_AGE, false, "SELECT elapsed_ms, id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")      \
     X(MESSAGE_AFTER_EXPIRED, false,                                                                          \
       "SELECT id FROM messages WHERE id >= (SELECT min(next_removal) FROM rooms "                            \
@@ -164,7 +171,7 @@
     X(USAGE_CHANGE, false, "UPDATE usage SET bytes = bytes + ?2 WHERE author = ?1")                          \
     X(USAGE_CHANGE_BY_MESSAGE, false,                                                                        \
       "UPDATE usage SET bytes = bytes + ?2 WHERE author = (SELECT author FROM messages WHERE id = ?1)")      \
-    X(USAGE_AUTHOR, false,                                                                                   \
+    X(USAGE_AUTHOR, true,                                                                                    \
       "SELECT coalesce((SELECT created FROM accounts WHERE uuid = ?1), "                                     \
       "(SELECT max(author) FROM usage WHERE uuid = ?1), min(coalesce((SELECT min(author) FROM usage), 0), "  \
       "0) - 1)")                                                                                             \

@@ -125,11 +125,18 @@ int message_id_of(struct store *store, struct str origin, uint64_t number, uint6
     return found;
 }
 
+int message_author_number(struct store *store, const struct uuid *author, int64_t *number, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_USAGE_AUTHOR);
+    row_put_bytes(&row, author->bytes, sizeof author->bytes);
+    return row_take_number(&row, number, err) < 0 ? -1 : 0;
+}
+
 // --- filtering -----------------------------------------------------------------------------------------------
 
 struct filter {
     unsigned kinds;
     uint64_t since; // the lowest database revision to pass
+    const struct uuid *author;
     message_callback *each;
     void *context;
     bool hidden; // This describes the current row.
@@ -141,6 +148,7 @@ static bool pass(const struct stored_message *message, void *context) {
     struct filter *filter = context;
     if (filter->hidden || (filter->kinds & message->kind) == 0 || message->clock < filter->since) return true;
     if (message->imported && (filter->kinds & MESSAGE_IMPORTED) == 0) return true;
+    if (filter->author && !uuid_equal(&message->author, filter->author)) return true;
     filter->count++;
     filter->ended = !filter->each(message, filter->context);
     return true;
@@ -255,11 +263,12 @@ int store_messages_all(struct store *store, struct message_query *query, message
 // Each room has a cursor on the index of its rows, and the query takes the nearest of them in turn. In the range of
 // IDs that the search index covers, a cursor stops only at candidates. Update notices need a second cursor.
 
-enum cursor_source { SOURCE_ROWS, SOURCE_PINS, SOURCE_UPDATE_NOTICES };
+enum cursor_source { SOURCE_ROWS, SOURCE_AUTHOR, SOURCE_PINS, SOURCE_UPDATE_NOTICES };
 
 struct room_cursor {
     enum cursor_source source;
     int64_t room;
+    int64_t author;        // only for SOURCE_AUTHOR
     uint64_t floor, since; // See struct room_view.
     uint64_t next;         // The room's next stop in the direction of the query, or 0 if there is none.
     bool is_row;           // Otherwise a scan of the search index has paused at `next`.
@@ -274,6 +283,7 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
                     struct err *err) {
     static const enum statement statements[][2] = {
         [SOURCE_ROWS] = {STATEMENT_MESSAGE_AFTER, STATEMENT_MESSAGE_BEFORE},
+        [SOURCE_AUTHOR] = {STATEMENT_AUTHORED_AFTER, STATEMENT_AUTHORED_BEFORE},
         [SOURCE_PINS] = {STATEMENT_PIN_AFTER, STATEMENT_PIN_BEFORE},
         [SOURCE_UPDATE_NOTICES] = {STATEMENT_UPDATE_NOTICE_AFTER}};
     int64_t next = 0;
@@ -283,6 +293,7 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
     row_put_number(&row, scan.room);
     row_put_natural(&row, scan.above);
     row_put_natural(&row, scan.below);
+    if (cursor->source == SOURCE_AUTHOR) row_put_number(&row, cursor->author);
     int found = row_take_number(&row, &next, err);
     cursor->next = (uint64_t)next;
     cursor->is_row = true;
@@ -327,6 +338,10 @@ static int read_stop(struct store *store, const struct room_cursor *cursor, stru
     return cursor->is_row ? message_read(store, cursor->next, &filter->hidden, pass, filter, err) : 0;
 }
 
+static bool uses_index(const struct message_query *query) {
+    return query->probe && query->probe->count > 0;
+}
+
 static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t count,
                        struct message_query *query, struct filter *filter, struct err *err) {
     struct history_state state;
@@ -334,8 +349,7 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
     query->finished = false;
     if (store_history_state(store, &state, err) != 0) return -1;
     struct id_range ids = {.last = state.last_id};
-    if (query->probe && query->probe->count > 0 && message_index_boundary(store, &ids.indexed, err) != 0)
-        return -1;
+    if (uses_index(query) && message_index_boundary(store, &ids.indexed, err) != 0) return -1;
     for (size_t i = 0; i < count; i++)
         if (advance(store, &cursors[i], query, ids, err) != 0) return -1;
     for (unsigned scanned = 0; (cursor = nearest(cursors, count, query->backward)) != NULL; scanned++) {
@@ -350,6 +364,11 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
     return filter->count;
 }
 
+static enum cursor_source source_for(const struct message_query *query) {
+    if (query->pinned) return SOURCE_PINS;
+    return query->author && !uses_index(query) ? SOURCE_AUTHOR : SOURCE_ROWS;
+}
+
 static struct room_cursor cursor_of(const struct room_view *view, enum cursor_source source) {
     return (struct room_cursor){
         .source = source, .room = view->number, .floor = view->floor, .since = view->since};
@@ -357,14 +376,18 @@ static struct room_cursor cursor_of(const struct room_view *view, enum cursor_so
 
 int store_messages_in(struct store *store, const struct room_view *views, size_t count,
                       struct message_query *query, message_callback *each, void *context, struct err *err) {
-    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
+    struct filter filter = {.kinds = query->kinds, .author = query->author, .each = each, .context = context};
+    enum cursor_source source = source_for(query);
+    int64_t author = 0;
     bool notices = (query->kinds & MESSAGE_UPDATE_NOTICE) != 0;
     size_t total = notices ? 2 * count : count;
     assert(!notices || !query->backward);
+    if (source == SOURCE_AUTHOR && message_author_number(store, query->author, &author, err) != 0) return -1;
     struct room_cursor *cursors = calloc(total + 1, sizeof *cursors);
     if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < count; i++) {
-        cursors[i] = cursor_of(&views[i], query->pinned ? SOURCE_PINS : SOURCE_ROWS);
+        cursors[i] = cursor_of(&views[i], source);
+        cursors[i].author = author;
         if (notices) cursors[count + i] = cursor_of(&views[i], SOURCE_UPDATE_NOTICES);
     }
     int rc = merge_rooms(store, cursors, total, query, &filter, err);

@@ -119,9 +119,10 @@ struct message_query {
     unsigned kinds;    // The MESSAGE_... bits of the rows to return.
     unsigned scan_max; // The most rows to examine, including those that are skipped.
     bool finished;     // Set by the query: no rows remain in its direction.
-    // The next two fields are optional, and store_messages_all ignores them. With a probe (signature.h), the
+    // The next three fields are optional, and store_messages_all ignores them. With a probe (signature.h), the
     // query may skip rows that are not messages or cannot match.
     const struct probe *probe;
+    const struct uuid *author;      // The query returns only the rows of this author.
     bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
 };
 

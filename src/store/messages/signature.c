@@ -102,8 +102,13 @@ void probe_init(struct probe *probe, struct str query) {
             probe->grams[probe->count++] = grams[--count];
 }
 
-bool probe_passes(const struct probe *probe, const uint8_t *signature, size_t size) {
+static bool has_grams(const struct probe *probe, const uint8_t *signature, size_t size) {
     for (const struct gram *gram = probe->grams; gram < probe->grams + probe->count; gram++)
         if ((load(signature + offset_of(*gram, size)) & gram->bits) != gram->bits) return false;
     return true;
+}
+
+bool probe_passes(const struct probe *probe, const uint8_t *signature, size_t size) {
+    while (probe != NULL && !has_grams(probe, signature, size)) probe = probe->alternative;
+    return probe != NULL;
 }

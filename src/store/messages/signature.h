@@ -30,6 +30,7 @@ struct probe {
     struct gram {
         uint32_t place, bits;
     } grams[PROBE_GRAMS];
+    const struct probe *alternative; // If it is set, a text may match either probe.
 };
 // The query is folded like the text.
 void probe_init(struct probe *probe, struct str query);

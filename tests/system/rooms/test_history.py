@@ -1,7 +1,7 @@
 """The HTTP routes for stored room messages: history, search, read markers, room options, moderators and General."""
 
 import re
-from urllib.parse import quote, urlencode
+from urllib.parse import parse_qsl, quote, urlencode
 
 import pytest
 from herald_harness import Http, Server, admin, control, new_name, new_secret
@@ -34,11 +34,12 @@ class User:
         return response.json["id"]
 
     def history(self, query, **more):
-        """Returns the first page that has messages. On a busy machine, a search can run out of time before its first match."""
+        """Returns one page, or all pages of a search, which can run out of time on a busy machine."""
         page = self.get(f"/v1/messages?{query}", **more)
-        while "q=" in query and not page["messages"] and page["next"] is not None:
-            page = self.get(f"/v1/messages?{query}&before={page['next']}", **more)
-        return contents(page)
+        if page["next"] is None or not re.search("q=|by=|mentions=", query):
+            return contents(page)
+        rest = dict(parse_qsl(query)) | {"after" if "after=" in query else "before": page["next"]}
+        return contents(page) + self.history(urlencode(rest), **more)
 
     def conversation(self, room):
         return self.get(f"/v1/read?{room}")["rooms"][0]
@@ -191,6 +192,56 @@ def test_a_search_without_a_room_covers_only_the_users_own_rooms(site):
     found = site.bob.get(f"/v1/messages?q={word}")["messages"]
     assert [(one.get("to"), one.get("with")) for one in found] == [("@general", None), (None, site.ann.login), (room[3:], None)]
     assert admin_user.history(f"q={word}") == [f"general {word}"]
+
+
+def test_the_history_can_be_limited_to_one_author(site, home):
+    path, room = site.room()
+    dan = User(site, "dan")
+    site.admin("PUT", f"{path}/members/{dan.uuid}", {})
+    first = dan.post(room, "the agenda")
+    site.ann.post(room, "her agenda")
+    dan.post(f"with={site.bob.login}", "ok")
+    dan.post(f"with={site.eve.login}", "secret agenda")
+    for query, found in [("limit=9", ["ok", "the agenda"]), ("q=agenda", ["the agenda"]), ("q=ok", ["ok"]), (room, ["the agenda"]),
+                         ("after=0", ["the agenda", "ok"]), (f"after={first}", ["ok"]), ("pinned=true", [])]:
+        assert site.bob.history(f"by={dan.login.upper()}&{query}") == found, query
+    (password := home / "password").touch(mode=0o600)
+    password.write_text(site.bob.password)
+    printed = herald_run(home, "history", "-u", site.bob.login, "--by", dan.login, "--search", "agenda",
+                         "--password-file", password, HERALD_SERVERS=url(site.server))
+    assert "the agenda" in printed.stdout and "her agenda" not in printed.stdout, printed
+    site.admin("DELETE", f"/v1/identities/{dan.uuid}")
+    assert site.bob.history(f"by={dan.uuid}&{room}") == ["the agenda"]
+    assert site.bob.request("GET", f"/v1/messages?by={dan.login}").json["code"] == "identity_absent"
+
+
+def test_a_search_by_author_does_not_reveal_the_logins_of_a_private_directory(start):
+    site = Site(start("--directory", "admin"))
+    site.ann.post("to=@general", "hello")
+    assert site.bob.get("/v1/messages?by=nobody") == site.bob.get(f"/v1/messages?by={site.eve.login}")
+
+
+def test_mentions_and_replies_are_listed_from_all_rooms(site):
+    path, room = site.room()
+    dan = User(site, "dan")
+    site.admin("POST", "/v1/identities", {"login": f"{dan.login}.lee"}, 201)
+    site.admin("PUT", f"{path}/members/{dan.uuid}", {})
+    name, query = f"@{dan.login}", f"mentions=true&after={site.ann.post(room, 'start')}"
+    wanted = [f"{name}, hello", f"Bye {name.upper()}.", "@all lunch", "＠ALL lunch"]
+    ids = [site.ann.post(room, text) for text in (*wanted, f"`{name}`", f"{name}.lee", f"{name}x", f"mail{name}", "@allergy")]
+    site.bob.post(f"with={dan.login}", "a reply", tag=[{"type": "Mention", "name": name}])
+    site.ann.post(f"with={site.bob.login}", f"{name} cannot read this")
+    dan.post(room, f"@all and {name}")
+    assert dan.history(query) == [*wanted, "a reply"]
+    assert dan.history(f"{query}&{room}&q=lunch") == wanted[2:]
+
+    site.ann.request("PUT", f"/v1/activities/log.rooms/{ids[0]}", {"content": "hello"})
+    site.ann.request("DELETE", f"/v1/activities/log.rooms/{ids[1]}")
+    site.ann.request("PUT", f"/v1/activities/log.rooms/{ids[4]}", {"content": name})
+    dan.request("PUT", f"/v1/blocks/{site.bob.uuid}")
+    assert dan.history(query) == [*wanted[2:], name]
+    site.admin("DELETE", f"{path}/members/{dan.uuid}")
+    assert dan.history(query) == []
 
 
 def test_a_backends_access_token_does_not_cover_direct_messages(site):

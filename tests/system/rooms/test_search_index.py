@@ -6,6 +6,7 @@ from urllib.parse import quote
 
 from herald_harness import Http, admin, new_name, new_secret
 from herald_harness.command import herald_run, url
+from herald_harness.rooms import School
 
 BUILDING = "building the search index; searches are complete but slower until it is ready"
 
@@ -76,3 +77,20 @@ def test_searches_are_complete_during_and_after_the_build(start, home, tmp_path)
     printed = herald_run(home, "history", "-u", user[0], "--password-file", password, "--to", "@general", "--search", "猫",
                          HERALD_SERVERS=url(server))
     assert printed.returncode == 0 and printed.stdout.count("Fjord 熊猫 ox") == 3, printed
+
+
+def test_the_index_finds_every_kind_of_mention(start):
+    school = School(start(), {}, "ann", "Zoë", "x")
+    texts = ["@ZOË", "＠Zoë", "@all", "@x", "nothing of interest"]
+    ids = [post(school.server, school["ann"].user, text) for text in texts]
+    school.server.stop()
+    run_sql(school.server, """
+        WITH RECURSIVE ids (copy) AS (SELECT 1 UNION ALL SELECT copy + 1 FROM ids WHERE copy < 9000)
+        INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, number, body)
+        SELECT copy, room, author, kind, imported, clock, at_ms, 0, edited_ms, number, body FROM ids, messages
+        WHERE id = (SELECT max(id) FROM messages);
+        UPDATE history SET row_count = row_count + 9000""")
+    server = start(data=school.server.directory, log_level="info")
+    server.wait_log(msg="the search index is ready")
+    assert search(server, school["Zoë"].user, "@", "after", 0, "&mentions=true") == ids[:-2]
+    assert search(server, school["x"].user, "@", "after", 9000, "&mentions=true") == ids[2:-1]
