@@ -26,6 +26,7 @@ const RENDER_MAX_MS = 1000;
 const UUID = /^[0-9a-f-]{36}$/;
 
 const PANEL_TITLES = { "": "", members: "Members", search: "Search results", pins: "Pinned messages" };
+const MENTIONS_TITLE = "Mentions and replies";
 
 // From this width on, the side panel stands beside the messages instead of covering them. chat.css has the same value.
 const wide = matchMedia("(min-width: 68rem)");
@@ -95,6 +96,12 @@ class ChatView {
     onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()),
   });
   #membersButton = iconButton("people", "Members", () => this.#toggleMembers());
+  #mentionsButton = make(
+    "button",
+    { className: "bare sidebar-mentions", hidden: true, onclick: () => this.#startSearch("") },
+    icon("at"),
+    MENTIONS_TITLE,
+  );
   #offline = make(
     "p",
     { className: "chat-notice warning", role: "status", hidden: true },
@@ -115,9 +122,11 @@ class ChatView {
         if (isNews) this.#notifier.notify(room, message);
         if (isNews && timeline) this.#open?.members.noticeAuthor(message.author);
         timeline?.add(message, isNews);
+        this.#search?.add(room, message);
       },
       edited: (message) => {
         this.#open?.timeline.edit(message);
+        this.#search?.edit(message);
         this.#pins?.invalidate(message.key);
       },
       deleted: (key) => {
@@ -149,7 +158,7 @@ class ChatView {
     });
     this.#notifier = new Notifier(this.#state, this.#closed.signal);
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
-    this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
+    this.#sidebar = new Sidebar(this.#state, this.#mentionsButton, this.#notifier.button);
     this.#header = new RoomHeader(this.#state, this.#menu, this.#searchForm, this.#pause, this.#membersButton);
     this.#header.add({
       label: "View members",
@@ -195,8 +204,7 @@ class ChatView {
     this.#searchForm.onsubmit = (event) => {
       event.preventDefault();
       const text = this.#searchField.value.trim();
-      if (text && this.#open && !this.#open.room.isPublic)
-        this.#startSearch(text, this.#open.room).catch((why) => toast(why.message));
+      if (text && !this.#open?.room.isPublic) this.#startSearch(text);
     };
     // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
     this.#root.onclick = ({ target }) => {
@@ -357,15 +365,14 @@ class ChatView {
     this.#showPanel(show ? "members" : "", true);
   }
 
-  /** @param {string} text @param {Room} room */
-  async #startSearch(text, room) {
-    if (!this.#search) {
-      const { Search } = await import("./chat_search.js").catch(explainImport);
-      this.#search ??= new Search(this.#state);
-    }
-    if (room !== this.#open?.room) return;
-    this.#search.start(text, room);
-    this.#showPanel("search", !wide.matches);
+  /** @param {string} text An empty text lists the user's mentions. */
+  async #startSearch(text) {
+    const room = this.#open?.room,
+      module = await import("./chat_search.js").catch(explainImport).catch((why) => void toast(why.message));
+    if (!module || !room || room !== this.#open?.room) return;
+    (this.#search ??= new module.Search(this.#state, this.#searchField)).start(text, room);
+    this.#showDrawer(false);
+    this.#showPanel("search", !wide.matches || !text);
   }
 
   /** @param {Room} room */
@@ -387,15 +394,19 @@ class ChatView {
       this.#showPanel(this.#defaultPanel());
       return this.#header.focus();
     }
-    this.#searchField.value = "";
     this.#search?.stop();
     this.#showPanel(this.#defaultPanel());
+    // The button is out of sight while the sidebar is a drawer.
+    if (this.#search?.showsMentions) return (this.#menu.offsetParent ? this.#menu : this.#mentionsButton).focus();
+    this.#searchField.value = "";
     this.#searchField.focus();
   }
 
   /** @param {keyof typeof PANEL_TITLES} panel @param {boolean} [moveFocus] */
   #showPanel(panel, moveFocus = false) {
-    const title = panel === "members" && this.#open?.room.isPublic ? "Senders" : PANEL_TITLES[panel];
+    let title = PANEL_TITLES[panel];
+    if (panel === "members" && this.#open?.room.isPublic) title = "Senders";
+    if (panel === "search" && this.#search?.showsMentions) title = MENTIONS_TITLE;
     const close = iconButton("close", `Close ${title.toLowerCase()}`, () => this.#closePanel());
     if (panel !== "search") this.#search?.hide();
     if (panel !== "pins") this.#pins = undefined;
@@ -521,6 +532,9 @@ class ChatView {
       open.timeline.render();
       if (this.#panel === "members") open.list.render();
       this.#pins?.render();
+      this.#search?.render();
+      // The button does not wait for the features, because it would push the rooms down.
+      this.#mentionsButton.hidden = !state.herald.me || (state.features.size > 0 && !state.features.has("mentions"));
       this.#sidebar.render(open.room);
       this.#loadShown(open);
     }

@@ -1,7 +1,9 @@
-// Searches the stored history, and lists the results as links to the messages in context.
+// Searches the stored history, and lists the results as links to the messages in context. A search without a text lists
+// the user's mentions and replies.
 import { dayLabel } from "./chat_message.js";
 import { displayName, fold } from "./chat_people.js";
 import { messageExcerpt } from "./chat_format.js";
+import { searchesByName, splitAuthor } from "./chat_search_names.js";
 import { fill, hour, make, name } from "../dom.js";
 
 const PAGE = 20;
@@ -11,6 +13,9 @@ const RESULTS_MAX = 100;
 const SNIPPET_LENGTH = 220;
 const SNIPPET_LEAD = 50;
 const NO_RESULTS = "No messages match. Try fewer or shorter words. Search covers only your own rooms and direct messages.";
+const NO_MENTIONS = "Messages that mention you or reply to you appear here.";
+const NO_AUTHOR = "No user has the name after “from:”. Check its spelling.";
+const SEVERAL_AUTHORS = "Several users have this name. Choose one, or type more of the name.";
 
 // Returns the folded words and quoted phrases of a query.
 /** @param {string} query */
@@ -57,29 +62,49 @@ export class Search {
   #run = 0;
   /** @type {HTMLElement | null} The link of the result that the user opened last. */
   #opened = null;
+  /** @type {Map<string, {room: Room, id: number, item: HTMLElement, badge: HTMLElement}>} The results by message key. */
+  #listed = new Map();
+  /** @type {string[]} The terms that the results highlight. */
+  #terms = [];
+  // Whether the list starts with the newest result, so that a new mention belongs at its top.
+  #isNewest = false;
   #state;
+  #field;
   #only = make("input", { type: "checkbox", onchange: () => this.#restart() });
   #scope = make("label", "tick");
   #list = make("ol", "search-results");
-  #status = make("div", { className: "search-status soft", role: "status" });
-  element = make("div", {}, this.#scope, this.#list, this.#status);
+  #status = make("div", { className: "search-status soft", role: "status", tabIndex: -1 });
+  #others = make("div", "search-others");
+  element = make("div", {}, this.#scope, this.#others, this.#list, this.#status);
 
-  /** @param {ChatState} state */
-  constructor(state) {
+  /** @param {ChatState} state @param {HTMLInputElement} field */
+  constructor(state, field) {
     this.#state = state;
+    this.#field = field;
+  }
+
+  get showsMentions() {
+    return this.#text === "";
   }
 
   /** @param {string} text @param {Room} room */
   start(text, room) {
     [this.#text, this.#room] = [text, room];
     fill(this.#scope, this.#only, make("span", "cut-short", room.isDirect ? "Only with " : "Only in ", name(room.title)));
-    this.#scope.hidden = !room.info;
+    this.#scope.hidden = !room.info || this.showsMentions;
     this.#restart();
   }
 
   stop() {
     this.#run++;
     this.#opened = null;
+    fill(this.#others);
+    this.#clear();
+  }
+
+  #clear() {
+    this.#isNewest = false;
+    this.#listed.clear();
     fill(this.#list);
   }
 
@@ -103,62 +128,119 @@ export class Search {
   // Removes the result for a deleted message.
   /** @param {string} key */
   delete(key) {
-    this.#list.querySelector(`[data-key="${CSS.escape(key)}"]`)?.remove();
+    this.#listed.get(key)?.item.remove();
+    this.#listed.delete(key);
   }
 
-  #restart() {
+  /** @param {ChatMessage} message */
+  edit(message) {
+    const listed = this.#listed.get(message.key);
+    if (this.showsMentions && !this.#state.mentionsMe(message)) this.delete(message.key);
+    else listed?.item.querySelector(".search-text")?.replaceWith(this.#excerpt(message));
+  }
+
+  // Lists a new message if it is a mention.
+  /** @param {Room} room @param {ChatMessage} message */
+  async add(room, message) {
+    const state = this.#state,
+      isWanted = () => this.showsMentions && this.#isNewest && !this.#listed.has(message.key);
+    if (!isWanted() || !room.info?.history || !state.mentionsMe(message)) return;
+    if ((await state.blocks(message.author)) || !isWanted()) return;
+    if (this.#listed.size >= 2 * RESULTS_MAX) return this.#restart();
+    this.#list.prepend(this.#result(room, message));
+    if (this.#status.textContent === NO_MENTIONS) fill(this.#status);
+    this.render();
+  }
+
+  // Marks the mentions that are still unread.
+  render() {
+    for (const { room, id, badge } of this.#listed.values()) badge.hidden = !this.showsMentions || id <= room.read;
+  }
+
+  async #restart() {
     this.stop();
-    this.#load(null);
+    this.#isNewest = true;
+    this.#terms = [];
+    if (this.showsMentions) return this.#load("mentions=true", null);
+    const run = this.#run;
+    fill(this.#status, "Searching…");
+    const split = await splitAuthor(this.#state, this.#text).catch((why) => this.#showFailure(why.message));
+    if (run !== this.#run || !split) return;
+    const { words, by, choices } = split;
+    this.#terms = termsOf(words);
+    const parameters = [
+      words && `q=${encodeURIComponent(words)}`,
+      by && `by=${encodeURIComponent(by)}`,
+      this.#only.checked && this.#room?.info && this.#room.query,
+    ];
+    // The other searches come first, so that they do not push the results away from under the pointer.
+    const others = choices ?? (by ? [] : await searchesByName(this.#state, words));
+    if (run !== this.#run) return;
+    fill(this.#others, ...others.map(({ label, text }) => make("button", { onclick: () => this.#switchTo(text) }, label)));
+    if (choices) fill(this.#status, SEVERAL_AUTHORS);
+    else this.#load(parameters.filter(Boolean).join("&"), null);
+  }
+
+  /** @param {string} text */
+  #switchTo(text) {
+    this.#text = this.#field.value = text;
+    this.#status.focus();
+    this.#restart();
+  }
+
+  /** @param {string} reason @param {() => void} [retry] */
+  #showFailure(reason, retry) {
+    fill(this.#status, make("p", "wrong", reason), retry && make("button", { className: "retry", onclick: retry }, "Try again"));
   }
 
   // The server searches for a limited time per request, so the requests continue until a page is full or the history ends.
-  /** @param {number | null} before */
-  async #load(before) {
+  /** @param {string} query @param {number | null} before */
+  async #load(query, before) {
     const run = this.#run,
       list = this.#list,
       shown = list.children.length,
       hadFocus = this.#status.contains(document.activeElement);
-    const scope = this.#only.checked && this.#room?.info ? `&${this.#room.query}` : "",
-      words = termsOf(this.#text);
     fill(this.#status, "Searching…");
     try {
       do {
-        const limit = Math.min(PAGE, RESULTS_MAX - list.children.length);
-        const { messages, next } = await this.#state.request(
-          `q=${encodeURIComponent(this.#text)}&limit=${limit}${scope}${before ? `&before=${before}` : ""}`,
-        );
+        const limit = Math.max(1, Math.min(PAGE, RESULTS_MAX - list.children.length));
+        const { messages, next } = await this.#state.request(`${query}&limit=${limit}${before ? `&before=${before}` : ""}`);
         if (run !== this.#run) return;
-        list.append(...messages.map(({ room, message }) => this.#result(room, message, words)));
+        for (const { room, message } of messages) if (!this.#listed.has(message.key)) list.append(this.#result(room, message));
+        this.render();
         before = next;
       } while (before && list.children.length < Math.min(RESULTS_MAX, shown + PAGE));
       const count = list.children.length,
         full = count >= RESULTS_MAX;
-      const more = () => (full && fill(list), this.#load(before));
-      fill(
-        this.#status,
-        before
-          ? make("button", { onclick: more }, full ? "Show older results" : "Show more results")
-          : count
-            ? `${count} ${count === 1 ? "result" : "results"}`
-            : NO_RESULTS,
-      );
+      const more = () => (full && this.#clear(), this.#load(query, before));
+      if (before) fill(this.#status, make("button", { onclick: more }, full ? "Show older results" : "Show more results"));
+      else if (this.showsMentions) fill(this.#status, count === 0 && NO_MENTIONS);
+      else fill(this.#status, count ? `${count} ${count === 1 ? "result" : "results"}` : NO_RESULTS);
       if (hadFocus) list.children[shown]?.querySelector("a")?.focus();
     } catch (why) {
       if (run !== this.#run) return;
-      fill(
-        this.#status,
-        make("p", "wrong", /** @type {Error} */ (why).message),
-        make("button", { className: "retry", onclick: () => this.#load(before) }, "Try again"),
-      );
+      const { code, message } = /** @type {Refused} */ (why);
+      if (code === "identity_absent") this.#showFailure(NO_AUTHOR);
+      else this.#showFailure(message, () => this.#load(query, before));
     }
   }
 
-  /** @param {Room} room @param {ChatMessage} message @param {string[]} words */
-  #result(room, message, words) {
-    const { people } = this.#state;
-    return make(
+  /** @param {ChatMessage} message */
+  #excerpt(message) {
+    const { people, herald } = this.#state,
+      terms = this.showsMentions ? [`@${herald.me?.login}`] : this.#terms;
+    // A mention is displayed with the user's full name.
+    const names = terms.flatMap((term) => (term[0] === "@" && people.named(term.slice(1))) || []);
+    const marked = [...terms, ...names.map((user) => `@${displayName(user)}`)].map(fold);
+    return make("span", { className: "search-text", dir: "auto" }, ...snippet(messageExcerpt(message, people, 5000), marked));
+  }
+
+  /** @param {Room} room @param {ChatMessage} message */
+  #result(room, message) {
+    const badge = make("span", { className: "badge urgent", hidden: true }, "Unread");
+    const item = make(
       "li",
-      { "data-key": message.key },
+      {},
       make(
         "a",
         {
@@ -172,9 +254,11 @@ export class Search {
           name(room.title),
           ` · ${dayLabel(message.at)}, ${hour(message.at)}`,
         ),
-        make("b", {}, name(displayName(people.authorOf(message)))),
-        make("span", { dir: "auto" }, ...snippet(messageExcerpt(message, people, 5000), words)),
+        make("b", {}, name(displayName(this.#state.people.authorOf(message))), badge),
+        this.#excerpt(message),
       ),
     );
+    this.#listed.set(message.key, { room, id: message.id, item, badge });
+    return item;
   }
 }

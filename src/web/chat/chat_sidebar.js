@@ -57,8 +57,8 @@ export class Sidebar {
   #groupSection;
   #directSection;
 
-  /** @param {ChatState} state @param {Node} footer */
-  constructor(state, footer) {
+  /** @param {ChatState} state @param {Node} mentions @param {Node} footer */
+  constructor(state, mentions, footer) {
     const { me } = state.herald;
     this.#state = state;
     this.#groupSection = make(
@@ -89,6 +89,7 @@ export class Sidebar {
           make("span", "grow", "Go to…"),
           make("kbd", { "aria-hidden": "true" }, "Ctrl K"),
         ),
+      mentions,
       make("div", "sidebar-lists", this.#groupSection, this.#directSection, this.#publicSection),
       footer,
     );

@@ -1,7 +1,7 @@
 // The model of the chat view: the user's rooms, their unread counts and their history. It applies the events of the shared
 // subscription, and reports changes to the view.
 import { SharedConnection } from "./chat_connection.js";
-import { EVERYONE, mentions } from "./chat_format.js";
+import { mentions } from "./chat_format.js";
 import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
 import { People } from "./chat_people.js";
@@ -27,8 +27,6 @@ const SPREAD_MAX_MS = 30_000;
 const SOON = 0.3;
 // This number of users is assumed if the directory is private.
 const ASSUMED_USERS = 5000;
-// Among this many unread messages, one search for "@" is cheaper than a search for each name.
-const FEW_UNREAD = 20;
 
 /**
  * @typedef {object} Observer
@@ -369,14 +367,15 @@ export class ChatState {
   /** @param {Room} room */
   async #findMentions(room) {
     if (room.isDirect || !room.info?.unread || room.read >= room.info.last) return;
-    const found = [];
-    for (const login of room.info.unread <= FEW_UNREAD ? [""] : [this.herald.me?.login, EVERYONE]) {
-      const { messages } = await this.request(
-        `${room.query}&after=${room.read}&limit=${UNREAD_MAX}&q=${encodeURIComponent(`@${login}`)}`,
-      );
-      found.push(...messages);
+    const unread = `${room.query}&after=${room.read}&limit=${UNREAD_MAX}`;
+    try {
+      for (const { message } of (await this.request(`${unread}&mentions=true`)).messages) room.mentions.add(message.id);
+      this.#observer.changed();
+    } catch (why) {
+      // An older node refuses the parameter.
+      if (/** @type {Refused} */ (why).status !== 400) throw why;
+      for (const { message } of (await this.request(`${unread}&q=@`)).messages) this.#noteMention(room, message);
     }
-    for (const { message } of found) this.#noteMention(room, message);
   }
 
   /** @param {Room} room @param {ChatMessage} message */
