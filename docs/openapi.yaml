@@ -3921,6 +3921,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The `next` value of the previous response."
+        - name: members
+          in: query
+          schema: {type: string}
+          description: "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the client's user, except for archived rooms."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -7394,6 +7398,7 @@ components:
         rooms: {type: array, items: {$ref: '#/components/schemas/Room'}}
         next: {type: [string, 'null']}
         can_create: {type: boolean, description: Whether the client may create rooms.}
+        free_name: {type: string, description: An unused name for a room of the users in `members`.}
     RoomNamePage:
       type: object
       required: [names, next]

@@ -359,6 +359,7 @@ static const struct {
      search_fill},
     // The state behind batch level 16.
     {19, MODERATION_MIGRATION},
+    {20, "CREATE INDEX accounts_disabled ON accounts (disabled) WHERE disabled;"},
     // The tables behind batch level 17.
     {20, ""},
 };

@@ -9,6 +9,7 @@
 #include "store/files/files_sql.h"
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
+#include "store/messages/markers_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/moderation_sql.h"
 #include "store/messages/room_preferences_sql.h"
@@ -68,6 +69,7 @@ enum {
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
     ANNOTATION_STATEMENTS(X)                                                                                 \
+    MARKER_STATEMENTS(X)                                                                                     \
     MODERATION_STATEMENTS(X)                                                                                 \
     PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \

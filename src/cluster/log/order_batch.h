@@ -67,7 +67,7 @@ bool batch_only_reads(const struct proposal *first);
 //  14  protected sites that admit app passwords, and app passwords for one application
 //  15  the `revised` flag on the deletion of an account, and cursors with postponed updates
 //  16  moderation in which admins prevail, and the erasure of a user
-//  17  sign-up links, and read markers for new members
+//  17  sign-up links
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7

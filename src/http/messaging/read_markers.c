@@ -7,6 +7,7 @@
 #include "http/messaging/history.h"
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
+#include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/webhooks.h"
 #include "wire/value.h"
@@ -103,8 +104,11 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     json_put_int(json, "last", (int64_t)unread.last);
     json_put_int(json, "unread", unread.unread);
     // The size of General is the number of accounts, which belongs to the directory.
-    if (view->number != ROOM_GENERAL || name->sees_directory)
-        json_put_int(json, "members", (int64_t)view->members);
+    if (view->number != ROOM_GENERAL || name->sees_directory) {
+        int64_t members;
+        if (store_count_members(list->store, view, &members, &list->request->job.err) != 0) return -1;
+        json_put_int(json, "members", members);
+    }
     if (write_permissions(list, view) != 0 || write_preferences(list, &view->ref) != 0) return -1;
     if (view->user_room) {
         json_put_bool(json, "user_room", true);

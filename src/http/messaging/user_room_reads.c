@@ -7,6 +7,7 @@
 #include "http/call_read.h"
 #include "http/list_page.h"
 #include "http/messaging/member_list.h"
+#include "http/messaging/user_room_match.h"
 #include "http/signin/credentials.h"
 #include "store/messages/room_joins.h"
 #include "store/messages/room_preferences.h"
@@ -194,13 +195,30 @@ static bool read_search(struct call *call, struct login *part) {
     return true;
 }
 
+// Returns false after it has sent an error response.
+static bool read_members(struct call *call, const struct user_room_query *query, struct room_match *match) {
+    if (!room_match_read(call, match)) return false;
+    if (match->count > 0 && (query->all || query->part[0] != '\0'))
+        call_problem(call, PROBLEM_PARAMETER,
+                     "members cannot be combined with q or all; send only one of them", "members");
+    else if (match->count > 0 && !sees_directory(call))
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            "only admins can find a room by its members on this server (option directory); ask an admin",
+            "members");
+    else
+        return true;
+    return false;
+}
+
 void user_rooms_list(struct call *call) {
     struct room_page rooms = {0};
-    struct login part;
+    struct room_match match;
+    struct login part, free_name;
     struct user_room_query query = {
         .account = call->account.uuid, .own_private = covers_private_rooms(call), .part = part.fold};
     if (!call_switch(call, "all", &query.all) || !read_creator_switch(call, &rooms.with_creator) ||
-        !read_search(call, &part))
+        !read_search(call, &part) || !read_members(call, &query, &match))
         return;
     if (query.all && !call_is_admins(call)) {
         call_problem(call, PROBLEM_FORBIDDEN,
@@ -213,13 +231,19 @@ void user_rooms_list(struct call *call) {
     query.after = rooms.page.last;
     query.limit = rooms.page.limit;
     int may_create = user_rooms_may_create(call, &rooms.err);
-    int count = may_create < 0 ? -1 : store_user_rooms(rooms.store, &query, add_room, &rooms, &rooms.err);
+    int has_name = may_create == 1 && match.count > 0
+                       ? room_match_free_name(rooms.store, &match, &free_name, &rooms.err)
+                       : 0;
+    int count = may_create < 0 || has_name < 0 ? -1
+                : match.count > 0 ? room_match_list(rooms.store, &match, &query, add_room, &rooms, &rooms.err)
+                                  : store_user_rooms(rooms.store, &query, add_room, &rooms, &rooms.err);
     if (count < 0 || rooms.failed) {
         call_broken(call, &rooms.err);
         return;
     }
     list_page_end(&rooms.page, (unsigned)count == query.limit);
     json_put_bool(&rooms.page.json, "can_create", may_create == 1);
+    if (has_name == 1) json_put_text(&rooms.page.json, "free_name", free_name.name + 1);
     list_page_send(call, &rooms.page);
 }
 

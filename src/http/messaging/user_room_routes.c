@@ -8,7 +8,7 @@
 
 static const struct route routes[] = {
     {METHOD_GET, ROOMS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_list, .limited = true,
-     .query = "q all creator limit after", .operation = "listRooms", .tag = "rooms",
+     .query = "q all creator limit after members", .operation = "listRooms", .tag = "rooms",
      .summary = "List user rooms",
      .about = "Returns a page of the open rooms and the user's private rooms, in order of creation.",
      .gives = "200 RoomPage"},
@@ -71,6 +71,9 @@ static const struct openapi_parameter parameters[] = {
     {"q", "query", "{type: string}", "Return only rooms whose name contains this text, ignoring case."},
     {"all", "query", "{type: boolean, default: false}", "Also return all private rooms. Only admins can."},
     {"creator", "query", "{type: boolean, default: false}", "Add the field `creator`. Only admins can."},
+    {"members", "query", "{type: string}",
+     "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the "
+     "client's user, except for archived rooms."},
     {0},
 };
 
@@ -136,6 +139,7 @@ static const char *const schemas[] = {
     "        rooms: {type: array, items: {$ref: '#/components/schemas/Room'}}",
     "        next: {type: [string, 'null']}",
     "        can_create: {type: boolean, description: Whether the client may create rooms.}",
+    "        free_name: {type: string, description: An unused name for a room of the users in `members`.}",
     "    RoomNamePage:",
     "      type: object",
     "      required: [names, next]",

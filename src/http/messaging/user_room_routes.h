@@ -31,3 +31,5 @@ bool user_rooms_delete(struct call *call);
 bool user_rooms_put_member(struct call *call);
 bool user_rooms_drop_member(struct call *call);
 bool user_rooms_release_name(struct call *call);
+// Returns whether a word of the name could imitate another name. Each word may have its own script.
+bool user_room_name_deceives(const struct login *name);

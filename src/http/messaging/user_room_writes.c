@@ -49,8 +49,7 @@ static void take_flag(const struct field *field, unsigned bit, bool *flag, unsig
     *flag = value_is_true(field->value);
 }
 
-// Each word may have its own script, as in a name that is partly Russian and partly English.
-static bool has_deceptive_word(const struct login *name) {
+bool user_room_name_deceives(const struct login *name) {
     struct login word = {0};
     for (const char *at = name->name; *at != '\0'; at += *at == ' ') {
         size_t len = strcspn(at, " ");
@@ -66,7 +65,7 @@ static bool take_name(struct call *call, const struct field *field, struct user_
     fields->sets |= USER_ROOM_SETS_NAME;
     if (!user_room_name_parse(value_text(field->value), &fields->name))
         call_problem(call, PROBLEM_FIELD, USER_ROOM_NAME_RULE, "name");
-    else if (!call_is_admins(call) && has_deceptive_word(&fields->name))
+    else if (!call_is_admins(call) && user_room_name_deceives(&fields->name))
         call_problem(
             call, PROBLEM_FIELD,
             "a word of the name mixes letters of several scripts or contains look-alike characters, and "

@@ -69,6 +69,68 @@ int store_read_marker(struct store *store, const struct uuid *account, const str
     return found == 1 ? read_marker(store, created, view, id, err) : found;
 }
 
+struct joining {
+    int64_t room;
+    uint64_t revision;
+    bool was_added;
+    unsigned skipped; // The number of rows that the search has passed over. It ends at UNREAD_SCAN.
+};
+
+static int find_joining(struct store *store, uint64_t account, int64_t room, struct joining *joining,
+                        struct err *err) {
+    *joining = (struct joining){.room = room, .revision = account};
+    if (room == ROOM_GENERAL) return 1;
+    struct row row = row_begin(store, STATEMENT_JOINED_AT);
+    row_put_natural(&row, account);
+    row_put_number(&row, room);
+    int found = row_next(&row, err);
+    if (found == 1) {
+        joining->revision = row_natural(&row, 0);
+        joining->was_added = row_number(&row, 1) != 0;
+    }
+    row_end(&row);
+    return found;
+}
+
+// Returns 1 and sets `id` if the first message in (after, until] is older than the membership. Otherwise returns 0 or -1.
+static int find_earlier(struct store *store, struct joining *joining, uint64_t after, uint64_t until,
+                        uint64_t *id, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_MESSAGES_SINCE_JOINING);
+    int more = 0, found = 0;
+    row_put_number(&row, joining->room);
+    row_put_natural(&row, after);
+    row_put_natural(&row, until);
+    row_put_natural(&row, joining->revision);
+    for (; joining->skipped < UNREAD_SCAN && (more = row_next(&row, err)) == 1; joining->skipped++) {
+        if (sqlite3_column_type(row.statement, 1) == SQLITE_NULL) continue;
+        found = row_number(&row, 1) == 0;
+        if (found) *id = row_natural(&row, 0);
+        break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : found;
+}
+
+// Moves `marker` past the messages that are older than the membership. Nothing is stored, so that adding many members
+// needs no further writes. Revisions rise with the IDs, which allows a binary search.
+static int skip_earlier(struct store *store, uint64_t account, const struct room_view *view, uint64_t *marker,
+                        struct err *err) {
+    struct joining joining;
+    uint64_t newest = *marker > view->floor ? *marker : view->floor, until = MESSAGE_ID_MAX;
+    if (view->ref.direct || !view->options.past_all) return 0;
+    int found = find_joining(store, account, view->number, &joining, err);
+    if (found == 1) found = find_earlier(store, &joining, newest, until, &newest, err);
+    if (found != 1) return found;
+    while (newest < until) {
+        uint64_t middle = newest + (until - newest) / 2;
+        found = find_earlier(store, &joining, middle, until, &newest, err);
+        if (found < 0) return -1;
+        if (found == 0) until = middle;
+    }
+    *marker = joining.was_added ? newest - 1 : newest;
+    return 0;
+}
+
 int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
                  struct room_unread *unread, struct err *err) {
     uint64_t created;
@@ -76,6 +138,7 @@ int store_unread(struct store *store, const struct uuid *account, const struct r
     int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &created, err);
     if (found != 1) return found;
     if (read_marker(store, created, view, &unread->read, err) != 0) return -1;
+    if (skip_earlier(store, created, view, &unread->read, err) != 0) return -1;
     return count_unread(store, created, view, unread, err);
 }
 

@@ -12,6 +12,8 @@
     "max(cleared, expired), 0 "                                                                              \
     "FROM rooms r LEFT JOIN accounts ON uuid = iif(a = ?1, b, a) "
 
+#define ENABLED_ACCOUNTS_SELECT "SELECT accounts - (SELECT count(*) FROM accounts WHERE disabled) FROM meta"
+
 // This condition is true for a row that an unfinished bulk deletion will remove.
 #define MESSAGE_IS_PURGED                                                                                    \
     "EXISTS (SELECT 1 FROM purges p WHERE p.author = m.author AND p.progress IS NOT NULL "                   \
@@ -103,6 +105,7 @@
       "UPDATE rooms SET next_removal = (SELECT min(m.id) FROM messages m WHERE m.room = rooms.id "           \
       "AND m.id <= expired) WHERE next_removal <= ?1")                                                       \
     X(MEMBER_RESTART, false, "UPDATE membership SET after_id = ?2, restarted = ?3 WHERE account = ?1")       \
+    X(ENABLED_ACCOUNTS, true, ENABLED_ACCOUNTS_SELECT)                                                       \
     X(GENERAL_MEMBERS, true,                                                                                 \
       "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, created, muted, moderator, 0 FROM accounts "       \
       "LEFT JOIN membership ON account = created AND grp = 0 "                                               \
@@ -194,14 +197,4 @@
     X(BULK_DELETIONS, true,                                                                                  \
       "SELECT group_uuid, NULL, cleared FROM rooms WHERE cleared > ?1 AND cleared < ?2 UNION ALL "           \
       "SELECT r.group_uuid, u.uuid, until FROM purges p JOIN usage u ON u.author = p.author "                \
-      "LEFT JOIN rooms r ON r.id = p.room WHERE until > ?1 AND (p.room IS NULL OR r.cleared < ?2)")          \
-    X(MARKER, true, "SELECT id FROM reads WHERE account = ?1 AND room = ?2")                                 \
-    X(MARKERS_AFTER, true,                                                                                   \
-      "SELECT uuid, coalesce(r.group_uuid, iif(a = uuid, b, a)), r.id < 0, reads.id, serial FROM reads "     \
-      "CROSS JOIN accounts ON created = account CROSS JOIN rooms r ON r.id = room "                          \
-      "WHERE serial > ?1 ORDER BY serial LIMIT ?2")                                                          \
-    X(MARKER_ADVANCE, false,                                                                                 \
-      "INSERT INTO reads (account, room, id, serial) VALUES (?1, ?2, ?3, ?4) "                               \
-      "ON CONFLICT (account, room) DO UPDATE SET id = ?3, serial = ?4 WHERE id < ?3")                        \
-    X(MARKERS_OF_ACCOUNT_DELETE, false, "DELETE FROM reads WHERE account = ?1")                              \
-    X(MARKERS_OF_ROOM_DELETE, false, "DELETE FROM reads WHERE room = ?1")
+      "LEFT JOIN rooms r ON r.id = p.room WHERE until > ?1 AND (p.room IS NULL OR r.cleared < ?2)")

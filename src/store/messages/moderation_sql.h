@@ -32,7 +32,7 @@
 #define MODERATION_STATEMENTS(X)                                                                             \
     X(GENERAL, true,                                                                                         \
       "SELECT group_uuid, '" GENERAL_NAME "', speakers, 0, modified_ms, 0, version, "                        \
-      "(SELECT accounts FROM meta), live_only, past_all, max_age_ms "                                        \
+      "(" ENABLED_ACCOUNTS_SELECT "), live_only, past_all, max_age_ms "                                      \
       "FROM general JOIN rooms USING (id) WHERE id = 0")                                                     \
     X(GENERAL_MODIFY, false,                                                                                 \
       "UPDATE general SET speakers = ?1, version = ?2, modified_ms = ?3 WHERE id = 0")                       \

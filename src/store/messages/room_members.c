@@ -17,6 +17,13 @@ int store_member_of(struct store *store, const struct room_view *room, const str
     return !account->disabled;
 }
 
+int store_count_members(struct store *store, const struct room_view *room, int64_t *count, struct err *err) {
+    *count = (int64_t)room->members;
+    if (room->number != ROOM_GENERAL) return 0;
+    struct row row = row_begin(store, STATEMENT_ENABLED_ACCOUNTS);
+    return row_take_number(&row, count, err) < 0 ? -1 : 0;
+}
+
 void member_write_flags(struct json_writer *json, const struct membership *membership) {
     if (membership->muted) json_put_bool(json, "muted", true);
     if (membership->moderator) json_put_bool(json, "moderator", true);

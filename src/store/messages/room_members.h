@@ -9,6 +9,9 @@
 // Returns 1 if the account is in the room's member list, 0 if not, and -1 on error.
 int store_member_of(struct store *store, const struct room_view *room, const struct account *account,
                     struct membership *membership, struct err *err);
+// Counts the entries of the room's member list. Only General leaves disabled accounts out, and its count takes time in
+// proportion to their number. Returns 0 or -1.
+int store_count_members(struct store *store, const struct room_view *room, int64_t *count, struct err *err);
 // Works like store_search, but finds only the room's members. In a large room, each other account that matches
 // costs an index lookup.
 int store_search_members(struct store *store, const struct room_view *room, struct str begins, uint64_t after,

@@ -49,7 +49,7 @@ struct room_view {
     int64_t number;
     struct room_options options; // Only the room of a group can lack `past_all`.
     struct uuid speakers;        // See struct group.
-    uint64_t members;
+    uint64_t members;            // It includes disabled accounts. See store_count_members.
     bool muted, moderator;
     bool user_room, is_private, archived; // Only a user room can be private or archived.
     // The account can read the messages with an ID above `floor` and a database revision of at least `since`.
@@ -113,10 +113,12 @@ struct room_unread {
     uint64_t last;   // The newest message that the account can read, or 0.
     unsigned unread; // The number of other users' messages after the marker.
 };
+// The messages from before the account joined count as read. If somebody else has added the account, the newest of them
+// stays unread, so that the user notices the room.
 // Returns 0 or -1. The time does not depend on the size of the history.
 int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
                  struct room_unread *unread, struct err *err);
-// Reads only the marker, which is 0 if there is none. Returns 0 or -1.
+// Reads only the stored marker, which ignores the time of joining and is 0 if there is none. Returns 0 or -1.
 int store_read_marker(struct store *store, const struct uuid *account, const struct room_view *view,
                       uint64_t *id, struct err *err);
 

@@ -2,6 +2,7 @@
 #include "stream/rooms/subscription_private.h"
 
 #include "base/log.h"
+#include "store/messages/room_members.h"
 #include "store/messages/user_rooms.h"
 #include "stream/rooms/room_details.h"
 
@@ -20,7 +21,7 @@ struct pass {
     struct buf details;        // struct announcement: the `details` from the change log, without repetitions
     unsigned changed_accounts; // among those
     bool general_is_on;
-    uint64_t accounts; // the size of General
+    int64_t general_size; // It is counted only for events about presence.
     bool failed;
     struct err err;
 };
@@ -196,7 +197,7 @@ static bool visit_user_room(const struct user_room *room, const struct room_memb
 static void announce_in_rooms_of_user(struct pass *pass, struct announcement announcement) {
     struct room_walk walk = {pass, announcement};
     const struct uuid *user = &announcement.user;
-    (void)visit_room(&walk, &room_general, pass->accounts);
+    (void)visit_room(&walk, &room_general, (uint64_t)pass->general_size);
     if (store_groups_of(pass->store, user, 0, ACCOUNT_GROUPS_MOST, visit_group, &walk, &pass->err) < 0 ||
         store_user_rooms_of(pass->store, user, visit_user_room, &walk, &pass->err) < 0)
         pass->failed = true;
@@ -210,6 +211,9 @@ static void read_presence(struct pass *pass) {
     if (!user_presence_changes(feed->presence, &feed->member_events.presence_serial, &copy))
         leave_out(pass, ROOM_WANTS_PRESENCE);
     const struct presence_change *changes = (const void *)copy.data;
+    const struct room_view general = {.number = ROOM_GENERAL};
+    if (copy.len > 0 && store_count_members(pass->store, &general, &pass->general_size, &pass->err) != 0)
+        pass->failed = true;
     for (size_t i = 0; i < copy.len / sizeof *changes; i++) {
         if (pass->failed || pass->takers[PRESENCE] + pass->takers[DETAIL_PRESENCE] == 0) break;
         announce_in_rooms_of_user(pass, (struct announcement){.subject = PRESENCE,
@@ -388,12 +392,9 @@ static void read_snapshot(struct room_feed *feed) {
                         .presence_max =
                             MEMBER_EVENTS_MAX * atomic_load(&feed->presence->pause_ms) / PRESENCE_PAUSE_MS};
     struct room_settings settings = {0};
-    struct store_meta meta = {0};
     struct room_subscription *watcher;
-    pass.failed = store_room_settings(pass.store, &settings, &pass.err) != 0 ||
-                  store_meta(pass.store, &meta, &pass.err) != 0;
+    pass.failed = store_room_settings(pass.store, &settings, &pass.err) != 0;
     pass.general_is_on = settings.general;
-    pass.accounts = meta.accounts;
     DL_FOREACH2(feed->member_events.watchers, watcher, watch_next) count_taker(&pass, watcher, 1);
     if (!pass.failed) read_members(&pass);
     if (!pass.failed) read_presence(&pass);

@@ -17,9 +17,10 @@ int room_details_of_member(struct buf *out, struct store *store, struct user_pre
     if (found != 1) return found;
     int exists = store_find_uuid(store, user, &account, NULL, err);
     int listed = exists == 1 ? store_member_of(store, &view, &account, &membership, err) : exists;
-    if (listed < 0) return -1;
+    int64_t members;
+    if (listed < 0 || store_count_members(store, &view, &members, err) != 0) return -1;
     struct json_writer json = json_begin(out);
-    json_put_int(&json, "members", (int64_t)view.members);
+    json_put_int(&json, "members", members);
     json_put_uuid(&json, "user", user);
     if (listed == 1) {
         json_begin_object(&json, "member");

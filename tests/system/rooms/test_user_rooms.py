@@ -8,7 +8,7 @@ from herald_harness.http import basic
 from herald_harness.room_delivery import Subscriber, message, post, posted
 from herald_harness.rooms import School
 from herald_harness.sse import Reader
-from herald_harness.user_rooms import UserRoom, ask_as
+from herald_harness.user_rooms import UserRoom, access_token, ask_as
 from herald_harness.websocket import WebSocket
 
 
@@ -56,13 +56,14 @@ def test_a_user_creates_a_room_and_another_joins_reads_its_past_and_leaves(schoo
     lunch.join("cy")
     assert lunch.get("cy").json == expected | {"members": 2}
     assert entry(school, "cy", lunch) == {
-        "to": "@Lunch", "group": lunch.uuid, "name": "Lunch", "read": 0, "last": first["id"], "unread": 1, "members": 2,
+        "to": "@Lunch", "group": lunch.uuid, "name": "Lunch", "read": first["id"], "last": first["id"], "unread": 0, "members": 2,
         "can_post": True, "muted": False, "moderator": False, "topic": "Where?", "user_room": True, "private": False,
         "archived": False, "history": True, "past": "all", "max_age": None}
-    posted(school, "cy", f"to={lunch.uuid}", 2)
+    second = posted(school, "cy", f"to={lunch.uuid}", 2)
     assert numbers(school, "cy", lunch.to) == numbers(school, "cy", "") == [2, 1]
-    assert ask_as(school, "cy", "PUT", f"/v1/read?{lunch.to}", {"id": first["id"]}).status == 204
-    assert entry(school, "cy", lunch)["unread"] == 0
+    assert entry(school, "ann", lunch)["unread"] == 1
+    assert ask_as(school, "ann", "PUT", f"/v1/read?{lunch.to}", {"id": second["id"]}).status == 204
+    assert entry(school, "ann", lunch)["unread"] == 0
     assert lunch.members() == {"ann": {"moderator"}, "cy": set()}
 
     lunch.leave("cy")
@@ -326,3 +327,75 @@ def test_the_actions_of_admins_are_audited(school):
     assert len(lines) == len(expected), lines
     for line, (event, *fields) in zip(lines, expected):
         assert {f"event={event}", *fields} <= set(line.split()) and " token=" in line, line
+
+
+def test_messages_from_before_joining_are_read(school):
+    lunch = UserRoom.create(school, "ann", "lunch")
+    ids = [posted(school, "ann", lunch.to, number)["id"] for number in range(3)]
+    lunch.join("bob")
+    assert lunch.put("ann", "cy").status == 204
+    assert entry(school, "bob", lunch).items() >= {"read": ids[2], "unread": 0}.items()
+    assert numbers(school, "cy", f"{lunch.to}&after={entry(school, 'cy', lunch)['read']}") == [2]
+
+    posted(school, "ann", lunch.to, 3)
+    assert lunch.put("ann", "bob", moderator=True).status == 204
+    assert [entry(school, login, lunch)["unread"] for login in ("bob", "cy")] == [1, 2]
+    lunch.leave("cy")
+    lunch.join("cy")
+    assert entry(school, "cy", lunch)["unread"] == 0
+
+
+def test_general_starts_read_for_an_imported_user_and_counts_only_enabled_users(school):
+    def general():
+        return ask_as(school, "ann", "GET", "/v1/read?to=@general", user=("eve", "correct horse")).json["rooms"][0]
+    earlier = posted(school, "ann", "to=@general", 1)["id"]
+    school.import_users("login,password\neve,correct horse\n")
+    assert general().items() >= {"read": earlier, "unread": 0, "members": 5}.items()
+
+    path = f"/v1/groups/{general()['group']}"
+    eve = f"/v1/identities/{school.ask('GET', '/v1/identities?login=eve')['uuid']}"
+    school.ask("PATCH", eve, {"disabled": True})
+    posted(school, "ann", "to=@general", 2)
+    school.ask("PATCH", eve, {"disabled": False})
+    school.change("dee", disabled=True)
+    assert general().items() >= {"read": earlier, "unread": 1, "members": 4}.items()
+    assert school.ask("GET", path)["members"] == len(school.ask("GET", f"{path}/members")["members"]) == 4
+
+
+def members_query(school, *logins):
+    return "members=" + "+".join(school[login].uuid for login in logins)
+
+
+def test_a_private_room_is_found_by_its_exact_members(school):
+    def page(query, actor="ann", **more):
+        return ask_as(school, actor, "GET", f"/v1/rooms?{query}", **more)
+    trio = members_query(school, "bob", "cy")
+    assert page(trio).json["free_name"] == "ann-bob-cy" and "free_name" not in page("limit=1").json
+    UserRoom.create(school, "ann", "open", "bob", "cy")
+    UserRoom.create(school, "ann", "larger", "bob", "cy", "dee", private=True)
+    UserRoom.create(school, "ann", "other", "bob", "dee", private=True)
+    UserRoom.create(school, "ann", "archived", "bob", "cy", private=True).change("ann", archived=True)
+    UserRoom.create(school, "dee", "ann-bob-cy", "bob", "cy", private=True).change("dee", name="Ann-Bob-Cy-2")
+    assert page(trio).json == {"rooms": [], "next": None, "can_create": True, "free_name": "ann-bob-cy-3"}
+
+    for name in "first", "second":
+        UserRoom.create(school, "bob", name, "ann", "cy", private=True)
+    assert listed(school, "ann", members_query(school, "cy", "ann", "bob", "cy")) == ["first", "second"]
+    assert listed(school, "ann", f"{trio}&after={page(f'{trio}&limit=1').json['next']}") == ["second"]
+    backend = control(school.server, command="token_add", label="backend", act_for_everyone=True)["token"]
+    assert page(trio, None, token=access_token(school, "ann", backend)).json["rooms"] == []
+    assert page(trio, None).status == 403
+    for query in "members=", "members=bob", f"{trio}&q=first", members_query(school, *["bob"] * 101):
+        assert page(query).status == 400
+
+    for login in "b" * 60, "\u0431\u043e\u0431":  # The first is too long, and the second would mix scripts.
+        school.change("bob", login=login)
+        assert page(trio).json["free_name"] == "ann-cy"
+    school.set("herald.rooms", "admins")
+    assert len(page(trio).json["rooms"]) == 2 and "free_name" not in page(trio).json
+
+
+def test_a_private_directory_forbids_finding_a_room_by_its_members(start):
+    school = School(start("--directory", "admin"), {}, "ann", "bob")
+    answer = ask_as(school, "ann", "GET", f"/v1/rooms?{members_query(school, 'bob')}")
+    assert answer.status == 403 and "option directory" in answer.json["detail"]

@@ -545,6 +545,43 @@ def test_the_rules_of_moderation_wait_for_the_last_node_of_0_2_0(start, tmp_path
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 
+def write_newcomer(node):
+    """Returns a new user who has joined a user room and was added to a group. These rooms and General have two older messages."""
+    site = Site(node, ADDRESS)
+    author = site.add_user()
+    group, room = site.add_group(author)["uuid"], as_user(site, author, "POST", "/v1/rooms", {"name": new_name()})["uuid"]
+    site.manage("PATCH", f"/v1/groups/{group}", {"past": "all"})
+    for to in ["@general", group, room] * 2:
+        as_user(site, author, "POST", f"/v1/activities?to={to}", {"text": "earlier"})
+    user = site.add_user()
+    site.manage("PUT", f"/v1/groups/{group}/members/{user.uuid}", {})
+    as_user(site, user, "PUT", f"/v1/rooms/{room}/members/{user.uuid}")
+    return user
+
+
+def test_read_markers_of_new_members_do_not_make_nodes_of_0_2_0_diverge(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+
+    def check_newcomer_of(node):
+        user = write_newcomer(node)
+        await_equal_tables(cluster)
+        rooms = as_user(Site(cluster.members[0], ADDRESS), user, "GET", "/v1/read")["rooms"]
+        assert [room["unread"] for room in rooms] == [0, 1, 0]
+    restart(cluster, 0)
+    for node in cluster.members[:2]:
+        check_newcomer_of(node)
+    for number in 1, 2:
+        restart(cluster, number)
+    check_newcomer_of(cluster.members[2])
+    restart(cluster, 0)
+    assert len({report["digest"] for report in reports(cluster.members[0])}) == 1
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
 def write_devices(herald, service):
     """Replaces and evicts sessions. Returns whether 20 sign-ins spare a kept session with its subscription and site."""
     site, user, other = ProtectedSite(herald), herald.add_user(), herald.add_user()

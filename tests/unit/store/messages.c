@@ -298,6 +298,32 @@ static void markers_only_advance_and_unread_counts_skip_own_and_deleted_messages
     assert_int_equal(unread_of(store, ANN).unread, UNREAD_MAX);
 }
 
+static void an_added_member_has_read_all_earlier_messages_but_the_newest(void **state) {
+    struct store *store = store_of(state);
+    set_options(store, CLASS, ROOM_SETS_PAST, (struct room_options){.past_all = true});
+    uint64_t first = post(store, BOB, ROOM, "first");
+    flood(store, BOB, ROOM, "x", 150);
+    uint64_t newest = post(store, BOB, ROOM, "newest");
+    done(store, erasing(BOB, post(store, BOB, ROOM, "deleted")));
+    done(store, joining(ROOM, CEM));
+    assert_int_equal(unread_of(store, CEM).unread, 1);
+    post(store, BOB, ROOM, "later");
+
+    // These two rows follow the later message, but have a revision from before the joining.
+    done(store, editing(BOB, first, "edited"));
+    struct change import = posting(BOB, ROOM, "merged", "");
+    import.kind = CHANGE_IMPORT;
+    done(store, import);
+    assert_int_equal(unread_of(store, CEM).unread, 3);
+
+    done(store, muting(ROOM, CEM));
+    flood(store, BOB, ROOM, "x", UNREAD_SCAN + 1);
+    assert_int_equal(unread_of(store, CEM).read, newest - 1);
+    mark(store, CEM, ROOM, newest);
+    assert_int_equal(unread_of(store, CEM).read, newest);
+    assert_int_equal(unread_of(store, ANN).read, 0);
+}
+
 static uint64_t steps_of(struct store *store, enum statement which) {
     assert_int_equal(statement_prepare(store, which), SQLITE_OK);
     return (uint64_t)sqlite3_stmt_status(store->statements[which], SQLITE_STMTSTATUS_VM_STEP, 1);
@@ -404,6 +430,7 @@ int main(void) {
         CHAT_TEST(an_account_can_start_only_so_many_conversations),
         CHAT_TEST(a_query_merges_the_rooms_of_one_account),
         CHAT_TEST(markers_only_advance_and_unread_counts_skip_own_and_deleted_messages),
+        CHAT_TEST(an_added_member_has_read_all_earlier_messages_but_the_newest),
         CHAT_TEST(the_work_for_a_page_and_an_unread_count_does_not_grow_with_the_history),
         CHAT_TEST(a_new_generation_remembers_the_last_id),
         CHAT_TEST(the_periodic_digest_covers_a_sample_that_moves_with_the_revision),

@@ -131,7 +131,7 @@ static inline void request(struct change *change, unsigned scope, const char *ke
 static inline void undo_migrations_after_18(struct store *store) {
     assert_int_equal(
         store_exec(store,
-                   "DROP TABLE general; DROP TABLE room_joins;"
+                   "DROP TABLE general; DROP TABLE room_joins; DROP INDEX accounts_disabled;"
                    "ALTER TABLE user_rooms DROP COLUMN locks; ALTER TABLE membership DROP COLUMN locks;"
                    "ALTER TABLE user_room_members DROP COLUMN locks;"
                    "ALTER TABLE annotations DROP COLUMN pinner",

@@ -1,0 +1,121 @@
+// Finds rooms by their members. See user_room_match.h.
+#include "http/messaging/user_room_match.h"
+
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/messaging/user_room_routes.h"
+#include "store/messages/rooms.h"
+#include "wire/user_room_change.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define STEM_MAX   48u // The logins fill at most this many bytes of a name.
+#define NUMBER_MAX 200u
+
+static void add_user(struct room_match *match, const struct uuid *user) {
+    for (unsigned i = 0; i < match->count; i++)
+        if (uuid_equal(&match->users[i], user)) return;
+    match->users[match->count++] = *user;
+}
+
+static bool parse_users(struct str text, struct room_match *match) {
+    struct str word;
+    struct uuid user;
+    unsigned count = 0;
+    while (search_next_word(&text, &word)) {
+        if (++count > MATCHED_USERS_MAX || !uuid_parse(word, &user)) return false;
+        add_user(match, &user);
+    }
+    return count > 0;
+}
+
+bool room_match_read(struct call *call, struct room_match *match) {
+    struct str text;
+    bool found;
+    match->count = 0;
+    if (!call_search_parameter(call, "members", &found, &text)) return false;
+    if (!found) return true;
+    add_user(match, &call->account.uuid);
+    if (call->asker != ASKER_ACCOUNT)
+        call_problem(call, PROBLEM_FORBIDDEN, "an admin token has no private rooms; sign in as a user",
+                     "members");
+    else if (!parse_users(text, match))
+        call_problem(call, PROBLEM_PARAMETER, "members must be 1 to 100 UUIDs, separated by spaces",
+                     "members");
+    else
+        return true;
+    return false;
+}
+
+struct match_list {
+    struct store *store;
+    const struct room_match *match;
+    const struct user_room_query *query;
+    user_room_callback *each;
+    void *context;
+    struct err *err;
+    unsigned count;
+    bool failed;
+};
+
+static bool give_if_matching(const struct user_room *room, const struct room_member *own, void *context) {
+    struct match_list *list = context;
+    if (room->created <= list->query->after || room->private_since == 0 || room->archived ||
+        room->members != list->match->count)
+        return true;
+    for (unsigned i = 1; i < list->match->count; i++) {
+        struct room_member member;
+        list->failed =
+            store_room_member(list->store, &room->uuid, &list->match->users[i], &member, list->err) != 0;
+        if (list->failed || member.joined == 0) return !list->failed;
+    }
+    list->count++;
+    return list->each(room, own, list->context) && list->count < list->query->limit;
+}
+
+int room_match_list(struct store *store, const struct room_match *match, const struct user_room_query *query,
+                    user_room_callback *each, void *context, struct err *err) {
+    struct match_list list = {
+        .store = store, .match = match, .query = query, .each = each, .context = context, .err = err};
+    if (!query->own_private) return 0;
+    if (store_user_rooms_of(store, &query->account, give_if_matching, &list, err) < 0) return -1;
+    return list.failed ? -1 : (int)list.count;
+}
+
+// Leaves out each login that does not fit, or that would cause the name to be refused.
+static int join_logins(struct store *store, const struct room_match *match, char stem[STEM_MAX + 1],
+                       struct err *err) {
+    for (unsigned i = 0; i < match->count; i++) {
+        struct account account;
+        struct login name;
+        char longer[STEM_MAX + LOGIN_MAX_BYTES + 2];
+        int found = store_find_uuid(store, &match->users[i], &account, NULL, err);
+        if (found < 0) return -1;
+        if (found == 0) continue;
+        (void)snprintf(longer, sizeof longer, "%s%s%s", stem, stem[0] != '\0' ? "-" : "", account.login);
+        if (strlen(longer) <= STEM_MAX && user_room_name_parse(str_of(longer), &name) &&
+            !user_room_name_deceives(&name))
+            (void)str_copy(str_of(longer), stem, STEM_MAX + 1);
+    }
+    return 0;
+}
+
+static int is_taken(struct store *store, const char *fold, struct err *err) {
+    if (strcmp(fold, GENERAL_ALIAS) == 0) return 1;
+    int found = store_group_named(store, fold, &(struct group){0}, err);
+    return found != 0 ? found : store_room_name_owner(store, fold, &(uint64_t){0}, err);
+}
+
+int room_match_free_name(struct store *store, const struct room_match *match, struct login *name,
+                         struct err *err) {
+    char stem[STEM_MAX + 1] = "", numbered[STEM_MAX + 16];
+    if (join_logins(store, match, stem, err) != 0) return -1;
+    for (unsigned number = 1; number <= NUMBER_MAX; number++) {
+        (void)snprintf(numbered, sizeof numbered, "%s-%u", stem, number);
+        if (!user_room_name_parse(str_of(number == 1 ? stem : numbered), name)) return 0;
+        int taken = is_taken(store, name->fold, err);
+        if (taken != 1) return taken < 0 ? -1 : 1;
+    }
+    return 0;
+}

@@ -1,0 +1,22 @@
+// GET /v1/rooms?members=, which finds the private rooms of a set of users and suggests a name for a new room.
+#pragma once
+
+#include "http/call.h"
+#include "store/messages/user_rooms.h"
+
+#define MATCHED_USERS_MAX 100u
+
+struct room_match {
+    struct uuid users[MATCHED_USERS_MAX + 1]; // The client's own account comes first. No user occurs twice.
+    unsigned count;                           // It is 0 if the request lacks the parameter.
+};
+
+// Reads the parameter `members`. Returns false after it has sent an error response.
+bool room_match_read(struct call *call, struct room_match *match);
+// Lists the private rooms that are not archived and have exactly these members. It works like store_user_rooms, but
+// ignores `part` and `all`.
+int room_match_list(struct store *store, const struct room_match *match, const struct user_room_query *query,
+                    user_room_callback *each, void *context, struct err *err);
+// Builds a name from the logins, such as "@ann-bob-cy-2". Returns 1 if it is free, 0 if no name was found, or -1.
+int room_match_free_name(struct store *store, const struct room_match *match, struct login *name,
+                         struct err *err);
