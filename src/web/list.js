@@ -85,7 +85,7 @@ export function list(body, ask, show, end, most = MOST) {
       const shown = rows.map(show);
       body.append(...shown);
       // After "More", move the focus to the first new row.
-      if (after) shown[0]?.querySelector("a")?.focus();
+      if (after && shown[0]) (shown[0].querySelector("a") ?? Object.assign(shown[0], { tabIndex: -1 })).focus();
       else if (focus)
         Array.from(body.querySelectorAll("a"))
           .find((one) => opens(one) === focus)

@@ -59,6 +59,18 @@ class RoomChat(Chat):
         self.click("dialog[open] .main")
         self.wait("!document.querySelector('dialog')")
 
+    def select_users(self, *logins: str) -> None:
+        """Starts a new message to several users. It presses the buttons by keyboard, because search results move them."""
+        self.click("[title='New direct message']")
+        self.reach(".finder .bare + button")
+        self.keys("Enter")
+        for login in logins:
+            self.type(".finder input", login)
+            self.wait("document.querySelector('.finder [aria-selected=true]').textContent.endsWith(a[0])", f"@{login}")
+            self.keys("Enter")
+        self.reach(".finder .main")
+        self.keys("Enter")
+
     def is_in(self, title: str) -> None:
         self.wait("document.querySelector('.chat-title h1').textContent === a[0]", title)
 

@@ -129,12 +129,12 @@ export function membersOf(
   const found = make("ul", "people offered");
   const offered = list(
     found,
-    async () => {
+    async (after) => {
       const text = add.input.value.trim();
-      const { identities } = text
-        ? await herald.request("GET", `/v1/identities?limit=${ENOUGH}&begins=${encodeURIComponent(text)}`)
-        : { identities: [] };
-      return { rows: identities, next: null };
+      const { identities, next } = text
+        ? await herald.request("GET", `/v1/identities?limit=${ENOUGH}&begins=${encodeURIComponent(text)}${after}`)
+        : { identities: [], next: null };
+      return { rows: identities, next };
     },
     (/** @type {Person} */ one) =>
       line(

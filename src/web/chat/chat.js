@@ -304,7 +304,7 @@ class ChatView {
             maxBytes: this.#page.about.max_message,
             members,
             lastOwn: () => timeline.lastOwn,
-            sent: () => timeline.jumpToLatest(),
+            sent: () => timeline.markAllRead(),
           });
     this.#open = { room, available, timeline, members, list: new MemberList(state, room, members, this), composer };
     const [heading, reason] = whyUnavailable(room);

@@ -55,7 +55,7 @@ export class Room {
   recent = [];
   // The read marker, which can be ahead of the server's.
   read = 0;
-  // Whether messages that are not stored have arrived unread. They have no count, because devices could not agree on it.
+  // Whether the room is new in the list, or has unread messages that are not stored. Devices could not agree on their count.
   hasActivity = false;
   /** @type {Set<number>} The IDs of the messages that are known to mention the user. */
   mentions = new Set();

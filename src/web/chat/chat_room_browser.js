@@ -1,13 +1,16 @@
 // Finding, creating, joining and leaving user rooms.
 import { memberCount } from "./chat_header.js";
-import { cleanName, nameField, topicField } from "./chat_room_dialogs.js";
+import { displayName } from "./chat_people.js";
+import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
 import { statusSymbol } from "./chat_sidebar.js";
-import { box, closer, fill, form, inRow, make, name, reopen } from "../dom.js";
+import { box, closer, fill, form, inRow, make, name, reopen, toast } from "../dom.js";
 import { list, rowButton, search } from "../list.js";
 import { confirmAction } from "../panel.js";
 import { tabStorage } from "../session.js";
 
 const PAGE_SIZE = 50;
+// Each user of a new conversation needs two requests.
+const SELECTED_MAX = 20;
 
 // Opens a room that the user has just joined or created. Its description is loaded first, so that it does not appear unavailable.
 /** @param {ChatState} state @param {string} uuid @param {HTMLDialogElement} [dialog] */
@@ -31,13 +34,69 @@ export function create(state, suggested = "") {
     fields = [nameField(suggested), topicField(""), { name: "private", label: "Private", type: "checkbox", hint }];
   /** @param {Record<string, any>} values */
   const send = async (values) => {
-    const { uuid } = await state.herald.createRoom(cleanName(values.name), {
+    const room = await state.herald.createRoom(cleanName(values.name), {
       topic: values.topic.trim(),
       private: values.private,
     });
-    await enter(state, uuid, dialog);
+    await enter(state, room.uuid, dialog);
+    if (state.direct === "off" && !state.herald.me?.admin) return;
+    // Opening the room again gives the focus to its message field.
+    addPeople(state.herald, room, () => state.refresh()).addEventListener("close", reopen);
   };
   const dialog = box("Create a room", form(fields, "Create room", send, closer("Cancel")));
+}
+
+/** @param {ChatUser[]} users */
+const listNames = (users) => new Intl.ListFormat("en").format(users.map((user) => `\u2068${displayName(user)}\u2069`));
+
+/** @param {ChatState} state @param {ChatUser[]} users @param {string} suggested */
+function createWith(state, users, suggested) {
+  const { herald } = state;
+  /** @param {Record<string, string>} values */
+  const send = async (values) => {
+    const { uuid } = await herald.createRoom(cleanName(values.name), { topic: values.topic.trim(), private: true });
+    for (const user of users)
+      await herald.addRoomMember(uuid, user.uuid).catch((why) => toast(`${listNames([user])} was not added: ${why.message}`));
+    await enter(state, uuid, dialog);
+  };
+  const dialog = box(
+    "Create a private room",
+    make("p", "names", `You will talk to ${listNames(users)} in a private room.`),
+    make("p", "soft", "Admins can join it. They and any later members can read its whole history."),
+    form([nameField(suggested), topicField("")], "Create room", send, closer("Cancel")),
+  );
+  dialog.querySelector("input")?.select();
+}
+
+/**
+ * Replaces a dialog with the private room of exactly these users, or else with the offer to create that room.
+ * Rejects with the reason if neither is possible.
+ * @param {ChatState} state @param {ChatUser[]} users @param {HTMLDialogElement} dialog
+ */
+export async function talkTo(state, users, dialog) {
+  const { herald } = state;
+  if (users.length > SELECTED_MAX) throw new Error(`Select at most ${SELECTED_MAX} users. You can add others to the room later.`);
+  /** @type {{rooms: UserRoom[], can_create: boolean, free_name?: string}} */
+  const found = await herald.request("GET", `/v1/rooms?members=${users.map(({ uuid }) => uuid).join("+")}`).catch((why) => {
+    throw why.status === 400 ? new Error("This server has not been upgraded yet. Use “Create a room” instead.") : why;
+  });
+  const [latest] = found.rooms.map(({ uuid }) => state.room(`room=${uuid}`)).sort((a, b) => b.last - a.last);
+  if (!dialog.open) return;
+  if (latest) return enter(state, latest.uuid, dialog);
+  if (!found.can_create) throw new Error("You have no room with exactly these users. Ask an admin to create one.");
+  const accepts = await Promise.all(
+    users.map(({ uuid }) =>
+      herald.request("GET", `/v1/read?with=${uuid}`).then(
+        ({ rooms }) => rooms[0].can_post,
+        (why) => (why.status === 404 ? false : Promise.reject(why)),
+      ),
+    ),
+  );
+  const refusing = users.filter((_, index) => !accepts[index]);
+  if (refusing.length > 0) throw new Error(`You cannot send messages to ${listNames(refusing)}. Remove them to continue.`);
+  if (!dialog.open) return;
+  dialog.close();
+  createWith(state, users, found.free_name ?? "");
 }
 
 /** @param {UserRoom} room */

@@ -1,13 +1,14 @@
 // The dialogs that show and change one room. The room menu and the admin page for user rooms share them.
 // Each takes the room as it was last read, and a function to call after a change. Requests name the room by its UUID.
 import { avatarOf, called } from "../avatar.js";
-import { displayName, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
+import { beginsQuery, displayName, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
+import { GENERAL } from "./chat_room.js";
 import { box, closer, form, inRow, make, name, toast } from "../dom.js";
 import { list, rowButton, search } from "../list.js";
 import { confirmAction } from "../panel.js";
 
-// The number of users that "Add people" suggests.
-const SUGGESTED = 8;
+// The number of users that "Add people" loads at a time.
+const PAGE_SIZE = 20;
 
 /** @typedef {(herald: Herald, room: RoomSummary, changed: () => void) => void} RoomDialog */
 
@@ -112,35 +113,46 @@ export function showDetails(_, room) {
   );
 }
 
-// Returns the users whose names start with `text`. If the directory is private, the user's direct conversations supply them.
-/** @param {Herald} herald @param {string} text @returns {Promise<ChatUser[]>} */
-async function findUsers(herald, text) {
+// Returns a page of the users whose names start with `text`. If the directory is private, direct conversations supply them.
+/** @param {Herald} herald @param {string} text @param {string} after @returns {Promise<import("../list.js").Part>} */
+async function findUsers(herald, text, after) {
   try {
-    const query = `limit=${SUGGESTED}${text && `&begins=${encodeURIComponent(text)}`}`;
-    /** @type {{identities: Person[]}} */
-    const { identities } = await herald.request("GET", `/v1/identities?${query}`);
-    return identities.filter((user) => !user.disabled && !user.bot && user.uuid !== herald.me?.uuid);
+    /** @type {{identities: Person[], next: string | null}} */
+    const { identities, next } = await herald.request("GET", `/v1/identities?limit=${PAGE_SIZE}${beginsQuery(text)}${after}`);
+    const users = identities.filter((user) => !user.disabled && !user.bot && user.uuid !== herald.me?.uuid),
+      query = usersQuery(users.map(({ uuid }) => uuid));
+    // Only admins get the field `disabled`, but General lists only enabled users.
+    const enabled =
+      users[0] && !herald.me?.admin && (await selectMembers(herald, `/v1/groups/${GENERAL}`, query).catch(() => null));
+    return {
+      rows: enabled && !enabled.next ? users.filter((user) => enabled.members.some(({ uuid }) => uuid === user.uuid)) : users,
+      next,
+    };
   } catch (why) {
     if (/** @type {Refused} */ (why).status !== 403) throw why;
     /** @type {{rooms: RoomInfo[]}} */
     const { rooms } = await herald.request("GET", "/v1/read");
-    return rooms
-      .flatMap(({ peer, with: login, name }) => (peer && login && name ? { uuid: peer, login, name } : []))
+    const contacts = rooms
+      .flatMap(({ peer, with: login, name, can_post }) => (peer && login && name && can_post ? { uuid: peer, login, name } : []))
       .filter((user) => matchesUser(user, text));
+    const start = Number(new URLSearchParams(after).get("after")),
+      end = start + PAGE_SIZE;
+    return { rows: contacts.slice(start, end), next: end < contacts.length ? `${end}` : null };
   }
 }
 
-/** @type {RoomDialog} */
-export async function addPeople(herald, room, changed) {
+/** @type {(...values: Parameters<RoomDialog>) => HTMLDialogElement} */
+export function addPeople(herald, room, changed) {
   const members = new Set(),
     rows = make("ul", "choices");
-  const find = async () => {
-    const found = (await findUsers(herald, field.input.value.trim().replace(/^@/, ""))).slice(0, 100),
-      query = usersQuery(found.map(({ uuid }) => uuid));
+  /** @param {string} after */
+  const find = async (after) => {
+    const found = await findUsers(herald, field.input.value.trim().replace(/^@/, ""), after),
+      query = usersQuery(found.rows.map(({ uuid }) => uuid));
     // Without the list, members are offered too, and adding them changes nothing.
-    const page = found[0] && (await selectMembers(herald, `/v1/rooms/${room.uuid}`, query).catch(() => null));
+    const page = found.rows[0] && (await selectMembers(herald, `/v1/rooms/${room.uuid}`, query).catch(() => null));
     for (const { uuid } of page?.members ?? []) members.add(uuid);
-    return { rows: found, next: null };
+    return found;
   };
   /** @param {ChatUser} user */
   const row = (user) => {
@@ -163,12 +175,14 @@ export async function addPeople(herald, room, changed) {
   };
   const users = list(rows, find, row, (count) => [!count && "No matching users."]);
   const field = search("Search users", "Name…", rows, users.load);
-  box(
+  const dialog = box(
     `Add people to ${room.name}`,
     make("p", "soft", "New members can read the room’s whole history."),
     field.whole,
     make("div", "choices-box", rows, users.foot),
     inRow(closer("Done")),
-  ).classList.add("finder");
+  );
+  dialog.classList.add("finder");
   users.load();
+  return dialog;
 }

@@ -1,6 +1,6 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
 import { avatarOf } from "../avatar.js";
-import { draftOf, loadUserSearch, Suggestions, userChoice } from "./chat_composer.js";
+import { draftOf, Suggestions, userChoice } from "./chat_composer.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { fold, matchesUser } from "./chat_people.js";
@@ -190,18 +190,20 @@ export class Sidebar {
           countLabel(unread),
           make("span", "unseen", " unread"),
         ),
-      !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", "new messages")),
+      !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", "new activity")),
     );
     return entry.item;
   }
 }
 
-// Opens the dialog that goes to a room or starts a direct conversation.
+// Opens the dialog that goes to a room or starts a direct conversation. It offers what the page knows at once, and
+// chat_finder.js adds whatever needs the server.
 /** @param {ChatState} state @param {boolean} usersOnly */
 export function findConversation(state, usersOnly) {
   const { herald, people } = state,
     label = usersOnly ? "Find a user" : "Find a room or a user";
   const field = make("input", {
+    role: "combobox",
     "aria-label": label,
     placeholder: label,
     autocomplete: "off",
@@ -209,7 +211,9 @@ export function findConversation(state, usersOnly) {
     autocapitalize: "none",
   });
   const suggestions = new Suggestions(field, "Results"),
-    none = make("p", { className: "soft", role: "status" });
+    status = make("p", { className: "soft", role: "status" });
+  /** @type {import("./chat_finder.js").Finder | undefined} */
+  let finder;
   /** @param {string} href */
   const go = (href) => () => {
     dialog.close();
@@ -233,31 +237,35 @@ export function findConversation(state, usersOnly) {
         choose: go(room.href),
       }));
     const users = people.all
-      .filter((user) => state.direct !== "off" && user.uuid !== herald.me?.uuid && matchesUser(user, text))
+      .filter(
+        (user) => state.direct !== "off" && user.uuid !== herald.me?.uuid && matchesUser(user, text) && !finder?.hides(user),
+      )
       .sort((a, b) => byName(a.name || a.login, b.name || b.login))
       .map((user) => ({
         exact: user === people.named(text),
         content: userChoice(user),
-        choose: go(`#stream?with=${user.uuid}`),
+        choose: finder?.selector(user) ?? go(`#stream?with=${user.uuid}`),
       }));
-    suggestions.show([...rooms, ...users].sort((a, b) => Number(b.exact) - Number(a.exact)).slice(0, CHOICES_MAX));
-    none.textContent = suggestions.element.hidden ? (text ? "Nothing matches this name." : "Type a name.") : "";
+    const choices = [...rooms, ...users, ...(finder?.openRooms(go) ?? [])].sort((a, b) => Number(b.exact) - Number(a.exact));
+    suggestions.show(choices.slice(0, CHOICES_MAX));
+    field.ariaExpanded = `${choices.length > 0}`;
+    status.textContent =
+      choices.length > CHOICES_MAX || finder?.hasMore
+        ? "Type to find more."
+        : choices[0]
+          ? ""
+          : text
+            ? "Nothing matches this name."
+            : "Type a name.";
   };
-  const search = async () => {
-    const text = field.value.trim().replace(/^@/, ""),
-      before = people.version;
-    for (const user of (await (await loadUserSearch())?.searchUsers(state, text)) ?? []) if (!user.disabled) people.learn(user);
-    if (people.version !== before) draw();
-  };
-  // One search runs at a time, and the texts that were typed meanwhile are skipped.
-  let searching = search();
-  field.oninput = () => {
-    const { value } = field;
-    draw();
-    searching = searching.then(() => (value === field.value ? search() : undefined));
-  };
+  field.oninput = draw;
   field.onkeydown = (event) => void suggestions.handle(event);
-  const dialog = box(usersOnly ? "New direct message" : "Go to", field, suggestions.element, none, inRow(closer("Cancel")));
+  const buttons = inRow(closer("Cancel")),
+    dialog = box(usersOnly ? "New direct message" : "Go to", field, suggestions.element, status, buttons);
   dialog.classList.add("finder");
   draw();
+  import("./chat_finder.js").then(
+    ({ Finder }) => (finder = new Finder(state, { dialog, field, buttons, usersOnly, draw })),
+    () => {},
+  );
 }

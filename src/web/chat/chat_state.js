@@ -352,6 +352,7 @@ export class ChatState {
   /** @param {RoomInfo} info @param {number} requestedAt */
   #describe(info, requestedAt) {
     const room = this.room(roomKey(info));
+    if (this.loaded && !room.info && info.group) room.hasActivity = true;
     room.describe(info, requestedAt);
     if (info.peer && info.with && info.name)
       this.people.learn({

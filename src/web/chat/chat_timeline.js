@@ -4,7 +4,7 @@
 //
 // Rendering reuses unchanged rows, and keeps the first visible message at the same place on the screen.
 //
-// The read marker never passes a message that has not been on the screen, unless the user asks for that.
+// The read marker never passes a message that has not been on the screen, unless the user asks for that or posts.
 import { isAttended } from "./chat_attention.js";
 import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_message.js";
 import { fold } from "./chat_people.js";

@@ -1,32 +1,11 @@
-// Searches the server for users: those whom the user can write to or mention, and those who cannot read their mention.
+// Searches the server for users: those whom the user can mention, and those who cannot read their mention.
 import { EVERYONE, mentionedLogins } from "./chat_format.js";
 import { beginsQuery, byDisplayName, displayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
-const SEARCHED_GROUPS_MAX = 10;
 // After a message is sent, at most this many unknown names in it are looked up, and at most this many users are checked.
 const LOOKUPS_MAX = 10;
 const CHECKED_MAX = 100;
-
-// If the directory is private, the members of the user's first groups are searched instead.
-/** @param {ChatState} state @param {string} text @returns {Promise<ChatMember[]>} */
-export async function searchUsers({ herald, rooms }, text) {
-  const query = `limit=20${beginsQuery(text)}`;
-  try {
-    const { identities, next } = await herald.attempt("GET", `/v1/identities?${query}`);
-    // The user with exactly this username may be beyond the first results.
-    const exact =
-      text && next && (await herald.attempt("GET", `/v1/identities?login=${encodeURIComponent(text)}`).catch(() => null));
-    return exact ? [exact, ...identities] : identities;
-  } catch (why) {
-    if (/** @type {Refused} */ (why).status !== 403) return [];
-    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
-    const pages = groups
-      .slice(0, SEARCHED_GROUPS_MAX)
-      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => null));
-    return (await Promise.all(pages)).flatMap((page) => page?.members ?? []);
-  }
-}
 
 // Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
 /** @param {Herald} herald @param {string} room @param {string} user */

@@ -1,0 +1,214 @@
+// The parts of "Go to" and "New direct message" that need the server: further users, open rooms, and writing to several users.
+import { beginsQuery, displayName, fold, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
+import { loadRoomBrowser } from "./chat_room_menu.js";
+import { statusSymbol } from "./chat_sidebar.js";
+import { icon, make, name } from "../dom.js";
+
+const PAGE = 20;
+const SEARCHED_GROUPS_MAX = 10;
+// The server's limit for the parameter `users`.
+const USERS_MAX = 100;
+// Where each user needs a request, users are checked only once a name has this few matches.
+const LOOKUPS_MAX = 4;
+
+/** @typedef {{dialog: HTMLDialogElement, field: HTMLInputElement, buttons: HTMLElement, usersOnly: boolean, draw: () => void}} View */
+
+// General lists only enabled users, so it is preferred. If the directory is private, the user's first groups are searched.
+/** @param {ChatState} state @param {string} text @returns {Promise<MemberPage[]>} */
+async function searchUsers({ herald, rooms, directory, features }, text) {
+  const query = `limit=${PAGE}${beginsQuery(text)}`,
+    path = directory && features.has("details") ? `${directory.path}/members` : "/v1/identities";
+  try {
+    const { identities, members = identities, next } = await herald.attempt("GET", `${path}?${query}`);
+    // The user with exactly this username may be beyond the first results.
+    const exact =
+      text && next && (await herald.attempt("GET", `/v1/identities?login=${encodeURIComponent(text)}`).catch(() => null));
+    return [{ members: exact ? [exact, ...members] : members, next }];
+  } catch (why) {
+    if (/** @type {Refused} */ (why).status !== 403) return [];
+    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
+    const pages = groups
+      .slice(0, SEARCHED_GROUPS_MAX)
+      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => []));
+    return (await Promise.all(pages)).flat();
+  }
+}
+
+// Resolves to those of some users with whom no conversation can be opened, or to null if that is unknown.
+/** @param {ChatState} state @param {string[]} users */
+async function findUnavailable({ herald, directory, direct }, users) {
+  if (directory && direct === "anyone") {
+    const page = await selectMembers(herald, directory.path, usersQuery(users)).catch(() => null);
+    return !page || page.next ? null : users.filter((user) => !page.members.some(({ uuid }) => uuid === user));
+  }
+  if (users.length > LOOKUPS_MAX) return null;
+  const results = await Promise.all(users.map((user) => herald.attempt("GET", `/v1/read?with=${user}`).catch((why) => why)));
+  return users.filter((_, index) => results[index].status === 404);
+}
+
+export class Finder {
+  // Whether the last search had further results.
+  hasMore = false;
+  /** @type {Set<string>} The users of whom the server has said whether they are available. */
+  #checked = new Set();
+  /** @type {Set<string>} */
+  #unavailable = new Set();
+  /** @type {Map<string, UserRoom>} The open rooms that the user has not joined. */
+  #rooms = new Map();
+  /** @type {Map<string, ChatUser> | undefined} It exists while the user selects several users. */
+  #selected;
+  #several = make("button", { onclick: () => this.#startSelecting() }, "Select several users");
+  #continue = make("button", { className: "main", onclick: () => this.#open() }, "Continue");
+  #chips = make("div", { className: "row", role: "group", "aria-label": "Selected users" });
+  #problem = make("p", { className: "wrong", role: "alert" });
+  #state;
+  #view;
+
+  /** @param {ChatState} state @param {View} view */
+  constructor(state, view) {
+    this.#state = state;
+    this.#view = view;
+    if (!view.dialog.open) return;
+    // One search runs at a time, and the texts that were typed meanwhile are skipped.
+    let searching = this.#search();
+    view.field.addEventListener("input", () => {
+      const text = this.#text;
+      searching = searching.then(() => (text === this.#text && view.dialog.open ? this.#search() : undefined));
+    });
+    if (view.usersOnly && state.direct !== "off") this.#offerSeveral();
+  }
+
+  get #text() {
+    return this.#view.field.value.trim().replace(/^[@#]/, "");
+  }
+
+  /** @param {ChatUser} user */
+  hides({ uuid }) {
+    // The sidebar omits old conversations, so "Go to" remains the way to the history with a disabled user.
+    const hasHistory = !this.#view.usersOnly && this.#state.rooms.get(`with=${uuid}`)?.last;
+    return this.#selected?.has(uuid) || (this.#unavailable.has(uuid) && !hasHistory);
+  }
+
+  // Returns the choices for the matching open rooms. Each leads to the offer to join the room.
+  /** @param {(href: string) => () => void} go */
+  openRooms(go) {
+    const text = fold(this.#text);
+    return [...this.#rooms.values()]
+      .filter((room) => text && fold(room.name).includes(text))
+      .map((room) => ({
+        exact: fold(room.name) === text,
+        content: [statusSymbol(room), make("b", "cut-short", name(room.to)), make("span", "soft cut-short", "Not joined")],
+        choose: go(`#stream?room=${room.uuid}`),
+      }));
+  }
+
+  // --- searching ---
+
+  /** @param {string} query @returns {Promise<{rooms: UserRoom[], next: string | null, can_create: boolean} | null>} */
+  #listRooms(query) {
+    return this.#state.herald.attempt("GET", `/v1/rooms?${query}`).catch(() => null);
+  }
+
+  async #search() {
+    const state = this.#state,
+      text = this.#text;
+    // Drawing moves the selection to the first choice, so it happens only after a change.
+    const look = () => `${state.people.version} ${this.#unavailable.size} ${this.#rooms.size} ${this.hasMore}`,
+      before = look();
+    const [pages, found] = await Promise.all([
+      state.direct === "off" ? [] : searchUsers(state, text),
+      text && !this.#view.usersOnly ? this.#listRooms(`limit=${PAGE}&q=${encodeURIComponent(text)}`) : null,
+    ]);
+    for (const user of pages.flatMap(({ members }) => members)) {
+      if (user.disabled) this.#unavailable.add(user.uuid);
+      else state.people.learn(user);
+    }
+    for (const room of found?.rooms ?? []) if (!room.joined) this.#rooms.set(room.uuid, room);
+    this.hasMore = [...pages, found].some((page) => page?.next);
+    if (look() !== before) this.#view.draw();
+    if (state.direct !== "off") await this.#checkKnownUsers(text);
+  }
+
+  // The page also knows disabled users, such as the authors of old messages.
+  /** @param {string} text */
+  async #checkKnownUsers(text) {
+    const doubtful = this.#state.people.all
+      .filter((user) => !this.#checked.has(user.uuid) && matchesUser(user, text))
+      .slice(0, USERS_MAX)
+      .map(({ uuid }) => uuid);
+    const absent = doubtful[0] && (await findUnavailable(this.#state, doubtful));
+    if (!absent) return;
+    for (const uuid of doubtful) this.#checked.add(uuid);
+    for (const uuid of absent) this.#unavailable.add(uuid);
+    if (absent.length > 0) this.#view.draw();
+  }
+
+  // --- several users ---
+
+  async #offerSeveral() {
+    const { directory, rooms } = this.#state,
+      list = await this.#listRooms("limit=1");
+    if (list?.can_create || (directory && [...rooms.values()].some(({ info }) => info?.private)))
+      this.#view.buttons.append(this.#several);
+  }
+
+  #startSelecting() {
+    const { field, buttons } = this.#view;
+    this.#selected = new Map();
+    this.#several.remove();
+    field.before(this.#chips);
+    buttons.before(this.#problem);
+    buttons.prepend(this.#continue);
+    this.#selectionChanged();
+  }
+
+  // Returns the action that selects a user, or undefined while choosing a user opens a direct conversation.
+  /** @param {ChatUser} user */
+  selector(user) {
+    const selected = this.#selected;
+    if (!selected) return undefined;
+    return () => {
+      const remove = () => {
+        selected.delete(user.uuid);
+        chip.remove();
+        this.#selectionChanged();
+      };
+      const chip = make(
+        "button",
+        { "aria-label": `Remove ${displayName(user)}`, title: `@${user.login}`, onclick: remove },
+        make("span", "cut-short", name(displayName(user))),
+        icon("close"),
+      );
+      chip.style.maxWidth = "100%";
+      selected.set(user.uuid, user);
+      this.#chips.append(chip);
+      this.#view.field.value = "";
+      this.#selectionChanged();
+    };
+  }
+
+  #selectionChanged() {
+    this.#continue.disabled = this.#chips.hidden = !this.#selected?.size;
+    this.#problem.textContent = "";
+    this.#view.field.dispatchEvent(new Event("input"));
+    this.#view.field.focus();
+  }
+
+  async #open() {
+    const { dialog, field } = this.#view,
+      users = [...(this.#selected?.values() ?? [])];
+    if (users.length === 1) {
+      dialog.close();
+      location.hash = `#stream?with=${users[0].uuid}`;
+      return;
+    }
+    this.#continue.disabled = true;
+    try {
+      await (await loadRoomBrowser()).talkTo(this.#state, users, dialog);
+    } catch (why) {
+      this.#problem.textContent = /** @type {Error} */ (why).message;
+      this.#continue.disabled = !this.#selected?.size;
+      field.focus();
+    }
+  }
+}

@@ -1,0 +1,147 @@
+"""Finding rooms and users in the chat, writing to several users, and arriving in a room with a history, in Chromium."""
+
+import pytest
+from herald_harness import eventually
+from herald_harness.chat_page import FIELD
+from herald_harness.user_room_page import SCREENS, chat, driver, team
+
+__all__ = ["chat", "driver", "team"]
+pytestmark = pytest.mark.long
+
+OFFERED = "Array.from(document.querySelectorAll('.finder [role=option] b'), (one) => one.textContent).join()"
+WITH_KEYBOARD = (360, 330)
+
+
+def add_users(team, count):
+    team.import_users("login,name\n" + "".join(f"user{number:02},User {number}\n" for number in range(count)))
+
+
+def check_dialog(chat, name):
+    chat.look(*WITH_KEYBOARD)
+    chat.wait("document.querySelector('dialog').getBoundingClientRect().bottom <= innerHeight")
+    chat.look(*SCREENS[0])
+    chat.wait("document.querySelector('dialog').scrollHeight === document.querySelector('dialog').clientHeight")
+    chat.check_screen(name, SCREENS)
+
+
+def test_go_to_finds_an_open_room_which_opens_at_its_end(team, chat):
+    team.create("bob", "lunch")
+    team.create("bob", "lunch secrets", private=True)
+    team.create("ann", "lunch club")
+    team.post("bob", "lunch", "@all hello", *(f"old {number}" for number in range(60)))
+    chat.visit("ann", "7b").find(".member")
+    chat.keys("Control+k", "lunch")
+    chat.wait(f"{OFFERED} === '@lunch,@lunch club'")
+    check_dialog(chat, "go-to-open-room")
+    chat.keys("Enter")
+    chat.press("Join room")
+    chat.receives("old 59")
+    eventually(lambda: chat.in_view("old 59"), "the newest message is in view")
+    chat.wait("!document.querySelector('.sidebar :is(.badge, .activity-dot)')")
+
+
+def test_an_added_user_notices_the_room_and_posting_marks_a_room_as_read(team, chat):
+    team.post("bob", "7b", *(f"unread {number}" for number in range(80)))
+    team.create("bob", "lunch")
+    team.post("bob", "lunch", "@all hello", "Pizza?")
+    chat.visit("ann", "7b").find(".member")
+    chat.send("Caught up")
+    eventually(lambda: team.unread("ann")["7b"] == 0, "the room is read")
+    team.request("bob", "PUT", team.member_path("lunch", "ann"))
+    team.create("bob", "empty", "ann")
+    chat.counts(**{"@lunch": 1})
+    chat.find(f".sidebar [href$='{team.key('empty')}'] .activity-dot")
+    chat.enter("empty")
+    chat.wait("!document.querySelector('.sidebar :is(.urgent, .activity-dot)')")
+
+
+def test_a_disabled_user_is_neither_offered_nor_counted(team, chat):
+    add_users(team, 25)
+    late = team.ask("POST", "/v1/identities", {"login": "abe"})["uuid"]  # The first page of users lacks this user.
+    team.post("mara", "ann", "Goodbye")
+    chat.visit("ann", "General").find("[data-control='user abe']")
+    for uuid in late, team["bob"].uuid, team["mara"].uuid:
+        team.ask("PATCH", f"/v1/identities/{uuid}", {"disabled": True})
+    chat.reads("27 members")
+    chat.keys("Control+k")
+    chat.wait(f"{OFFERED}.includes('Public stream') && /Mara/.test({OFFERED}) && !/abe|Bob/.test({OFFERED})")
+    chat.reads("Type to find more.")
+    check_dialog(chat, "go-to")
+    chat.keys("bob")
+    chat.reads("Nothing matches this name.")
+    chat.keys("Escape")
+    chat.click("[title='New direct message']")
+    chat.wait(f"{OFFERED}.startsWith('Rita Root')")
+
+
+def test_add_people_shows_that_more_users_follow(team, chat):
+    add_users(team, 25)
+    team.create("ann", "lunch")
+    team.change("bob", disabled=True)
+    chat.visit("ann", "lunch").choose("Add people…")
+    chat.reads("Showing the first 18")
+    check_dialog(chat, "add-people-more")
+    chat.press("More")
+    chat.find("li:focus [aria-label='Add: user16']")
+    chat.click("[aria-label='Add: user24']")
+    chat.reads("Added")
+
+
+def test_add_member_of_a_group_shows_that_more_users_follow(team, chat):
+    add_users(team, 10)
+    chat.visit("root", "7b").go(f"{team.address}#groups?open={team.groups['7b']}")
+    chat.type("input[aria-label='Add member']", "user")
+    chat.reads("Showing the first 8")
+    chat.check_screen("add-member-more")
+    chat.press("More")
+    chat.find("[aria-label='Add: user09']")
+
+
+def test_the_keyboard_alone_writes_to_several_users(team, chat):
+    add_users(team, 10)
+    team.create("root", "ann-bob-mara", private=True)
+    chat.visit("ann", "7b").find(".member")
+    chat.reach("[title='New direct message']", "Shift+Tab")
+    chat.keys("Enter")
+    chat.reads("Select several users")
+    check_dialog(chat, "new-message")
+    chat.keys("Tab", "Tab", "Enter", "bob", "Enter", "mara", "Enter", "root", "Enter")
+    check_dialog(chat, "several-users")
+    chat.keys("Shift+Tab", "Enter", "Tab", "Enter")
+    chat.find("dialog [name=name]:focus")
+    check_dialog(chat, "private-room")
+    chat.keys("Enter")
+    chat.find(f"{FIELD}[placeholder='Message @ann-bob-mara-2']:focus")
+    chat.reads("3 members")
+    chat.find(".chat-title [aria-label=Private]")
+
+
+def test_writing_to_several_users_respects_blocks_and_settings(team, chat):
+    def refuses(text):
+        chat.wait("document.querySelector('.finder .wrong').textContent.replace(/\\p{Cf}/gu, '').includes(a[0])", text)
+    block = f"/v1/blocks/{team['ann'].uuid}"
+    team.request("mara", "PUT", block)
+    team.set("herald.direct", "shared")
+    team.set("herald.rooms", "anyone")
+    chat.visit("ann", "7b").select_users("bob", "mara", "root")
+    refuses("You cannot send messages to Mara Keller.")
+    team.take_out("root", "7b")
+    chat.press("Continue")
+    refuses("You cannot send messages to Mara Keller and Rita Root.")
+    chat.click("[aria-label='Remove Rita Root']")
+    team.request("mara", "DELETE", block)
+    chat.press("Continue")
+    chat.find("dialog [name=name]")
+    team.request("mara", "PUT", block)
+    chat.confirm()
+    chat.reads("was not added")
+    chat.reads("2 members")
+
+    team.set("herald.rooms", "admins")
+    chat.select_users("bob", "mara")
+    refuses("Ask an admin to create one.")
+    chat.click("[aria-label='Remove Mara Keller']")
+    chat.press("Continue")
+    chat.is_in("Bob Stone")
+    chat.keys("Control+k", "root")
+    chat.reads("Nothing matches this name.")
