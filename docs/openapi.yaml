@@ -18,7 +18,7 @@ paths:
       tags: [identities]
       summary: Create a user
       description: >-
-        Creates a user account. If the account has no password, only an admin can change it later.
+        Creates a user account. If the account has no password, only an admin can change it later. With `signup`, the link replaces all credentials, and the status is 202 if an admin must approve.
       security: [{}, {session: []}, {admin: []}]
       parameters:
         - name: Idempotency-Key
@@ -54,6 +54,16 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
+        "202":
+          description: Accepted.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SignupReceipt'}
+              example: {id: 019c1364-1b2c-7e4f-a1d0-6c2e9b7d5f18, login: alice}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -4880,7 +4890,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `own_avatar` is listed while users may change their avatar, even if the server is private.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `own_avatar` is listed while users may change their avatar, even if the server is private.
       security: []
       responses:
         "200":
@@ -6459,6 +6469,344 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/signups:
+    get:
+      operationId: listSignups
+      tags: [identities]
+      summary: List sign-up links
+      description: >-
+        Returns a page of links in order of creation, without their secrets.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Signups'}
+              example: {signups: [{id: 5b0c1f0e-7c1d-4a53-9d27-3f6f8a1e42b9, state: active, groups: [{uuid: 019c1363-2a40-7d11-8c55-0e6b1f9a7c03, name: choir}], uses: 30, used: 0, approve: null, needs_approval: false, created_at: '2026-01-31T09:30:00.000Z', expires_at: '2026-03-02T09:30:00.000Z'}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: addSignup
+      tags: [identities]
+      summary: Create a sign-up link
+      description: >-
+        Returns a link with which visitors create their own accounts, also on a private server. The link is not shown again. A session must be at most ten minutes old.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewSignup'}
+            example: {uses: 30, expires: 30d}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Signup'}
+              example: {id: 5b0c1f0e-7c1d-4a53-9d27-3f6f8a1e42b9, state: active, groups: [{uuid: 019c1363-2a40-7d11-8c55-0e6b1f9a7c03, name: choir}], uses: 30, used: 0, approve: null, needs_approval: false, created_at: '2026-01-31T09:30:00.000Z', expires_at: '2026-03-02T09:30:00.000Z', url: 'https://id.example.org/#signup=herald_5f1c'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/signups/check:
+    post:
+      operationId: checkSignup
+      tags: [identities]
+      summary: Check a sign-up link
+      description: >-
+        Returns what the link offers, or `signup_invalid` with a `reason`. The check spends no use.
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SignupCheck'}
+            example: {signup: herald_5f1c}
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SignupOffer'}
+              example: {needs_approval: false, groups: [{uuid: 019c1363-2a40-7d11-8c55-0e6b1f9a7c03, name: choir}], password_min: 8}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/signups/{id}:
+    delete:
+      operationId: deleteSignup
+      tags: [identities]
+      summary: Delete a sign-up link
+      description: >-
+        Ends the link. Its accounts and its waiting requests remain.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The `id` of the link or the request."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/signup-requests:
+    get:
+      operationId: listSignupRequests
+      tags: [identities]
+      summary: List sign-up requests
+      description: >-
+        Returns a page of the requests that await approval, oldest first.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SignupRequests'}
+              example: {requests: [{id: 019c1364-1b2c-7e4f-a1d0-6c2e9b7d5f18, login: alice, name: Alice Smith, email: '', groups: [{uuid: 019c1363-2a40-7d11-8c55-0e6b1f9a7c03, name: choir}], signup: 5b0c1f0e-7c1d-4a53-9d27-3f6f8a1e42b9, created_from: 192.0.2.7, created_at: '2026-01-31T09:30:00.000Z', expires_at: '2026-03-02T09:30:00.000Z'}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/signup-requests/{id}:
+    post:
+      operationId: approveSignupRequest
+      tags: [identities]
+      summary: Approve a sign-up request
+      description: >-
+        Creates the account in its groups. If the login has been taken, the request keeps waiting.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The `id` of the link or the request."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Identity'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: rejectSignupRequest
+      tags: [identities]
+      summary: Reject a sign-up request
+      description: >-
+        Deletes the request. Its link does not get the use back.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The `id` of the link or the request."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -6554,6 +6902,9 @@ components:
         disabled: {type: boolean}
         admin: {type: boolean, description: "Only an admin account can set this field. An admin token cannot."}
         bot: {type: boolean, description: "Only admins can create a bot. The field cannot change."}
+        signup:
+          type: string
+          description: The secret of a sign-up link. It needs `password`, and allows `name` and `email`.
         uuid:
           type: string
           description: "The UUID of an account migrated from another server. Setting `uuid`, `created_at`, `modified_at` or `created_from` requires an admin token."
@@ -6658,6 +7009,10 @@ components:
         until: {$ref: '#/components/schemas/Time'}
         id: {$ref: '#/components/schemas/Uuid'}
         kept: {type: boolean, description: "Whether the session was created with `keep`."}
+        signup_requests:
+          description: For admins, the number of sign-ups that await approval. Omitted if 0.
+          type: integer
+          format: int32
         lifetimes:
           description: The settings `herald.session.*` that apply to a new session, in seconds.
           type: object
@@ -7479,7 +7834,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, own_avatar]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, own_avatar]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -7817,6 +8172,88 @@ components:
           type: array
           items: {type: string}
           description: The accounts LOGIN.formerN, from which an import took this login. They stay.
+    NewSignup:
+      type: object
+      additionalProperties: false
+      properties:
+        groups: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Uuid'}}
+        uses: {type: integer, minimum: 1, maximum: 10000, description: The default is 1.}
+        expires: {type: string, description: A duration of at most 365d. The default is 7d.}
+        approve:
+          type: [boolean, 'null']
+          description: By default, approval is needed if an application exists when the link is used.
+    SignupGroups:
+      description: The groups that the account joins. Deleted groups are omitted.
+      type: array
+      items:
+        type: object
+        required: [uuid, name]
+        properties:
+          uuid: {$ref: '#/components/schemas/Uuid'}
+          name: {type: string}
+    Signup:
+      type: object
+      required: [id, state, groups, uses, used, approve, needs_approval, created_at, expires_at]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        state: {type: string, x-extensible-enum: [active, used_up, expired, ended]}
+        groups: {$ref: '#/components/schemas/SignupGroups'}
+        uses: {type: integer, format: int32}
+        used: {type: integer, format: int32}
+        approve: {type: [boolean, 'null']}
+        needs_approval: {type: boolean, description: The current effect of `approve`.}
+        created_at: {$ref: '#/components/schemas/Time'}
+        expires_at: {$ref: '#/components/schemas/Time'}
+        url: {type: string, description: Only a link that was just created has `url` and `qr_code`.}
+        qr_code:
+          description: The URL as a QR code without a margin. In each row, 1 is a dark module.
+          type: array
+          items: {type: string}
+    Signups:
+      type: object
+      required: [signups, next]
+      properties:
+        signups: {type: array, items: {$ref: '#/components/schemas/Signup'}}
+        next: {type: [string, 'null']}
+    SignupCheck:
+      type: object
+      additionalProperties: false
+      required: [signup]
+      properties:
+        signup: {type: string, description: "The part of the link after `#signup=`."}
+    SignupOffer:
+      type: object
+      required: [needs_approval, groups, password_min]
+      properties:
+        needs_approval: {type: boolean}
+        groups: {$ref: '#/components/schemas/SignupGroups'}
+        password_min: {type: integer, format: int32, description: The minimum length of a password.}
+    SignupReceipt:
+      description: The sign-up awaits approval, and no account exists yet.
+      type: object
+      required: [id, login]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        login: {$ref: '#/components/schemas/Login'}
+    SignupRequest:
+      type: object
+      required: [id, login, name, email, groups, signup, created_from, created_at, expires_at]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        login: {$ref: '#/components/schemas/Login'}
+        name: {type: string}
+        email: {type: string, description: The address is not verified. It may be empty.}
+        groups: {$ref: '#/components/schemas/SignupGroups'}
+        signup: {$ref: '#/components/schemas/Uuid'}
+        created_from: {type: string}
+        created_at: {$ref: '#/components/schemas/Time'}
+        expires_at: {$ref: '#/components/schemas/Time'}
+    SignupRequests:
+      type: object
+      required: [requests, next]
+      properties:
+        requests: {type: array, items: {$ref: '#/components/schemas/SignupRequest'}}
+        next: {type: [string, 'null']}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
@@ -7828,6 +8265,10 @@ components:
         detail: {type: string}
         field: {type: string, description: "The body field, parameter or header that caused the error."}
         received: {type: integer, format: int64, description: "With `offset_mismatch`, the offset at which the upload continues."}
+        reason:
+          description: With `signup_invalid`, why the link does not work.
+          type: string
+          x-extensible-enum: [used_up, expired, deleted, ended, unknown]
         code:
           type: string
           x-extensible-enum:
@@ -7842,6 +8283,7 @@ components:
             - forbidden
             - not_a_speaker
             - blocked
+            - signup_invalid
             - no_such_resource
             - identity_absent
             - group_absent
@@ -7852,6 +8294,8 @@ components:
             - file_absent
             - app_absent
             - webhook_absent
+            - signup_absent
+            - signup_request_absent
             - avatar_absent
             - claim_absent
             - credential_absent

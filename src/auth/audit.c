@@ -4,6 +4,7 @@
 #include "wire/app.h"
 #include "wire/change_cases.h"
 #include "wire/known_settings.h"
+#include "wire/signup_change.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
 
@@ -105,6 +106,34 @@ static void audit_account(enum audit_event event, const struct change *change, c
     if (change->verified) add_detail(&what, flag_field("email_verified", true));
     if (change->is_bot) add_detail(&what, flag_field("bot", true));
     audit(event, &what);
+}
+
+static void audit_signup_link(const struct change *change, struct audit what) {
+    static const char *const approvals[] = {
+        [APPROVAL_NEVER] = "no", [APPROVAL_ALWAYS] = "yes", [APPROVAL_WITH_APPS] = "default"};
+    char link[UUID_TEXT_SIZE], groups[SIGNUP_GROUPS_MAX * UUID_TEXT_SIZE] = "";
+    struct signup_terms terms;
+    bool adds = change->kind == CHANGE_SIGNUP_ADD && signup_terms_decode(change->value, &terms);
+    add_detail(&what, uuid_field("signup", &change->uuid, link));
+    if (adds) {
+        for (size_t i = 0; i < terms.groups.count; i++) {
+            if (i > 0) groups[i * UUID_TEXT_SIZE - 1] = ',';
+            uuid_format(&terms.groups.uuids[i], groups + i * UUID_TEXT_SIZE);
+        }
+        add_detail(&what, L_INT("uses", terms.uses));
+        add_detail(&what, L_STR("approve", approvals[terms.approval]));
+        add_detail(&what, L_STR("groups", groups));
+    }
+    audit(adds ? AUDIT_signup_made : AUDIT_signup_deleted, &what);
+}
+
+static void audit_signup_use(const struct change *change, const struct answer *answer, struct audit what) {
+    struct uuid id = signup_used_link(change);
+    char link[UUID_TEXT_SIZE];
+    what.via = "signup";
+    add_detail(&what, uuid_field("signup", &id, link));
+    audit_account(answer->account.created > 0 ? AUDIT_account_made : AUDIT_signup_requested, change, answer,
+                  what);
 }
 
 // For changes of groups, answer->account holds the group's name and the member's login.
@@ -350,6 +379,11 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     if (change_is_silent(change->kind)) audit_silent_change(change, answer, what);
     switch (change->kind) {
         SKIP_KINDS_WITHOUT_EVENT;
+    case CHANGE_SIGNUP_ADD:
+    case CHANGE_SIGNUP_DELETE: audit_signup_link(change, what); break;
+    case CHANGE_SIGNUP_USE: audit_signup_use(change, answer, what); break;
+    case CHANGE_SIGNUP_REJECT: audit_account(AUDIT_signup_rejected, change, answer, what); break;
+    case CHANGE_SIGNUP_APPROVE:
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, answer, what); break;
     case CHANGE_MODIFY: audit_account(AUDIT_account_changed, change, answer, what); break;
     case CHANGE_DELETE: audit_account(AUDIT_account_deleted, change, answer, what); break;
@@ -394,6 +428,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_RENEW:
     case CHANGE_EPOCH:
+    case CHANGE_SIGNUPS_END:
     case CHANGE_KEYS_WITHDRAW: break;
     }
 }

@@ -24,6 +24,11 @@
     X(account_deleted, "account deleted")                                                                    \
     X(account_erased, "account erased")                                                                      \
     X(link_made, "password reset link created")                                                              \
+    X(signup_made, "sign-up link created")                                                                   \
+    X(signup_deleted, "sign-up link deleted")                                                                \
+    X(signup_refused, "unknown sign-up link refused")                                                        \
+    X(signup_requested, "sign-up awaits approval")                                                           \
+    X(signup_rejected, "sign-up rejected")                                                                   \
     X(reset_requested, "password reset requested")                                                           \
     X(mail_queued, "e-mail queued")                                                                          \
     X(email_verified, "e-mail address verified")                                                             \
@@ -94,9 +99,9 @@ struct audit {
     struct str login;
     const struct uuid *uuid;
     // Who performed the logged action.
-    const char *token;                       // the label of an admin token
-    const struct account *by;                // an authenticated user
-    const char *via;                         // another kind of actor: "link" or AUDIT_CONTROL_SOCKET
+    const char *token;        // the label of an admin token
+    const struct account *by; // an authenticated user
+    const char *via;          // another kind of actor: "link", "signup" or AUDIT_CONTROL_SOCKET
     struct log_field details[AUDIT_DETAILS]; // They end at the first NULL key.
     bool buffered;                           // The caller will call log_flush.
 };

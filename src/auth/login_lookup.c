@@ -53,6 +53,7 @@ bool desk_has_app_password(struct desk *desk, struct request *request) {
 }
 
 // Accounts of unknown origin qualify, so that an upgraded school benefits. Some of them may be self-registered.
+// Accounts from sign-up links qualify, because an admin has limited their number.
 bool desk_earns_credit(struct desk *desk, const struct account *account) {
     enum creator creator;
     return store_creator(desk->store, &account->uuid, &creator, NULL) == 1 && creator != CREATOR_SELF;

@@ -22,7 +22,6 @@
     X("edit", "herald message edit ID TEXT, or herald user modify LOGIN")                                    \
     X("undo retract unsend", "herald chat --since 1h")                                                       \
     X("ping whoami signin auth", "herald login")                                                             \
-    X("signup", "herald register USER")                                                                      \
     X("signout", "herald logout USER")                                                                       \
     X("stats info health problems", "herald status, or herald top")                                          \
     X("disable lock suspend ban", "herald user modify LOGIN --disabled yes")                                 \

@@ -100,10 +100,8 @@ void cli_help_overview(struct buf *out) {
                        same ? row->name : row->does);
         }
     }
-    buf_append_text(
-        out,
-        "\nherald help COMMAND [SUBCOMMAND] shows the subcommands and options, as in: herald help user add\n"
-        "herald help options explains --server, --password, -s and the exit status.\n");
+    buf_append_text(out, "\nFor details, run herald help COMMAND [SUBCOMMAND]. For --server and --password: "
+                         "herald help options\n");
 }
 
 static void help_common_options(struct buf *out) {

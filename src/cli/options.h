@@ -149,6 +149,13 @@
     X(webhook_url, "--url", NULL, "URL", ONE, CLI_IN(webhook), "send events to this URL")                    \
     X(webhook_accounts, "--accounts", NULL, NULL, NONE, CLI_IN(webhook),                                     \
       "send account events instead of a room's messages")                                                    \
+    X(signup_group, "--group", NULL, "NAME", ONE, CLI_IN(signup),                                            \
+      "new accounts join this group; repeatable")                                                            \
+    X(signup_uses, "--uses", NULL, "N", ONE, CLI_IN(signup), "how many users can sign up (1)")               \
+    X(signup_expires, "--expires", NULL, "TIME", ONE, CLI_IN(signup),                                        \
+      "the link's lifetime, at most 365d (7d)")                                                              \
+    X(signup_approve, "--approve", NULL, "yes|no", ONE, CLI_IN(signup),                                      \
+      "an admin approves each user (yes while an application exists)")                                       \
     X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")

@@ -470,3 +470,10 @@ int problem_write_with_number(struct buf *out, enum problem problem, const char 
     int rc = write_problem_fields(out, problem, detail, field);
     return rc | buf_printf(out, ",\"%s\":%" PRIu64 "}\n", name, number);
 }
+
+int problem_write_with_reason(struct buf *out, enum problem problem, const char *detail, const char *field,
+                              const char *reason) {
+    int rc = write_problem_fields(out, problem, detail, field);
+    rc |= write_text(out, "reason", reason);
+    return rc | buf_append_text(out, "}\n");
+}

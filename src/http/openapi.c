@@ -275,6 +275,10 @@ static const char *const problem_schema[] = {
      "error.\"}"),
     ("        received: {type: integer, format: int64, description: \"With `offset_mismatch`, the offset at "
      "which the upload continues.\"}"),
+    "        reason:",
+    "          description: With `signup_invalid`, why the link does not work.",
+    "          type: string",
+    "          x-extensible-enum: [used_up, expired, deleted, ended, unknown]",
     "        code:",
     "          type: string",
     "          x-extensible-enum:",

@@ -21,6 +21,7 @@
 #include "http/ops/privacy.h"
 #include "http/ops/status.h"
 #include "http/signin/link_check.h"
+#include "http/signup/signup_routes.h"
 #include "http/webhooks/incoming.h"
 #include "http/webhooks/webhook_routes.h"
 
@@ -50,10 +51,12 @@ static const struct route routes[] = {
      .operation = "serviceWorker", .about = "Serves the web UI's service worker.", .gives = "200,304,404"},
 
     {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
-     .headers = "Idempotency-Key", .operation = "createIdentity", .tag = "identities",
-     .summary = "Create a user",
-     .about = "Creates a user account. If the account has no password, only an admin can change it later.",
-     .body = "NewIdentity", .gives = "201 Identity,409,422"},
+     .steps = create_identity_steps, .headers = "Idempotency-Key", .operation = "createIdentity",
+     .tag = "identities", .summary = "Create a user",
+     .about =
+         "Creates a user account. If the account has no password, only an admin can change it later. "
+         "With `signup`, the link replaces all credentials, and the status is 202 if an admin must approve.",
+     .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .scopes = TOKEN_SCOPE_ACT_AS, .query = "begins email groups has_password login limit after secrets",
      .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
@@ -292,10 +295,11 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,      &backup_api,  &oauth_api,      &apps_api,         &link_check_api,  &credentials_api,
-    &mail_api,      &history_api, &user_rooms_api, &read_markers_api, &preferences_api, &features_api,
-    &reactions_api, &typing_api,  &status_api,     &privacy_api,      &forward_api,     &webhooks_api,
-    &incoming_api,  &push_api,    &files_api,      &download_api,     &avatars_api,     &erasure_api,
+    &core_api,        &backup_api,   &oauth_api,     &apps_api,       &link_check_api,
+    &credentials_api, &mail_api,     &history_api,   &user_rooms_api, &read_markers_api,
+    &preferences_api, &features_api, &reactions_api, &typing_api,     &status_api,
+    &privacy_api,     &forward_api,  &webhooks_api,  &incoming_api,   &push_api,
+    &files_api,       &download_api, &avatars_api,   &erasure_api,    &signups_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

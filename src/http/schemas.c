@@ -79,6 +79,10 @@ const char *const core_schemas[] = {
     ("        admin: {type: boolean, description: \"Only an admin account can set this field. An admin token "
      "cannot.\"}"),
     "        bot: {type: boolean, description: \"Only admins can create a bot. The field cannot change.\"}",
+    "        signup:",
+    "          type: string",
+    "          description: The secret of a sign-up link. It needs `password`, and allows `name` and "
+    "`email`.",
     "        uuid:",
     "          type: string",
     ("          description: \"The UUID of an account migrated from another server. Setting `uuid`, "
@@ -203,6 +207,10 @@ const char *const core_schemas[] = {
     "        until: {$ref: '#/components/schemas/Time'}",
     "        id: {$ref: '#/components/schemas/Uuid'}",
     "        kept: {type: boolean, description: \"Whether the session was created with `keep`.\"}",
+    "        signup_requests:",
+    "          description: For admins, the number of sign-ups that await approval. Omitted if 0.",
+    "          type: integer",
+    "          format: int32",
     "        lifetimes:",
     "          description: The settings `herald.session.*` that apply to a new session, in seconds.",
     "          type: object",

@@ -29,7 +29,7 @@
 
 #define CLOCK_WAIT_MS 5000u // maximum wait for the database to reach a client's revision
 
-static step_function step_learn_privacy, step_repeat, step_who_or_retry, step_tell, step_import_result;
+static step_function step_learn_privacy, step_who_or_retry, step_tell, step_import_result;
 
 // --- the standard lists of steps. steps.h describes the shared steps ---------------------------------------
 
@@ -46,7 +46,7 @@ static const struct step monitor_steps[] = {STEP_OR(step_learn_privacy, read_ste
 
 const struct step write_result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_tell)};
 
-static const struct step prepared_write_steps[] = {
+const struct step prepared_write_steps[] = {
     STEP_OR(step_repeat, write_result_steps),         // Jumps if the Idempotency-Key has an earlier result.
     STEP_OR(step_who_or_retry, prepared_write_steps), // Jumps if another node may have such a result.
     STEP(step_may),
@@ -343,7 +343,7 @@ enum step_result step_change(struct call *call) {
     return step_done_if(call->route->prepare(call));
 }
 
-static enum step_result step_repeat(struct call *call) {
+enum step_result step_repeat(struct call *call) {
     struct answer answer;
     struct err err;
     struct change_request *request = &call->edit->proposal.change.request;

@@ -44,6 +44,7 @@ step_function step_clock;     // Waits for the database revision in Herald-Clock
 step_function step_session;   // Looks up the session cookie.
 step_function step_current;   // Catches up with the cluster, for a body that names existing objects.
 step_function step_change;    // Builds the database write (call->edit) with route->prepare.
+step_function step_repeat;    // Jumps if the Idempotency-Key has an earlier result.
 step_function step_who;       // Verifies the other kinds of credentials, and fills call->principal.
 step_function step_may;       // Checks permissions.
 step_function step_allowance; // Applies the per-address rate limit for new accounts.
@@ -53,6 +54,7 @@ step_function step_copies;    // Waits for the nodes that Herald-Write-Concern r
 step_function step_audit;     // Writes the audit line of call->edit.
 step_function step_look;      // Responds through route->handle.
 
+extern const struct step prepared_write_steps[]; // The standard steps of a write that follow step_change.
 // Authenticates before it calls `prepare`, and does not look up an Idempotency-Key.
 extern const struct step authenticated_write_steps[];
 extern const struct step import_steps[]; // Performs one write after another until `prepare` responds.

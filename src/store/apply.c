@@ -10,7 +10,7 @@
 #include "store/files/files_private.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
-#include "store/signin/signin_private.h"
+#include "store/signin/signups_private.h"
 #include "wire/change_cases.h"
 
 #include <assert.h>
@@ -57,6 +57,12 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_MODIFY: return apply_modify;
     case CHANGE_DELETE: return apply_delete;
     case CHANGE_USER_ERASE: return apply_user_erase;
+    case CHANGE_SIGNUP_ADD: return apply_signup_add;
+    case CHANGE_SIGNUP_DELETE: return apply_signup_delete;
+    case CHANGE_SIGNUPS_END: return apply_signups_end;
+    case CHANGE_SIGNUP_USE: return apply_signup_use;
+    case CHANGE_SIGNUP_APPROVE:
+    case CHANGE_SIGNUP_REJECT: return apply_signup_decision;
     case CHANGE_SETTING_PUT: return apply_setting_put;
     case CHANGE_SETTING_DELETE: return apply_setting_delete;
     case CHANGE_TOKEN_ADD:

@@ -28,6 +28,7 @@ static unsigned contents_of(enum change_kind kind) {
     case FAMILY_SETTING: return HOLDS_KEY;
     case FAMILY_TOKEN:
     case FAMILY_ERASURE:
+    case FAMILY_SIGNUP:
     case FAMILY_EPOCH: return 0;
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:

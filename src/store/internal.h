@@ -111,6 +111,9 @@ bool change_is_own(const struct change *change);
 enum outcome account_permit_edit(struct store *store, const struct change *change,
                                  const struct account *account, struct err *err);
 
+// apply_account.c: checks every rule for the login of a CREATE, except that no account has that login.
+apply_function account_permit_login;
+
 // privacy.c: returns FORBIDDEN if herald.private is on, and the change would register an account or turn the setting
 // off without `may_open`. Otherwise returns DONE or FAILED.
 apply_function privacy_permit;

@@ -361,7 +361,7 @@ static const struct {
     {19, MODERATION_MIGRATION},
     {20, "CREATE INDEX accounts_disabled ON accounts (disabled) WHERE disabled;"},
     // The tables behind batch level 17.
-    {20, ""},
+    {20, SIGNUP_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -19,6 +19,7 @@
 #include "store/signin/push_sql.h"
 #include "store/signin/sessions_sql.h"
 #include "store/signin/signin_sql.h"
+#include "store/signin/signups_sql.h"
 
 // The fields of struct account that are columns of `accounts`, and of the stored responses in `requests`.
 #define ACCOUNT_FIELDS(X)                                                                                    \
@@ -79,6 +80,7 @@ enum {
     SIGNIN_STATEMENTS(X)                                                                                     \
     USER_ROOM_STATEMENTS(X)                                                                                  \
     WEBHOOK_STATEMENTS(X)                                                                                    \
+    SIGNUP_STATEMENTS(X)                                                                                     \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \
     X(ACCOUNTS, true, "SELECT " ACCOUNT_ROW "WHERE created > ?1 ORDER BY created LIMIT ?2")                  \

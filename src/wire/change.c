@@ -15,6 +15,7 @@
 #include "wire/preference_change.h"
 #include "wire/push_change.h"
 #include "wire/send_cursor.h"
+#include "wire/signup_change.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
 
@@ -239,7 +240,7 @@ bool change_has_privacy_fields(const struct change *change) {
 static void code_privacy(struct coder *coder, struct change *change) {
     bool creates = change->kind == CHANGE_CREATE;
     uint64_t byte = code_natural(coder, creates ? (uint64_t)change->creator : change->may_open, 1);
-    coder_require(coder, byte <= (creates ? CREATOR_SELF : 1));
+    coder_require(coder, byte <= (creates ? CREATOR_LINK : 1));
     change->creator = creates ? (enum creator)byte : CREATOR_UNKNOWN;
     change->guarded = !creates;
     change->may_open = !creates && byte == 1;
@@ -377,6 +378,12 @@ static void code_kind_with_event(struct coder *coder, struct change *change, boo
         break;
     case CHANGE_RENEW: code_renew(coder, change, secret); break;
     case CHANGE_USER_ERASE: code_uuid(coder, &change->uuid); break;
+    case CHANGE_SIGNUP_ADD:
+    case CHANGE_SIGNUP_DELETE:
+    case CHANGE_SIGNUPS_END:
+    case CHANGE_SIGNUP_USE:
+    case CHANGE_SIGNUP_APPROVE:
+    case CHANGE_SIGNUP_REJECT: signup_change_code(coder, change); break;
     case CHANGE_SETTING_PUT:
     case CHANGE_SETTING_DELETE: code_setting(coder, change); break;
     case CHANGE_TOKEN_ADD:

@@ -76,6 +76,7 @@ enum creator {
     CREATOR_UNKNOWN = 0, // The account was created before every node had batch level 8.
     CREATOR_ADMIN = 1,   // An admin, an admin token or the control socket created or imported it.
     CREATOR_SELF = 2,    // Its user registered, over HTTP or TCP or on a federated server.
+    CREATOR_LINK = 3, // Like SELF, but with a sign-up link, which a private server admits (batch level 17).
 };
 
 #define PRIVATE_SETTING "herald.private"

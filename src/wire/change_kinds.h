@@ -37,6 +37,13 @@
     X(RENEW,              8, "renew",             ACCOUNT,     2, ACCOUNTS, NOBODY,   PLAIN)                 \
     /* store/directory/erasure.h describes this kind. */                                                     \
     X(USER_ERASE,        90, "user_erase",        ERASURE,    16, ACCOUNTS, NOBODY,   PLAIN)                 \
+    /* signup_change.h describes the next six kinds. */                                                      \
+    X(SIGNUP_ADD,        91, "signup_add",        SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(SIGNUP_DELETE,     92, "signup_delete",     SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(SIGNUPS_END,       93, "signups_end",       SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(SIGNUP_USE,        94, "signup_use",        SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(SIGNUP_APPROVE,    95, "signup_approve",    SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(SIGNUP_REJECT,     96, "signup_reject",     SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
     /* Reserves a login while federated servers are asked whether it is free. */                             \
     X(RESERVE,            9, "reserve",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
     X(RELEASE,           10, "release",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
@@ -134,6 +141,7 @@ enum change_family {
     FAMILY_PREFERENCE,  // a room's topic, or a user's notification level or block
     FAMILY_AVATAR,      // an account's avatar, or the site's logo
     FAMILY_ERASURE,     // the data of a deleted account
+    FAMILY_SIGNUP,      // a sign-up link, or a request that awaits approval
     // The families from here on have no events.
     FAMILY_RESERVATION,
     FAMILY_CURSOR, // a position of the sender, on which no permission depends

@@ -262,8 +262,8 @@ def check_answer(method, path, answer):
     if replayed is not None:
         jsonschema.validate(replayed, _resolve(response["headers"]["Idempotency-Replayed"])["schema"])
     # Whoever is refused by the look of it is told nothing of the roll.
-    public = ("/health", "/metrics", "/openapi.yaml", "/v1/about", "/v1/features", "/v1/links/check", "/v1/resets", "/hooks/",
-              "/v1/logo")
+    public = ("/health", "/metrics", "/openapi.yaml", "/v1/about", "/v1/features", "/v1/links/check", "/v1/signups/check",
+              "/v1/resets", "/hooks/", "/v1/logo")
     if not path.startswith(public) and answer.status not in (411, 413, 415):
         assert re.fullmatch(r"\d+\.\d+", answer.header("herald-clock") or ""), f"no Herald-Clock: {answer}"
 

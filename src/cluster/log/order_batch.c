@@ -61,6 +61,7 @@ static bool uses_site_passwords(const struct change *change) {
 // Returns the level that introduced the newest optional field that the change uses.
 static uint8_t level_of_fields(const struct change *change) {
     static_assert(USER_ATTRIBUTE_COUNT == 2, "a list with the new user attribute needs a new batch level");
+    if (change->kind == CHANGE_CREATE && change->creator == CREATOR_LINK) return BATCH_JOINING;
     if (change->moderation.enforced) return BATCH_MODERATION;
     if (uses_site_passwords(change)) return BATCH_SITE_PASSWORDS;
     if (change->signin.lifetimes) return BATCH_LIFETIMES;

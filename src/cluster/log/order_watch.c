@@ -189,6 +189,12 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_AVATAR_PUT:
+    case CHANGE_SIGNUP_ADD:
+    case CHANGE_SIGNUP_DELETE:
+    case CHANGE_SIGNUPS_END:
+    case CHANGE_SIGNUP_USE:
+    case CHANGE_SIGNUP_APPROVE:
+    case CHANGE_SIGNUP_REJECT:
     case CHANGE_APP_ADD:
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:

@@ -537,6 +537,8 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     proposal->change.moderation.enforced = batch_enforces_moderation(&proposal->change, level);
     if (change_is_of_lifetime_setting(&proposal->change))
         proposal->change.signin.lifetimes = level >= BATCH_LIFETIMES;
+    if (level < BATCH_JOINING && proposal->change.creator == CREATOR_LINK)
+        proposal->change.creator = CREATOR_SELF;
     if (level < BATCH_PRIVACY) proposal->change.creator = CREATOR_UNKNOWN;
     // An older node would store the setting without enforcing it, so this write is refused instead.
     proposal->change.guarded = change_is_of_private_setting(&proposal->change);

@@ -126,6 +126,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_PREFERENCE:
     case FAMILY_AVATAR:
     case FAMILY_ERASURE:
+    case FAMILY_SIGNUP:
     case FAMILY_USER_ROOM:
     case FAMILY_ROOM_MEMBER:
     case FAMILY_LOGIN: return entry_is_there(look, logged);
@@ -444,6 +445,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_PREFERENCE:
     case FAMILY_AVATAR:
     case FAMILY_ERASURE:
+    case FAMILY_SIGNUP:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:

@@ -9,6 +9,7 @@
 #include "store/directory/privacy.h"
 #include "store/messages/room_preferences.h"
 #include "store/signin/lifetimes.h"
+#include "store/signin/signups.h"
 #include "wire/change_cases.h"
 
 #include <assert.h>
@@ -286,6 +287,17 @@ static int advise_erasure(const struct merge *merge, const struct logged *logged
     return MERGE_PROPOSE;
 }
 
+// Rule 7. The account of an approved request has its own event.
+static int advise_signup_decision(const struct merge *merge, const struct logged *logged,
+                                  struct change *change, struct err *err) {
+    int found = store_signup_request(merge->has, &logged->uuid, logged->at_ms, &(struct signup_request){0},
+                                     NULL, err);
+    if (found != 1) return found < 0 ? -1 : MERGE_NOTHING;
+    *change = (struct change){
+        .kind = CHANGE_SIGNUP_REJECT, .at_ms = logged->at_ms, .machine = true, .uuid = logged->uuid};
+    return MERGE_PROPOSE;
+}
+
 // --- groups -------------------------------------------------------------------------------------------------
 
 // Returns the ROOM_SETS_... bits of the options that differ.
@@ -487,6 +499,12 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
     case CHANGE_AVATAR_PUT: return merge_advise_avatar(merge, logged, change, value, err);
     case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
+    case CHANGE_SIGNUP_APPROVE:
+    case CHANGE_SIGNUP_REJECT: return advise_signup_decision(merge, logged, change, err);
+    case CHANGE_SIGNUP_ADD:
+    case CHANGE_SIGNUP_DELETE:
+    case CHANGE_SIGNUPS_END:
+    case CHANGE_SIGNUP_USE:   // See rule 7.
     case CHANGE_BLOCK_REMOVE: // See rule 5.
     case CHANGE_NOTIFY_PUT:   // Levels are not merged.
     // These kinds are not merged. The next sign-in renews a hash again, and the cluster has its own epoch.

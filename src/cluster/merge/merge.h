@@ -14,6 +14,8 @@
 //     re-adds a removed group member, unmutes or unblocks a user, appoints a moderator or turns off herald.private.
 //     The rest of the same change is applied.
 //  6. A merged change keeps its idempotency key, unless the cluster already has that key.
+//  7. A merge ends all sign-up links, because each side has counted their uses alone. New links and requests are not
+//     merged. A request that the abandoned side has approved or rejected stops waiting.
 //
 // merge_signin.h has the rules for applications, credentials and keys, and merge_user_rooms.h those for user rooms.
 // merge_webhooks.h has those for webhooks, and merge_avatars.h those for avatars.

@@ -6,6 +6,7 @@
 #include "cluster/merge/merge_messages.h"
 #include "cluster/merge/merge_push.h"
 #include "cluster/merge/merge_user_rooms.h"
+#include "store/signin/signups.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +36,7 @@ struct merger {
     struct message_merge *messages; // NULL until the change log has been merged
     uint64_t messages_done, messages_refused;
     // These stages follow the change log, in this order.
-    enum { STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_MESSAGES } stage;
+    enum { STAGE_SIGNUPS, STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_MESSAGES } stage;
     struct private_room_scan private_rooms;
     uint64_t push_position;
     size_t page_bytes;
@@ -173,8 +174,19 @@ static bool want_message(const struct change *change, void *context) {
     return merger->asked < PAGE && merger->page_bytes < PAGE_BYTES;
 }
 
+// Rule 7. A cluster without links may be too old for the change.
+static int end_signups(struct merger *merger) {
+    const struct change end = {.kind = CHANGE_SIGNUPS_END, .at_ms = clock_wall_ms(), .machine = true};
+    int active = store_count_active_signups(merger->rolls.has, 0, &merger->message_failure);
+    if (active < 0) return -1;
+    if (active > 0) (void)want_message(&end, merger);
+    merger->stage++;
+    return 1;
+}
+
 static int next_page_of_tables(struct merger *merger) {
     struct err *failure = &merger->message_failure;
+    if (merger->stage == STAGE_SIGNUPS) return end_signups(merger);
     if (merger->stage == STAGE_MESSAGES)
         return message_merge_step(merger->messages, want_message, merger, failure);
     int more = merger->stage == STAGE_PUSH

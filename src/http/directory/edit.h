@@ -4,8 +4,6 @@
 #include "http/call.h"
 #include "http/steps.h"
 
-// These functions are implemented in identities.c.
-
 // Reads the Idempotency-Key, which is empty if absent. Returns false after it has sent an error response.
 bool edit_key(struct call *call, struct str *key);
 // Allocates call->edit and reads the Idempotency-Key. Returns false after it has sent an error response.

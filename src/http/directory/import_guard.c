@@ -15,7 +15,7 @@
 static int is_guarded(struct store *store, const struct account *account, struct err *err) {
     enum creator creator;
     int found = account->admin ? 0 : store_creator(store, &account->uuid, &creator, err);
-    return found == 1 ? creator == CREATOR_SELF : found;
+    return found == 1 ? creator == CREATOR_SELF || creator == CREATOR_LINK : found;
 }
 
 struct app_search {

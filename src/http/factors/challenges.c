@@ -7,18 +7,17 @@
 #include "http/fields.h"
 #include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
+#include "http/qr_code.h"
 #include "http/signin/credentials.h"
 #include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
 
 #include <inttypes.h>
-#include <qrencode.h>
 #include <stdio.h>
 
 #define PURPOSE_SIZE 128
 #define EXPIRY_SIZE  8 // The plaintext is the expiry time, little-endian, followed by struct challenge.
 #define PLAIN_SIZE   (EXPIRY_SIZE + sizeof(struct challenge))
-#define QR_WIDTH_MAX 177 // modules
 
 static const struct {
     const char *name;
@@ -136,23 +135,6 @@ static int put_passkey_user(struct call *call, struct json_writer *json, struct 
 
 // --- authenticator apps -----------------------------------------------------------------------------------
 
-// Writes the modules as rows of digits, so that a page and a terminal can both draw them.
-static void put_qr_code(struct json_writer *json, struct str text) {
-    QRcode *code = QRcode_encodeData((int)text.len, (const unsigned char *)text.ptr, 0, QR_ECLEVEL_L);
-    char row[QR_WIDTH_MAX];
-    json->failed |= code == NULL;
-    if (code == NULL) return;
-    size_t width = (size_t)code->width;
-    json_begin_array(json, "qr_code");
-    for (size_t y = 0; y < width; y++) {
-        for (size_t x = 0; x < width; x++) row[x] = code->data[y * width + x] & 1 ? '1' : '0';
-        json_put_str(json, NULL, (struct str){row, width});
-    }
-    json_end_array(json);
-    secret_wipe(code->data, width * width);
-    QRcode_free(code);
-}
-
 // Apps list an entry under its issuer. The host name tells several servers apart.
 static void put_totp_seed(struct call *call, struct json_writer *json, const struct challenge *challenge) {
     struct webauthn_party party;
@@ -163,7 +145,7 @@ static void put_totp_seed(struct call *call, struct json_writer *json, const str
     json->failed |= totp_uri_write(&uri, str_of(issuer), str_of(call->account.login), seed) != 0;
     json_put_text(json, "secret", seed);
     json_put_str(json, "uri", buf_str(&uri));
-    put_qr_code(json, buf_str(&uri));
+    qr_code_put(json, buf_str(&uri));
     secret_wipe(seed, sizeof seed);
     buf_wipe(&uri);
 }

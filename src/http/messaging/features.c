@@ -21,6 +21,7 @@ static const struct {
                 {"moderation", BATCH_MODERATION},
                 {"erasure", BATCH_MODERATION},
                 {"mentions", BATCH_JOINING},
+                {"signups", BATCH_JOINING},
                 {"own_avatar", BATCH_JOINING}};
 
 bool features_has_uploads(struct http_worker *worker) {
@@ -82,6 +83,7 @@ static const struct route routes[] = {
               "user rooms, the removal of other users' reactions, and the speakers of General. "
               "`erasure` stands for erasing users. "
               "`mentions` stands for the parameters `mentions` and `by` of the history. "
+              "`signups` stands for sign-up links. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -102,7 +104,7 @@ static const char *const schemas[] = {
     "        features:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords, details, moderation, erasure, mentions, own_avatar]}"),
+     "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, own_avatar]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -17,6 +17,7 @@
     X(FORBIDDEN, "forbidden", 403, "Permission denied")                                                      \
     X(NO_SPEAKER, "not_a_speaker", 403, "No permission to post in this room")                                \
     X(BLOCKED, "blocked", 403, "Blocked by the recipient")                                                   \
+    X(SIGNUP, "signup_invalid", 403, "Invalid sign-up link")                                                 \
     X(NO_ROUTE, "no_such_resource", 404, "Resource not found")                                               \
     X(NO_IDENTITY, "identity_absent", 404, "User not found")                                                 \
     X(NO_GROUP, "group_absent", 404, "Group not found")                                                      \
@@ -27,6 +28,8 @@
     X(NO_FILE, "file_absent", 404, "File not found")                                                         \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
     X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
+    X(NO_SIGNUP, "signup_absent", 404, "Sign-up link not found")                                             \
+    X(NO_SIGNUP_REQUEST, "signup_request_absent", 404, "Sign-up request not found")                          \
     X(NO_AVATAR, "avatar_absent", 404, "Avatar or logo not found")                                           \
     X(NO_CLAIM, "claim_absent", 404, "Claim rule not found")                                                 \
     X(NO_CREDENTIAL, "credential_absent", 404, "Credential not found")                                       \
@@ -99,3 +102,6 @@ int problem_write(struct buf *out, enum problem problem, const char *detail, con
 // Like problem_write, with a further field `name`.
 int problem_write_with_number(struct buf *out, enum problem problem, const char *detail, const char *field,
                               const char *name, uint64_t number);
+// Like problem_write, with the further field `reason`.
+int problem_write_with_reason(struct buf *out, enum problem problem, const char *detail, const char *field,
+                              const char *reason);

@@ -474,11 +474,7 @@ bool permit_call(struct call *call) {
     if (!permit_token(call) || !permit_cookie(call)) return false;
     if (call_is_admins(call)) return true;
     if (call->edit != NULL && assigns_look_alike(call)) {
-        call_problem(
-            call, PROBLEM_FIELD,
-            "the login mixes letters of several scripts or contains look-alike characters, and could "
-            "imitate another login; only admins can assign it",
-            "login");
+        call_problem(call, PROBLEM_FIELD, LOGIN_LOOKS_ALIKE, "login");
         return false;
     }
     if (member == NULL) return true;

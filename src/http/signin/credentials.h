@@ -3,6 +3,10 @@
 
 #include "http/call.h"
 
+#define LOGIN_LOOKS_ALIKE                                                                                    \
+    "the login mixes letters of several scripts or contains look-alike characters, and could "               \
+    "imitate another login; only admins can assign it"
+
 // --- authentication ---------------------------------------------------------------------------------------
 // Unless stated otherwise, these functions return false after they have sent an error response.
 bool credentials_read(struct call *call);

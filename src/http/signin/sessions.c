@@ -20,6 +20,7 @@
 #include "http/signin/credentials.h"
 #include "http/signin/extension.h"
 #include "http/signin/token.h"
+#include "store/signin/signups.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -304,6 +305,10 @@ static void give(struct call *call, unsigned status, const struct session_lifeti
         json_put_int(&json, "keep", lifetimes->keep_ms / 1000);
         json_put_int(&json, "max", lifetimes->max_ms / 1000);
         json_end_object(&json);
+        int waiting = call->account.admin
+                          ? store_count_signup_requests(worker_store(call->worker), clock_wall_ms(), NULL)
+                          : 0;
+        if (waiting > 0) json_put_int(&json, "signup_requests", waiting);
     }
     if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = true;
@@ -361,18 +366,22 @@ void link_make(struct change *change, const struct uuid *account, char secret[TO
     token_digest(str_of(secret), &change->token);
 }
 
-// Responds with the reset link. Without the option `address`, the URL is built from the Host header.
+const char *sessions_link_address(const struct call *call, char storage[LINK_ADDRESS_SIZE]) {
+    if (call->worker->settings.address[0]) return call->worker->settings.address;
+    struct str host = call_header_text(call, "host");
+    (void)snprintf(storage, LINK_ADDRESS_SIZE, "%s://%.*s", call_is_https(call) ? "https" : "http",
+                   (int)host.len, host.ptr);
+    return storage;
+}
+
+// Responds with the reset link.
 static void give_link(struct call *call) {
-    const struct http_settings *settings = &call->worker->settings;
     const struct change *change = &call->edit->proposal.change;
     struct buf *out = &call->worker->body;
-    struct str host = call_header_text(call, "host");
-    char asked[300];
-    (void)snprintf(asked, sizeof asked, "%s://%.*s", call_is_https(call) ? "https" : "http", (int)host.len,
-                   host.ptr);
+    char address[LINK_ADDRESS_SIZE];
     call_fresh(call);
     if ((buf_append_text(out, "{\"address\":") |
-         link_write(out, settings->address[0] ? settings->address : asked, call->edit->secret) |
+         link_write(out, sessions_link_address(call, address), call->edit->secret) |
          time_write(out, "until", change->at_ms + (int64_t)change->lasts_ms) | buf_append_text(out, "}")) !=
         0)
         call->conn->doomed = true;

@@ -19,3 +19,7 @@ bool sessions_ended(struct call *call, enum outcome outcome);
 // Sends the response after a database write that creates or ends a session. Returns false without responding
 // if the write does not concern a session or was rejected.
 bool sessions_changed(struct call *call, enum outcome outcome);
+
+#define LINK_ADDRESS_SIZE 300
+// Returns the URL with which a link starts: the option `address`, or else a URL from the Host header in `storage`.
+const char *sessions_link_address(const struct call *call, char storage[LINK_ADDRESS_SIZE]);

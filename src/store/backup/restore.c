@@ -272,7 +272,7 @@ static int take_time(const struct restoring *restoring, struct store *store, str
 }
 
 // Gives the restored database a new history number (epoch), even if the same backup was restored before. Also
-// deletes all sessions, because the backup may contain sessions that were ended after it was taken. For the same
+// ends all sessions and sign-up links, because they may have been ended after the backup was taken. For the same
 // reason it deletes the signing and encryption keys, which a plain copy of state.db contains. It pauses the
 // outgoing webhooks, so that a trial restore does not call the receivers of the original server. It forgets the
 // files that the original server had yet to unlink, because another backup may need them.
@@ -283,6 +283,7 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     store->changed = true;
     restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
+        store_run(store, STATEMENT_SIGNUPS_END, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==
             0 &&
         store_journal_begin(store, &none, err) == 0 && store_commit(store, err) == 0)

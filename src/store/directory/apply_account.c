@@ -83,6 +83,13 @@ static enum outcome login_meet(struct store *store, const struct change *change,
                                             : OUTCOME_DONE;
 }
 
+enum outcome account_permit_login(struct store *store, const struct change *change, struct answer *answer,
+                                  struct err *err) {
+    enum outcome outcome = login_permit(store, change, NULL, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = reserved_meet(store, change, answer, err);
+    return outcome == OUTCOME_DONE ? login_meet(store, change, 0, err) : outcome;
+}
+
 enum outcome apply_create(struct store *store, const struct change *change, struct answer *answer,
                           struct err *err) {
     struct account account;
@@ -93,9 +100,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
         ((account.disabled || account.verified || account.bot) && !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     enum outcome outcome = privacy_permit(store, change, answer, err);
-    if (outcome == OUTCOME_DONE) outcome = login_permit(store, change, NULL, answer, err);
-    if (outcome == OUTCOME_DONE) outcome = reserved_meet(store, change, answer, err);
-    if (outcome == OUTCOME_DONE) outcome = login_meet(store, change, account.created, err);
+    if (outcome == OUTCOME_DONE) outcome = account_permit_login(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = email_meet(store, change, account.created, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_CREATE);

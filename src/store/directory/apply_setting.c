@@ -79,6 +79,7 @@ enum outcome apply_token_revoke(struct store *store, const struct change *change
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
     if (change->strict && links_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
+    if (store_run_with_id(store, STATEMENT_SIGNUPS_REVOKE, &change->uuid, err) != 0) return OUTCOME_FAILED;
     if (webhooks_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
     answer->ended = true;
     answer->whose = change->uuid;

@@ -138,6 +138,7 @@ int change_write_fields(struct buf *out, uint64_t epoch, const struct logged *lo
     case FAMILY_PREFERENCE:
     case FAMILY_AVATAR:
     case FAMILY_ERASURE:
+    case FAMILY_SIGNUP:
     case FAMILY_EPOCH:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:

@@ -39,7 +39,7 @@ enum outcome privacy_permit(struct store *store, const struct change *change, st
 int store_creator(struct store *store, const struct uuid *account, enum creator *creator, struct err *err) {
     uint64_t number;
     int found = uuid_owner(store, STATEMENT_CREATOR, account, &number, err);
-    if (found == 1) *creator = number <= CREATOR_SELF ? (enum creator)number : CREATOR_UNKNOWN;
+    if (found == 1) *creator = number <= CREATOR_LINK ? (enum creator)number : CREATOR_UNKNOWN;
     return found;
 }
 

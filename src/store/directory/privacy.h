@@ -17,8 +17,8 @@ int store_is_private(struct store *store, struct err *err);
 // Returns 1 and sets *creator if the account exists, 0 if it does not, and -1 on error. The user of an account with
 // CREATOR_UNKNOWN may have registered it.
 int store_creator(struct store *store, const struct uuid *account, enum creator *creator, struct err *err);
-// Counts the accounts with CREATOR_SELF or with CREATOR_UNKNOWN, and lists the oldest `limit` of them. Returns -1
-// on error.
+// Counts the accounts with CREATOR_SELF (including CREATOR_LINK) or with CREATOR_UNKNOWN, and lists the oldest
+// `limit` of them. Returns -1 on error.
 int store_created_by(struct store *store, enum creator creator, uint64_t *count, unsigned limit,
                      bool (*each)(const struct account *account, void *context), void *context,
                      struct err *err);

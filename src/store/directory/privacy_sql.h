@@ -2,8 +2,10 @@
 // the partial index accounts_creator.
 #pragma once
 
+// CREATOR_SELF includes CREATOR_LINK.
+#define OF_CREATOR "WHERE creator IN (?1, iif(?1 = 2, 3, ?1)) AND creator <> 1 "
+
 #define PRIVACY_STATEMENTS(X)                                                                                \
     X(CREATOR, true, "SELECT creator FROM accounts WHERE uuid = ?1")                                         \
-    X(CREATOR_COUNT, true, "SELECT count(*) FROM accounts WHERE creator = ?1 AND creator <> 1")              \
-    X(CREATOR_ACCOUNTS, true,                                                                                \
-      "SELECT " ACCOUNT_ROW "WHERE creator = ?1 AND creator <> 1 ORDER BY created LIMIT ?2")
+    X(CREATOR_COUNT, true, "SELECT count(*) FROM accounts " OF_CREATOR)                                      \
+    X(CREATOR_ACCOUNTS, true, "SELECT " ACCOUNT_ROW OF_CREATOR "ORDER BY created LIMIT ?2")

@@ -6,6 +6,8 @@
 //   - the token that issued the link is revoked;
 //   - the admin who issued the link is demoted, disabled or deleted, or gets another password.
 //
+// The last two events also end sign-up links (signups.h), with or without that flag.
+//
 // A mailed link also ends when the address changes or stops being verified.
 //
 // Links of earlier releases name no issuer, so they end when any token or admin is revoked in these ways.
@@ -40,12 +42,15 @@ int links_follow(struct store *store, const struct change *change, const struct 
         row_put_natural(&row, before->created);
         if (sessions_drop(store, &row, err) != 0) return -1;
     }
+    bool revoked = after == NULL || !after->admin || (after->disabled && !before->disabled) ||
+                   after->credential_version != before->credential_version;
+    if (before->admin && revoked &&
+        store_run_with_id(store, STATEMENT_SIGNUPS_REVOKE, &before->uuid, err) != 0)
+        return -1;
     if (!change->strict) return 0;
     if (after != NULL && ((after->admin && !before->admin) || strcmp(after->email, before->email) != 0) &&
         links_end(store, before->created, err) != 0)
         return -1;
-    bool revoked = after == NULL || !after->admin || (after->disabled && !before->disabled) ||
-                   after->credential_version != before->credential_version;
     return before->admin && revoked ? links_revoke(store, &before->uuid, err) : 0;
 }
 

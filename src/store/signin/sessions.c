@@ -3,7 +3,7 @@
 // They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
 // They expire in the same way as username reservations (reserved.c).
 #include "store/signin/lifetimes.h"
-#include "store/signin/signin_private.h"
+#include "store/signin/signups_private.h"
 
 #include <assert.h>
 #include <string.h>
@@ -225,6 +225,7 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
+    if (signup_requests_expire(store, change->at_ms, err) != 0) return OUTCOME_FAILED;
     if (note_signin_fields(store, change, account.created, err) != 0) return OUTCOME_FAILED;
     int rc = (forgotten ? keep_one_reset : keep_few)(store, account.created, change, err);
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;

@@ -30,6 +30,7 @@ PAGES = [
     "develop/files.md",
     "develop/api.md",
     "admin/users.md",
+    "admin/sign-up-links.md",
     "admin/rooms-and-files.md",
     "admin/backup.md",
     "admin/monitoring.md",

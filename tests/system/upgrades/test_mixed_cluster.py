@@ -31,6 +31,7 @@ from herald_harness.replicas import await_equal_digests, await_equal_tables, rep
 from herald_harness.room_requests import path_of
 from herald_harness.rooms import School
 from herald_harness.server import version
+from herald_harness.signups import write_signups
 from herald_harness.survival import Surviving
 from herald_harness.user_rooms import UserRoom, ask_as
 from herald_harness.webhooks import UNUSED_URL, add_incoming, listed
@@ -38,7 +39,7 @@ from herald_harness.webhooks import UNUSED_URL, add_incoming, listed
 pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
-                     "erasure"]
+                     "erasure", "mentions", "signups", "own_avatar"]
 EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
 
 
@@ -425,6 +426,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     assert let_in(cluster.members[2], ("scrypt", PASSWORD))
     write_names(cluster.members[2], home)
     write_avatars(Site(cluster.members[2], ADDRESS))
+    write_signups(Site(cluster.members[2], ADDRESS))
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201
@@ -472,7 +474,7 @@ def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start,
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
             expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details", "moderation", "erasure",
-                                                     "mentions", "own_avatar"]
+                                                     "mentions", "signups", "own_avatar"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
@@ -579,6 +581,34 @@ def test_read_markers_of_new_members_do_not_make_nodes_of_0_2_0_diverge(start, t
     check_newcomer_of(cluster.members[2])
     restart(cluster, 0)
     assert len({report["digest"] for report in reports(cluster.members[0])}) == 1
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def test_sign_up_links_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    for number in 0, 1:
+        restart(cluster, number)
+        site = Site(cluster.members[number], ADDRESS)
+        refusal = site.request("POST", "/v1/signups", {}, token=site.admin)
+        assert refusal.status == 503 and "runs Herald 0.2.0" in refusal.json["detail"]
+        command = herald_run(tmp_path, "signup", "add", "--server", url(site.server), HERALD_TOKEN=site.admin)
+        assert "upgrade heraldd on every node" in command.stderr
+        body = {"login": "early", "password": PASSWORD, "signup": "herald_0"}
+        assert [ask(node, "POST", "/v1/identities", body)[0] for node in (site.server, cluster.members[2])] == [403, 422]
+        site.sign_in(site.add_admin())
+        await_equal_tables(cluster)
+
+    restart(cluster, 2)
+    for node in cluster.members:
+        eventually(lambda node=node: "signups" in features_of(node), "the feature is listed")
+        write_signups(site.at(node))
+    await_equal_tables(cluster)
+    restart(cluster, 0)
+    assert len({report["digest"] for report in reports(site.server)}) == 1
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 

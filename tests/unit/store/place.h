@@ -127,8 +127,13 @@ static inline void request(struct change *change, unsigned scope, const char *ke
     snprintf(change->request.key, sizeof change->request.key, "%s", key);
 }
 
-// After these two functions, the caller sets an earlier user_version, and reopens the database.
+// After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_19(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE signups; DROP TABLE signup_requests", NULL), 0);
+}
+
 static inline void undo_migrations_after_18(struct store *store) {
+    undo_migrations_after_19(store);
     assert_int_equal(
         store_exec(store,
                    "DROP TABLE general; DROP TABLE room_joins; DROP INDEX accounts_disabled;"

@@ -99,7 +99,7 @@ static void the_new_fields_survive_the_encoding(void **state) {
         assert_int_equal(decoded.creator, changes[i].creator);
         assert_int_equal(decoded.guarded, changes[i].guarded);
         assert_int_equal(decoded.may_open, changes[i].may_open);
-        bytes.data[bytes.len - 1] = 3;
+        bytes.data[bytes.len - 1] = CREATOR_LINK + 1;
         assert_int_equal(change_decode(buf_str(&bytes), &decoded), -1);
         buf_free(&bytes);
     }

@@ -1,0 +1,155 @@
+// Prepares the database change that an HTTP request proposes. See edit.h.
+#include "http/directory/edit.h"
+
+#include "auth/policy.h"
+#include "base/password.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "wire/value.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SECRET_MAX 1024u // bytes of a password
+
+static bool is_key(struct str key) {
+    if (key.len == 0 || key.len > CHANGE_REQUEST_MAX) return false;
+    for (size_t i = 0; i < key.len; i++)
+        if (key.ptr[i] < 0x20 || key.ptr[i] > 0x7e) return false;
+    return true;
+}
+
+bool edit_key(struct call *call, struct str *key) {
+    bool found = false;
+    if (!call->route->relayed && !call_header(call, "Idempotency-Key", &found, key)) return false;
+    if (!found) *key = (struct str){0};
+    if (!found || is_key(*key)) return true;
+    call_problem(call, PROBLEM_HEADER, "Idempotency-Key must be 1 to 255 printable ASCII characters",
+                 "Idempotency-Key");
+    return false;
+}
+
+bool edit_new(struct call *call, enum change_kind kind) {
+    struct str key;
+    if (!edit_key(call, &key)) return false;
+    call->edit = calloc(1, sizeof *call->edit);
+    if (call->edit == NULL) {
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return false;
+    }
+    struct change *change = &call->edit->proposal.change;
+    call->edit->call = call;
+    change->kind = kind;
+    if (key.len > 0) str_copy(key, change->request.key, sizeof change->request.key);
+    return true;
+}
+
+void edit_secret(struct edit *edit, struct str secret) {
+    struct change *change = &edit->proposal.change;
+    secret_random(&change->secret_key, sizeof change->secret_key);
+    password_digest(&change->secret_key, secret, &edit->digest);
+    edit->hashes = true;
+}
+
+bool edit_password(struct call *call, struct str secret) {
+    if (secret.len == 0 || secret.len > SECRET_MAX) {
+        call_problem(call, PROBLEM_FIELD,
+                     "the password must be 1 to 1024 bytes long, or null for no password", "password");
+        return false;
+    }
+    struct err err;
+    if (policy_check_password(secret, call->worker->settings.password_min, &err) != 0) {
+        call_problem(call, PROBLEM_FIELD, err.text, "password");
+        return false;
+    }
+    edit_secret(call->edit, secret);
+    return true;
+}
+
+// A change in the first encoding omits these fields, so that its repeat is recognized after an upgrade.
+static int put_later(struct buf *text, const struct change *change) {
+    return value_write_text(text, str_of(change->email.text)) |
+           buf_printf(text, "%d%d%d%d", change->verified, change->disabled, change->is_admin, change->muted) |
+           buf_append(text, change->speakers.bytes, sizeof change->speakers.bytes) |
+           buf_append(text, change->member.bytes, sizeof change->member.bytes);
+}
+
+void edit_fingerprint(struct call *call, unsigned has) {
+    static const struct secret_key key = {.bytes = "herald request fingerprint"};
+    struct change *change = &call->edit->proposal.change;
+    struct buf text = {0};
+    char uuid[UUID_TEXT_SIZE];
+    if (change->request.key[0] == '\0') return;
+    uuid_format(&call->target, uuid);
+    int rc = buf_printf(&text, "%s %s %u %d %" PRIu64 " ", call->route->operation, uuid, has, change->expects,
+                        change->expected);
+    rc |= value_write_text(&text, str_of(change->login.name)) | value_write_text(&text, str_of(change->name));
+    if (change->moved) rc |= buf_append(&text, change->uuid.bytes, sizeof change->uuid.bytes);
+    if (change_is_later(change)) rc |= put_later(&text, change);
+    rc |= buf_append_str(&text, change->attributes);
+    if (change_is_of_user_room(change->kind)) rc |= buf_append_str(&text, change->value);
+    if (change->is_bot) rc |= buf_append_text(&text, "bot");
+    if (change->room.sets != 0) rc |= buf_append_u64(&text, change->room.options.max_age_ms);
+    if (rc != 0) change->request.key[0] = '\0'; // Without memory, a repeat will not be recognized.
+    secret_digest(&key, buf_str(&text), &change->request.fingerprint);
+    buf_free(&text);
+}
+
+static void keep_verified(struct change *change, const struct account *account) {
+    struct email stored;
+    struct err err;
+    if (change->credential == 0) { // An admin asks, and may also correct the case of the address.
+        change->verified = email_parse_stored(str_of(account->email), &stored, &err) == 0 &&
+                           strcmp(stored.fold, change->email.fold) == 0;
+    } else if (strcmp(account->email, change->email.text) == 0) {
+        // Users cannot store an address as verified. A change must set something, so it may repeat the name.
+        change->sets &= ~(unsigned)CHANGE_SETS_EMAIL;
+        if (change->sets != 0) return;
+        change->sets = CHANGE_SETS_NAME;
+        memcpy(change->name, account->name, sizeof change->name);
+    }
+}
+
+// A change of the address also stores whether it is verified, so an unchanged address needs the stored state.
+// The change requires the version that was read here, because the address may change before it is applied.
+enum step_result edit_settle(struct call *call) {
+    struct edit *edit = call->edit;
+    struct change *change = &edit->proposal.change;
+    struct account account;
+    struct err err;
+    if (!edit->keeps_verified) return STEP_DONE;
+    change->sets = edit->sets;
+    change->verified = false;
+    if (edit->pinned) change->expects = edit->pinned = false;
+    int found = store_find_uuid(worker_store(call->worker), &change->uuid, &account, NULL, &err);
+    if (found < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
+    bool lags = found == 0 || (change->expects && change->expected > account.version);
+    if (lags && edit->proposal.done == NULL && steps_catch_up(call)) return STEP_WAITING;
+    if (found == 0) return STEP_DONE;
+    if (!change->expects) {
+        change->expects = edit->pinned = true;
+        change->expected = account.version;
+    }
+    if (account.verified && change->expected == account.version) keep_verified(change, &account);
+    return STEP_DONE;
+}
+
+bool edit_retries(struct edit *edit) {
+    const struct answer *answer = &edit->proposal.answer;
+    if (answer->outcome != OUTCOME_VERSION || answer->version == 0) return false;
+    if (edit->replaces) edit->proposal.change.expected = answer->version; // If-Match: *
+    return edit->replaces || edit->pinned;
+}
+
+void edit_free(struct edit *edit) {
+    buf_wipe(&edit->value);
+    secret_wipe(&edit->digest, sizeof edit->digest);
+    secret_wipe(edit->secret, sizeof edit->secret);
+    secret_wipe(&edit->proposal.change.secret_key, sizeof edit->proposal.change.secret_key);
+    secret_wipe(edit->proposal.change.secret_hash, sizeof edit->proposal.change.secret_hash);
+    free(edit);
+}

@@ -1,0 +1,245 @@
+// Checks and uses a sign-up link. See signup_routes.h.
+#include "auth/desk.h"
+#include "auth/rate_table.h"
+#include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/call_audit.h"
+#include "http/directory/edit.h"
+#include "http/server_private.h"
+#include "http/signin/credentials.h"
+#include "http/signup/signup_routes.h"
+
+#include <string.h>
+
+// Applications and hosts often have a privileged account with such a name, and other users would trust it.
+#define PRIVILEGED_LOGINS                                                                                    \
+    "abuse admin administrator admins herald hostmaster moderator postmaster root security superuser "       \
+    "support sysadmin system webmaster"
+
+static const struct {
+    const char *name, *refusal;
+} states[] = {
+    [SIGNUP_ACTIVE] = {"active", ""},
+    [SIGNUP_ENDED] = {"ended", "this sign-up link is no longer valid; ask an admin for a new link"},
+    [SIGNUP_DELETED] = {"deleted", "this sign-up link was deleted; ask an admin for a new link"},
+    [SIGNUP_USED_UP] = {"used_up", "this sign-up link has been used up; ask an admin for a new link"},
+    [SIGNUP_EXPIRED] = {"expired", "this sign-up link has expired; ask an admin for a new link"},
+    [SIGNUP_UNKNOWN] =
+        {"unknown",
+         "this sign-up link is unknown; check that it is complete, or ask an admin for a new link"},
+};
+
+const char *signup_state_name(enum signup_state state) {
+    return states[state].name;
+}
+
+void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_groups *groups) {
+    json_begin_array(json, "groups");
+    for (unsigned i = 0; i < groups->count; i++) {
+        struct group group;
+        int found = store_group(store, &groups->uuids[i], &group, NULL);
+        json->failed |= found < 0;
+        if (found != 1) continue;
+        json_begin_object(json, NULL);
+        json_put_uuid(json, "uuid", &group.uuid);
+        json_put_text(json, "name", group.name);
+        json_end_object(json);
+    }
+    json_end_array(json);
+}
+
+// --- finding the link --------------------------------------------------------------------------------------
+
+static enum step_result refuse_link(struct call *call, enum signup_state state) {
+    call_fresh(call);
+    if (problem_write_with_reason(&call->worker->body, PROBLEM_SIGNUP, states[state].refusal, "signup",
+                                  states[state].name) != 0)
+        call->conn->doomed = true;
+    call_reply(call, problem_status(PROBLEM_SIGNUP), PROBLEM_TYPE);
+    return STEP_OVER;
+}
+
+static enum step_result fail(struct call *call, const struct err *err) {
+    call_broken(call, err);
+    return STEP_OVER;
+}
+
+// Only unknown secrets are throttled, so that one client cannot lock out the others behind its address.
+static void refuse_guess(struct call *call) {
+    struct address_key from = address_key(&call->conn->from);
+    struct uuid id = {{from.family}};
+    memcpy(id.bytes + 1, from.bytes, sizeof from.bytes);
+    uint64_t wait_ms = rate_table_take(call->worker->server->signup_guesses, &id, clock_monotonic_ms());
+    if (wait_ms > 0) {
+        call_problem_wait(
+            call, PROBLEM_WAIT,
+            "too many unknown sign-up links from your address; wait for the time in Retry-After", wait_ms);
+        return;
+    }
+    call_audit(call, AUDIT_signup_refused, (struct audit){0});
+    (void)refuse_link(call, SIGNUP_UNKNOWN);
+}
+
+// Looks up the secret in call->credentials.token, and works like a step. The link may be in any state.
+static enum step_result find_link(struct call *call, struct signup_link *link) {
+    struct err err;
+    int found = store_find_signup(worker_store(call->worker), &call->credentials.token, link, &err);
+    if (found != 0) return found == 1 ? STEP_DONE : fail(call, &err);
+    enum step_result result = steps_confirm_absence(call);
+    if (result != STEP_DONE) return result;
+    refuse_guess(call);
+    return STEP_OVER;
+}
+
+// --- checking ----------------------------------------------------------------------------------------------
+
+static enum step_result step_read_secret(struct call *call) {
+    struct field secret = {.name = "signup", .required = true};
+    if (!fields_read(call, &secret, 1)) return STEP_OVER;
+    token_digest(value_text(secret.value), &call->credentials.token);
+    parser_forget(call->worker->parser);
+    return STEP_DONE;
+}
+
+static enum step_result step_describe_link(struct call *call) {
+    struct signup_link link;
+    struct err err;
+    enum step_result result = find_link(call, &link);
+    if (result != STEP_DONE) return result;
+    enum signup_state state = signup_state_at(&link, clock_wall_ms());
+    if (state != SIGNUP_ACTIVE) return refuse_link(call, state);
+    struct store *store = worker_store(call->worker);
+    int approval = store_signup_needs_approval(store, &link, &err);
+    if (approval < 0) return fail(call, &err);
+    call_fresh(call);
+    struct json_writer json = json_begin(&call->worker->body);
+    json_put_bool(&json, "needs_approval", approval == 1);
+    signup_put_groups(store, &json, &link.terms.groups);
+    json_put_int(&json, "password_min", (int64_t)call->worker->settings.password_min);
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, 200);
+    return STEP_OVER;
+}
+
+const struct step signup_check_steps[] = {STEP(step_read_secret), STEP(step_started), STEP(step_current),
+                                          STEP(step_describe_link)};
+
+// --- signing up --------------------------------------------------------------------------------------------
+
+static enum step_result refuse_field(struct call *call, const char *detail, const char *field) {
+    call_problem(call, PROBLEM_FIELD, detail, field);
+    return STEP_OVER;
+}
+
+bool signup_begin_use(struct call *call, const struct field *fields, size_t count, struct str secret) {
+    if (call->route->steps != create_identity_steps) {
+        call_problem(call, PROBLEM_FIELD, "an import cannot use a sign-up link; leave this field out",
+                     "signup");
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (fields[i].value == NULL || text_has("signup login password name email", str_of(fields[i].name)))
+            continue;
+        call_problem(call, PROBLEM_FIELD,
+                     "a sign-up can set only login, password, name and email; leave this field out",
+                     fields[i].name);
+        return false;
+    }
+    // The link alone authorizes the request, whichever user is signed in on that device.
+    call->asker = ASKER_NOBODY;
+    call->credentials.kind = CREDENTIALS_NONE;
+    token_digest(secret, &call->credentials.token);
+    call->edit->proposal.change.kind = CHANGE_SIGNUP_USE;
+    return true;
+}
+
+static enum step_result step_name_link(struct call *call) {
+    struct edit *edit = call->edit;
+    struct signup_link link;
+    enum step_result result = find_link(call, &link);
+    if (result != STEP_DONE) return result;
+    call->target = link.id;
+    edit->proposal.change.value = (struct str){(const char *)call->target.bytes, sizeof call->target.bytes};
+    edit_fingerprint(call, edit->hashes); // The fingerprint includes the target.
+    return STEP_DONE;
+}
+
+// Jumps if the write would be refused. A link is exempt from registers_per_minute, so a request that spends no use
+// must not cost a password hash.
+static enum step_result step_check_use(struct call *call) {
+    struct proposal *proposal = &call->edit->proposal;
+    const struct login *login = &proposal->change.login;
+    struct err err;
+    if (!call->edit->hashes) return refuse_field(call, "a sign-up needs a password", "password");
+    if (text_has(PRIVILEGED_LOGINS, str_of(login->fold)))
+        return refuse_field(call, "only admins can assign this login; choose another login", "login");
+    if (login_deceives(login)) return refuse_field(call, LOGIN_LOOKS_ALIKE, "login");
+    proposal->change.at_ms = clock_wall_ms();
+    enum outcome outcome =
+        store_check_signup(worker_store(call->worker), &proposal->change, &proposal->answer, &err);
+    if (outcome == OUTCOME_FAILED) return fail(call, &err);
+    return outcome == OUTCOME_DONE ? STEP_DONE : STEP_JUMP;
+}
+
+void signup_respond_account(struct call *call) {
+    struct answer creation = call->edit->proposal.answer;
+    creation.kind = CHANGE_CREATE;
+    creation.version = creation.account.version;
+    // Federated servers do not learn the password, so the account's clients must not be redirected to them.
+    if (creation.outcome == OUTCOME_DONE) desk_alone(call->worker->server->on.desk, creation.account.created);
+    call_changed(call, &creation);
+}
+
+static void respond_waiting(struct call *call, const struct answer *answer) {
+    call_begin_answer(call, answer);
+    struct json_writer json = json_begin(&call->worker->body);
+    json_put_uuid(&json, "id", &answer->account.uuid);
+    json_put_text(&json, "login", answer->account.login);
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, 202);
+}
+
+static enum step_result refuse_inactive(struct call *call) {
+    struct signup_link link;
+    enum step_result result = find_link(call, &link);
+    return result == STEP_DONE ? refuse_link(call, signup_state_at(&link, call->edit->proposal.change.at_ms))
+                               : result;
+}
+
+static enum step_result step_respond(struct call *call) {
+    const struct answer *answer = &call->edit->proposal.answer;
+    if (answer->outcome == OUTCOME_CREDENTIAL) return refuse_inactive(call);
+    if (answer->outcome != OUTCOME_DONE && answer->outcome != OUTCOME_REPEATED)
+        call_changed(call, answer);
+    else if (answer->account.created == 0)
+        respond_waiting(call, answer);
+    else
+        signup_respond_account(call);
+    return STEP_OVER;
+}
+
+static const struct step result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_respond)};
+
+static const struct step use_steps[] = {
+    STEP(step_current),
+    STEP(step_name_link),
+    STEP_OR(step_repeat, result_steps), // A repeat succeeds although it has taken the last use.
+    STEP_OR(step_check_use, result_steps),
+    STEP(step_hash),
+    STEP(step_propose),
+    STEP_GOTO(result_steps),
+};
+
+static enum step_result step_has_link(struct call *call) {
+    return call->edit->proposal.change.kind == CHANGE_SIGNUP_USE ? STEP_JUMP : STEP_DONE;
+}
+
+const struct step create_identity_steps[] = {
+    STEP(step_request),
+    STEP(step_started),
+    STEP(step_clock),
+    STEP(step_session),
+    STEP(step_change),
+    STEP_OR(step_has_link, use_steps),
+    STEP_GOTO(prepared_write_steps),
+};

@@ -1,0 +1,226 @@
+// Turns the use of a sign-up link into an account, at once or through a request that an admin approves. See signups.h.
+//
+// A refused change is not rolled back, so every check precedes the first write.
+#include "store/signin/signups_private.h"
+
+#include <string.h>
+
+// --- reading -----------------------------------------------------------------------------------------------
+
+static int next_request(struct row *row, struct signup_request *request, struct err *err) {
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    *request = (struct signup_request){.created = row_natural(row, 0), .created_ms = row_number(row, 3)};
+    bool whole = row_id(row, 1, &request->id) && row_id(row, 2, &request->link) &&
+                 row_groups(row, 4, &request->groups) &&
+                 row_text(row, 5, request->login.name, sizeof request->login.name) &&
+                 row_text(row, 6, request->login.fold, sizeof request->login.fold) &&
+                 row_text(row, 7, request->name, sizeof request->name) &&
+                 row_text(row, 8, request->email.text, sizeof request->email.text) &&
+                 row_text(row, 9, request->email.fold, sizeof request->email.fold) &&
+                 row_text(row, 10, request->created_from, sizeof request->created_from);
+    return whole ? 1 : row_damaged(row, err);
+}
+
+int store_signup_request(struct store *store, const struct uuid *id, int64_t now_ms,
+                         struct signup_request *request, struct credential *password, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST);
+    row_put_number(&row, now_ms);
+    row_put_id(&row, id);
+    int found = next_request(&row, request, err);
+    if (found == 1 && password != NULL &&
+        (!row_bytes(&row, 11, password->key.bytes, sizeof password->key.bytes) ||
+         !row_text(&row, 12, password->hash, sizeof password->hash)))
+        found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
+}
+
+int store_signup_requests(struct store *store, int64_t now_ms, uint64_t after, unsigned limit,
+                          bool (*each)(const struct signup_request *request, void *context), void *context,
+                          struct err *err) {
+    struct signup_request request;
+    int count = 0, more;
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS);
+    row_put_number(&row, now_ms);
+    row_put_natural(&row, after);
+    row_put_natural(&row, limit);
+    while ((more = next_request(&row, &request, err)) == 1) {
+        count++;
+        if (!each(&request, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+int store_count_signup_requests(struct store *store, int64_t now_ms, struct err *err) {
+    return signup_count_at(store, STATEMENT_SIGNUP_REQUESTS_COUNT, now_ms, err);
+}
+
+// --- creating the account ----------------------------------------------------------------------------------
+
+// The change has no admin behind it, also after an approval, so it can create only an ordinary account.
+static struct change creation_of(const struct signup_request *request, int64_t at_ms) {
+    struct change create = {.kind = CHANGE_CREATE,
+                            .at_ms = at_ms,
+                            .strict = true,
+                            .uuid = request->id,
+                            .login = request->login,
+                            .email = request->email,
+                            .creator = CREATOR_LINK};
+    memcpy(create.name, request->name, sizeof create.name);
+    memcpy(create.created_from, request->created_from, sizeof create.created_from);
+    return create;
+}
+
+static enum outcome check_groups(struct store *store, const struct signup_groups *groups,
+                                 struct answer *answer, struct err *err) {
+    for (unsigned i = 0; i < groups->count; i++) {
+        struct group group;
+        int found = store_group(store, &groups->uuids[i], &group, err);
+        if (found < 0) return OUTCOME_FAILED;
+        if (found == 1 && group.members >= GROUP_MEMBERS_MOST)
+            return answer_refuse(answer, OUTCOME_FULL,
+                                 "a group of this sign-up link is full; an admin must remove members first");
+    }
+    return OUTCOME_DONE;
+}
+
+static enum outcome create_account(struct store *store, const struct signup_request *request,
+                                   const struct secret_key *key, const char hash[SECRET_HASH_SIZE],
+                                   int64_t at_ms, struct answer *answer, struct err *err) {
+    struct answer step;
+    struct change create = creation_of(request, at_ms);
+    create.secret_key = *key;
+    memcpy(create.secret_hash, hash, sizeof create.secret_hash);
+    enum outcome outcome = store_apply(store, &create, &step, err);
+    secret_wipe(&create, sizeof create);
+    answer->account = step.account;
+    answer->refusal = step.refusal;
+    answer->reserved = step.reserved;
+    for (unsigned i = 0; outcome == OUTCOME_DONE && i < request->groups.count; i++) {
+        const struct change join = {.kind = CHANGE_MEMBER_ADD,
+                                    .at_ms = at_ms,
+                                    .uuid = request->groups.uuids[i],
+                                    .member = request->id,
+                                    .keeps_muted = true};
+        if (store_apply(store, &join, &step, err) == OUTCOME_FAILED) return OUTCOME_FAILED;
+    }
+    return outcome;
+}
+
+// --- using a link ------------------------------------------------------------------------------------------
+
+// A waiting request and an account give the same refusal, so that visitors cannot tell them apart.
+static enum outcome check_login(struct store *store, const struct signup_request *request,
+                                struct answer *answer, struct err *err) {
+    const struct change create = creation_of(request, request->created_ms);
+    enum outcome outcome = account_permit_login(store, &create, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_NAMED);
+    row_put_number(&row, request->created_ms);
+    row_put_text(&row, request->login.fold);
+    int taken = row_exists(&row, err);
+    if (taken == 0) taken = store_find(store, request->login.fold, &(struct account){0}, NULL, err);
+    return outcome_of(taken < 0 ? -1 : !taken, OUTCOME_TAKEN);
+}
+
+static enum outcome check_use(struct store *store, const struct change *use, struct signup_request *request,
+                              bool *waits, struct answer *answer, struct err *err) {
+    struct signup_link link;
+    *request = (struct signup_request){.id = use->uuid,
+                                       .link = signup_used_link(use),
+                                       .created_ms = use->at_ms,
+                                       .login = use->login,
+                                       .email = use->email};
+    memcpy(request->name, use->name, sizeof request->name);
+    memcpy(request->created_from, use->created_from, sizeof request->created_from);
+    int found = store_signup(store, &request->link, &link, err);
+    if (found < 0) return OUTCOME_FAILED;
+    if (found == 0 || signup_state_at(&link, use->at_ms) != SIGNUP_ACTIVE) return OUTCOME_CREDENTIAL;
+    request->groups = link.terms.groups;
+    int approval = store_signup_needs_approval(store, &link, err);
+    int waiting = approval == 1 ? store_count_signup_requests(store, use->at_ms, err) : 0;
+    if (approval < 0 || waiting < 0) return OUTCOME_FAILED;
+    if (waiting >= SIGNUP_REQUESTS_MAX)
+        return answer_refuse(answer, OUTCOME_FULL,
+                             "too many sign-ups await approval; ask an admin to approve or reject them");
+    *waits = approval == 1;
+    enum outcome outcome = check_login(store, request, answer, err);
+    return outcome == OUTCOME_DONE ? check_groups(store, &request->groups, answer, err) : outcome;
+}
+
+enum outcome store_check_signup(struct store *store, const struct change *use, struct answer *answer,
+                                struct err *err) {
+    struct signup_request request;
+    bool waits;
+    *answer = (struct answer){.kind = use->kind};
+    return answer->outcome = check_use(store, use, &request, &waits, answer, err);
+}
+
+int signup_requests_expire(struct store *store, int64_t now_ms, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_EXPIRE);
+    row_put_number(&row, now_ms);
+    return row_run(&row, err);
+}
+
+static enum outcome add_request(struct store *store, const struct signup_request *request,
+                                const struct change *use, struct err *err) {
+    if (signup_requests_expire(store, use->at_ms, err) != 0) return OUTCOME_FAILED;
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_ADD);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_id(&row, &request->id);
+    row_put_id(&row, &request->link);
+    row_put_number(&row, request->created_ms);
+    row_put_groups(&row, &request->groups);
+    row_put_text(&row, request->login.name);
+    row_put_text(&row, request->login.fold);
+    row_put_text(&row, request->name);
+    row_put_text(&row, request->email.text);
+    row_put_text(&row, request->email.fold);
+    row_put_text(&row, request->created_from);
+    row_put_bytes(&row, use->secret_key.bytes, sizeof use->secret_key.bytes);
+    row_put_text(&row, use->secret_hash);
+    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+static void name_request(const struct signup_request *request, struct answer *answer) {
+    answer->account.uuid = request->id;
+    (void)str_copy(str_of(request->login.name), answer->account.login, sizeof answer->account.login);
+}
+
+enum outcome apply_signup_use(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    struct signup_request request;
+    bool waits = false;
+    enum outcome outcome = check_use(store, change, &request, &waits, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    name_request(&request, answer);
+    outcome = waits ? add_request(store, &request, change, err)
+                    : create_account(store, &request, &change->secret_key, change->secret_hash, change->at_ms,
+                                     answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    return store_run_with_id(store, STATEMENT_SIGNUP_SPEND, &request.link, err) == 0 ? OUTCOME_DONE
+                                                                                     : OUTCOME_FAILED;
+}
+
+// --- approving and rejecting -------------------------------------------------------------------------------
+
+enum outcome apply_signup_decision(struct store *store, const struct change *change, struct answer *answer,
+                                   struct err *err) {
+    struct signup_request request = {0};
+    struct credential password = {0};
+    bool approves = change->kind == CHANGE_SIGNUP_APPROVE;
+    if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
+    enum outcome outcome = outcome_of(
+        store_signup_request(store, &change->uuid, change->at_ms, &request, &password, err), OUTCOME_ABSENT);
+    if (outcome == OUTCOME_DONE) name_request(&request, answer);
+    if (outcome == OUTCOME_DONE && approves) outcome = check_groups(store, &request.groups, answer, err);
+    if (outcome == OUTCOME_DONE && approves)
+        outcome = create_account(store, &request, &password.key, password.hash, change->at_ms, answer, err);
+    secret_wipe(&password, sizeof password);
+    if (outcome != OUTCOME_DONE) return outcome;
+    return store_run_with_id(store, STATEMENT_SIGNUP_REQUEST_DELETE, &change->uuid, err) == 0
+               ? OUTCOME_DONE
+               : OUTCOME_FAILED;
+}

@@ -1,0 +1,70 @@
+// Sign-up links, and the requests that await an admin's approval. wire/signup_change.h describes their changes.
+//
+// A link that no longer works keeps its row, so that a visitor learns the reason. Adding a link removes the rows
+// that expired 30 days ago, and the oldest inactive row if there are too many.
+//
+// A request is not an account, and reserves its login only against other sign-ups. It has its own copy of the link's
+// groups, and outlives the link. An expired request is hidden at once, and the next sign-in or request deletes it.
+//
+// Times are wall-clock milliseconds. Lookups return 1, 0 if nothing was found, or -1. Lists work as in store.h, and
+// their cursor is `created`.
+#pragma once
+
+#include "store/store.h"
+#include "wire/signup_change.h"
+
+#define SIGNUP_LINKS_MAX    1000
+#define SIGNUP_REQUESTS_MAX 10000
+#define SIGNUP_REQUEST_MS   (30 * SIGNUP_DAY_MS)
+
+enum signup_state {
+    SIGNUP_ACTIVE,
+    SIGNUP_ENDED, // Its issuer was revoked, or the database was restored, recovered or merged.
+    SIGNUP_DELETED,
+    SIGNUP_USED_UP,
+    SIGNUP_EXPIRED,
+    SIGNUP_UNKNOWN, // There is no such link.
+};
+
+struct signup_link {
+    uint64_t created; // revision
+    struct uuid id;
+    int64_t created_ms;
+    struct signup_terms terms;
+    unsigned used;
+    enum signup_state ended; // ACTIVE, ENDED or DELETED; signup_state_at has the whole state.
+};
+
+enum signup_state signup_state_at(const struct signup_link *link, int64_t now_ms);
+int store_signup(struct store *store, const struct uuid *id, struct signup_link *link, struct err *err);
+int store_find_signup(struct store *store, const struct secret_digest *secret, struct signup_link *link,
+                      struct err *err);
+// Lists the links that have not been deleted.
+int store_signups(struct store *store, uint64_t after, unsigned limit,
+                  bool (*each)(const struct signup_link *link, void *context), void *context,
+                  struct err *err);
+int store_count_active_signups(struct store *store, int64_t now_ms, struct err *err); // Returns -1 on error.
+// Returns 1 if a user of the link would now have to wait for approval, 0 if not, or -1.
+int store_signup_needs_approval(struct store *store, const struct signup_link *link, struct err *err);
+// Returns the outcome that a SIGNUP_USE would have, and changes nothing. The password need not be hashed yet.
+enum outcome store_check_signup(struct store *store, const struct change *use, struct answer *answer,
+                                struct err *err);
+
+struct signup_request {
+    uint64_t created; // revision
+    struct uuid id, link;
+    int64_t created_ms;
+    struct signup_groups groups;
+    struct login login;
+    char name[CHANGE_NAME_MAX + 1];
+    struct email email;
+    char created_from[CHANGE_ADDRESS_MAX + 1];
+};
+
+// `password` may be NULL.
+int store_signup_request(struct store *store, const struct uuid *id, int64_t now_ms,
+                         struct signup_request *request, struct credential *password, struct err *err);
+int store_signup_requests(struct store *store, int64_t now_ms, uint64_t after, unsigned limit,
+                          bool (*each)(const struct signup_request *request, void *context), void *context,
+                          struct err *err);
+int store_count_signup_requests(struct store *store, int64_t now_ms, struct err *err); // Returns -1 on error.

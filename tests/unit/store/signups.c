@@ -1,0 +1,139 @@
+// The times, limits and atomicity of sign-up links and their requests.
+#include "place.h"
+
+#include "store/signin/signups.h"
+
+#define NOW INT64_C(1800000000000)
+
+enum { LINK = 100, GROUP = 200 };
+
+static struct store *store_of(void **state) {
+    return ((struct place *)*state)->store;
+}
+
+static struct change by_admin(enum change_kind kind, unsigned number, int64_t at_ms) {
+    return (struct change){
+        .kind = kind, .uuid = change_of(kind, number).uuid, .at_ms = at_ms, .machine = true};
+}
+
+// The link lasts 100 days, has two uses, and names GROUP.
+static enum outcome add_link(struct store *store, uint8_t number, enum signup_approval approval,
+                             int64_t at_ms) {
+    const struct signup_terms terms = {.secret = {{number}},
+                                       .uses = 2,
+                                       .expires_ms = at_ms + 100 * SIGNUP_DAY_MS,
+                                       .approval = approval,
+                                       .groups = {1, {change_of(CHANGE_GROUP_ADD, GROUP).uuid}}};
+    struct change add = by_admin(CHANGE_SIGNUP_ADD, number, at_ms);
+    struct buf value = {0};
+    assert_int_equal(signup_terms_encode(&terms, &value), 0);
+    add.value = buf_str(&value);
+    enum outcome outcome = apply_to(store, &add, NULL);
+    buf_free(&value);
+    return outcome;
+}
+
+static struct change use(const char *login, unsigned number, int64_t at_ms) {
+    static struct uuid link;
+    struct change change = change_creating(login, number);
+    link = change_of(CHANGE_SIGNUP_ADD, LINK).uuid;
+    change.kind = CHANGE_SIGNUP_USE;
+    change.at_ms = at_ms;
+    change.value = (struct str){(const char *)link.bytes, sizeof link.bytes};
+    return change;
+}
+
+// A refused change must leave the database as it was.
+static void expect(struct store *store, struct change change, enum outcome outcome) {
+    if (outcome == OUTCOME_DONE)
+        assert_int_equal(apply_to(store, &change, NULL), outcome);
+    else
+        assert_refused(store, &change, NULL, outcome);
+}
+
+static int64_t ask(struct store *store, const char *sql) {
+    int64_t number;
+    assert_int_equal(store_ask(store, sql, &number, NULL), 0);
+    return number;
+}
+
+static void a_link_works_until_it_expires_or_is_used_up_after_a_migration(void **state) {
+    undo_migrations_after_19(store_of(state));
+    assert_int_equal(store_exec(store_of(state), "PRAGMA user_version = 19", NULL), 0);
+    place_reopen(*state);
+    struct store *store = store_of(state);
+    expect(store, use("ann", 1, NOW), OUTCOME_CREDENTIAL);
+    assert_int_equal(add_link(store, LINK, APPROVAL_NEVER, NOW), OUTCOME_DONE);
+    expect(store, use("ann", 1, NOW + 100 * SIGNUP_DAY_MS), OUTCOME_CREDENTIAL);
+    expect(store, use("ann", 1, NOW + 100 * SIGNUP_DAY_MS - 1), OUTCOME_DONE);
+    expect(store, use("ANN", 2, NOW), OUTCOME_TAKEN);
+    expect(store, use("bob", 2, NOW), OUTCOME_DONE);
+    expect(store, use("cem", 3, NOW), OUTCOME_CREDENTIAL);
+    assert_int_equal(count_of(store), 2);
+}
+
+static void a_request_expires_after_30_days_and_the_next_sign_in_deletes_it(void **state) {
+    struct store *store = store_of(state);
+    const int64_t later = NOW + SIGNUP_REQUEST_MS;
+    struct change sign_in = by_admin(CHANGE_SESSION_ADD, 9, later);
+    assert_int_equal(add_link(store, LINK, APPROVAL_ALWAYS, NOW), OUTCOME_DONE);
+    expect(store, use("ann", 1, NOW), OUTCOME_DONE);
+    expect(store, use("bob", 2, NOW), OUTCOME_DONE);
+    expect(store, change_of(CHANGE_SIGNUP_APPROVE, 1), OUTCOME_FORBIDDEN);
+    expect(store, by_admin(CHANGE_SIGNUP_APPROVE, 1, later - 1), OUTCOME_DONE);
+    expect(store, by_admin(CHANGE_SIGNUP_APPROVE, 2, later), OUTCOME_ABSENT);
+    assert_int_equal(store_count_signup_requests(store, later, NULL), 0);
+    sign_in.session = SESSION_BROWSER;
+    sign_in.member = change_of(CHANGE_CREATE, 1).uuid;
+    expect(store, sign_in, OUTCOME_DONE);
+    assert_int_equal(ask(store, "SELECT count(*) FROM signup_requests"), 0);
+}
+
+static void a_registration_lock_or_a_full_group_refuses_the_whole_write(void **state) {
+    struct store *store = store_of(state);
+    struct change group = change_creating("choir", GROUP);
+    group.kind = CHANGE_GROUP_ADD;
+    expect(store, group, OUTCOME_DONE);
+    assert_int_equal(add_link(store, LINK, APPROVAL_ALWAYS, NOW), OUTCOME_DONE);
+    expect(store, use("ann", 1, NOW), OUTCOME_DONE);
+    expect(store, change_reserving(CHANGE_RESERVE, "ann", 7, 1000), OUTCOME_DONE);
+    expect(store, change_reserving(CHANGE_RESERVE, "bob", 8, 1000), OUTCOME_DONE);
+    expect(store, by_admin(CHANGE_SIGNUP_APPROVE, 1, NOW), OUTCOME_TAKEN);
+    expect(store, use("bob", 2, NOW), OUTCOME_TAKEN);
+    assert_int_equal(store_exec(store, "UPDATE groups SET members = 100000", NULL), 0);
+    expect(store, by_admin(CHANGE_SIGNUP_APPROVE, 1, NOW), OUTCOME_FULL);
+    expect(store, use("cem", 3, NOW), OUTCOME_FULL);
+}
+
+#define NUMBERS(count) "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT " #count ") "
+
+static void links_and_requests_are_limited(void **state) {
+    struct store *store = store_of(state);
+    assert_int_equal(add_link(store, LINK, APPROVAL_ALWAYS, NOW), OUTCOME_DONE);
+    expect(store, use("ann", 1, NOW), OUTCOME_DONE);
+    const char *copies =
+        NUMBERS(999) "INSERT INTO signups SELECT 100 + i, randomblob(16), randomblob(32), 0, expires_ms, 1, "
+                     "0, x'', NULL, 0, 0 FROM n, signups;" NUMBERS(
+                         9999) "INSERT INTO signup_requests SELECT 100 + i, randomblob(16), signup, "
+                               "created_ms, x'', i, i, '', '', '', '', x'', '' FROM n, signup_requests";
+    assert_int_equal(store_exec(store, copies, NULL), 0);
+    assert_int_equal(add_link(store, 5, APPROVAL_NEVER, NOW), OUTCOME_FULL);
+    struct change refused = use("bob", 2, NOW);
+    assert_int_equal(apply_to(store, &refused, NULL), OUTCOME_FULL);
+    expect(store, use("ann", 2, NOW + SIGNUP_REQUEST_MS), OUTCOME_DONE);
+    assert_int_equal(ask(store, "SELECT count(*) FROM signup_requests"), 1);
+    assert_int_equal(add_link(store, 5, APPROVAL_NEVER, NOW), OUTCOME_DONE); // It replaces the used-up link.
+    assert_int_equal(ask(store, "SELECT count(*) + sum(used) FROM signups"), SIGNUP_LINKS_MAX);
+    assert_int_equal(add_link(store, 6, APPROVAL_NEVER, NOW + 130 * SIGNUP_DAY_MS), OUTCOME_DONE);
+    assert_int_equal(ask(store, "SELECT count(*) FROM signups"), 1);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORY(a_link_works_until_it_expires_or_is_used_up_after_a_migration),
+        STORY(a_request_expires_after_30_days_and_the_next_sign_in_deletes_it),
+        STORY(a_registration_lock_or_a_full_group_refuses_the_whole_write),
+        STORY(links_and_requests_are_limited),
+    };
+    return cmocka_run_group_tests_name("sign-up links", tests, NULL, NULL);
+}
