@@ -129,14 +129,17 @@ static inline void request(struct change *change, unsigned scope, const char *ke
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_19(struct store *store) {
-    assert_int_equal(store_exec(store, "DROP TABLE signups; DROP TABLE signup_requests", NULL), 0);
+    assert_int_equal(
+        store_exec(store, "DROP TABLE signups; DROP TABLE signup_requests; DROP INDEX accounts_disabled",
+                   NULL),
+        0);
 }
 
 static inline void undo_migrations_after_18(struct store *store) {
     undo_migrations_after_19(store);
     assert_int_equal(
         store_exec(store,
-                   "DROP TABLE general; DROP TABLE room_joins; DROP INDEX accounts_disabled;"
+                   "DROP TABLE general; DROP TABLE room_joins;"
                    "ALTER TABLE user_rooms DROP COLUMN locks; ALTER TABLE membership DROP COLUMN locks;"
                    "ALTER TABLE user_room_members DROP COLUMN locks;"
                    "ALTER TABLE annotations DROP COLUMN pinner",
