@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EVERYONE        "all"
+#define EVERYONE        "all channel everyone here"
+#define EVERYONE_MAX    8    // characters of the longest of these names
 #define CODE_MAX        1000 // characters between two backticks
 #define WORD_MAX        64   // characters of a word after an @ sign
 #define PATH_LOOK_BACK  120
@@ -130,7 +131,8 @@ static bool may_end_login(struct span word, size_t i) {
 static int try_name(struct mention_search *search, struct str name) {
     struct login login;
     if (login_parse(name, &login, NULL) != 0) return 0;
-    if (strcmp(login.fold, EVERYONE) != 0) return search->visit ? search->visit(&login, search->context) : 0;
+    if (!text_has(EVERYONE, str_of(login.fold)))
+        return search->visit ? search->visit(&login, search->context) : 0;
     search->everyone = true;
     return 1;
 }
@@ -149,10 +151,13 @@ static int try_spellings(struct mention_search *search, struct span name) {
     return found;
 }
 
-// Returns 1 if the word mentions everyone, 0 if not, or -1. It tries one name, and so needs no limit.
+// Returns 1 if the word mentions everyone, 0 if not, or -1. It tries few names, and so needs no limit. Every length
+// is tried, because NFKC turns some characters into several letters.
 static int try_everyone(struct mention_search *search, struct span word) {
-    size_t len = strlen(EVERYONE);
-    return word.len >= len && may_end_login(word, len) ? try_spellings(search, span_part(word, 0, len)) : 0;
+    int found = 0;
+    for (size_t len = 1; found == 0 && len <= word.len && len <= EVERYONE_MAX; len++)
+        if (may_end_login(word, len)) found = try_spellings(search, span_part(word, 0, len));
+    return found;
 }
 
 // A login can contain any character, so each possible end is tried, starting with the longest name.

@@ -2,6 +2,9 @@
 // which a reply has. Code, links and a backslash hide an @ sign. In a message that is shown as its fields, only
 // the name or title counts as text, because programs forward data that anyone can write.
 //
+// `@channel`, `@everyone` and `@here` count as `@all` throughout. A user with such a login does not change that,
+// because anybody could otherwise turn the word off by registering it. A tag still mentions only that user.
+//
 // src/web/chat/chat_format.js has the same rules, and tests/data/mentions.json has the cases for both. Unlike the
 // web UI, this module does not parse bold, italic and strikethrough marks, which are punctuation to it.
 #pragma once

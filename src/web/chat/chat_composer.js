@@ -1,8 +1,8 @@
 // The message field of one room, with its draft, files, replies, edits and the completion of @mentions.
 import { avatarOf } from "../avatar.js";
-import { EVERYONE, messageExcerpt, WORD_START } from "./chat_format.js";
+import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
-import { displayName, matchesUser } from "./chat_people.js";
+import { displayName, fold, matchesUser } from "./chat_people.js";
 import { fill, icon, isComposing, make, name, pause, shortcutLetter, toast } from "../dom.js";
 import { note } from "../herald.js";
 import { tabStorage } from "../session.js";
@@ -12,7 +12,7 @@ const SUGGESTIONS_MAX = 8;
 const ENVELOPE_BYTES = 300;
 // A key that completes a mention waits this long for the search.
 const SEARCH_MS = 3000;
-const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠](([^\\s@＠]{0,64})(?:(?<=\\p{L}) \\p{L}[^\\s@＠]*)?)$`, "u");
+const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]((?:[^\\s@＠]+(?<![,:]) ){0,4}[^\\s@＠]*)$`, "u");
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
@@ -147,7 +147,7 @@ export class Composer {
   #suggestions = new Suggestions(this.#field, "Users to mention");
   #banner = make("div", { className: "composer-banner", hidden: true });
   #problem = make("p", { className: "wrong small", role: "alert" });
-  #unreached = make("p", { className: "composer-unreached small", role: "status" });
+  #unreached = make("p", { className: "composer-unreached small names", role: "status" });
   #restriction = make("p", { className: "composer-restriction", role: "status", hidden: true });
   // This is not a live region, so that screen readers do not announce each change.
   #typists = make("p", "typists cut-short");
@@ -190,6 +190,8 @@ export class Composer {
       if (!this.#editing && this.#field.value.trim()) state.typing.announce(room);
     };
     this.#field.onclick = () => this.#suggest();
+    // A phone's keyboard changes the number of suggestions that fit.
+    if (visualViewport) visualViewport.onresize = () => this.#suggestions.element.hidden || this.#suggest();
     this.#field.onblur = () => this.#suggestions.show([]);
     this.#field.onkeydown = (event) => this.#pressed(event);
     this.#picker.onchange = () => {
@@ -331,19 +333,33 @@ export class Composer {
     return (this.#mentions ??= module && new module.Mentions(this.#state, this.#room, this.#host.members));
   }
 
-  // The start of a name before the caret, or undefined. A second word belongs to it unless the first is a complete mention.
+  // The text before the caret, or an empty string while the field lacks the focus.
+  get #beforeCaret() {
+    const field = this.#field;
+    return field === document.activeElement ? field.value.slice(0, field.selectionStart) : "";
+  }
+
+  // The start of a name before the caret, or undefined. It can have several words.
   get #typedName() {
-    const field = this.#field,
-      end = field.selectionStart;
-    const [, typed, first] = TYPED_MENTION.exec(field.value.slice(Math.max(0, end - 70), end)) ?? [];
-    const isFinished = typed !== first && (first.toLowerCase() === EVERYONE || this.#state.people.named(first));
-    return field === document.activeElement && !isFinished ? typed : undefined;
+    const typed = TYPED_MENTION.exec(this.#beforeCaret.slice(-70))?.[1];
+    return typed && /^\S+ $/.test(typed) && this.#startsWithMention(typed) ? undefined : typed;
+  }
+
+  // Returns whether the first word is spelled like a chosen suggestion. Further words are then probably not part of a name.
+  /** @param {string} typed */
+  #startsWithMention(typed) {
+    const [first] = typed.split(" ");
+    return isEveryone(first) || this.#state.people.named(first)?.login === first;
+  }
+
+  get #canMentionEveryone() {
+    return !this.#room.isPublic && !this.#room.isDirect;
   }
 
   // Returns null once #matches() knows the server's results. Otherwise, call it again when the promise has resolved.
   /** @param {string} typed */
   #search(typed) {
-    return this.#mentions === undefined ? this.#loadMentions() : this.#mentions && this.#mentions.search(typed);
+    return this.#mentions === undefined ? this.#loadMentions() : this.#mentions && this.#mentions.search(typed.trim());
   }
 
   // A complete username comes first even if it is not a member's, so that Enter never turns it into another user's name.
@@ -353,7 +369,8 @@ export class Composer {
       exact = people.named(typed),
       users = this.#mentions === null ? people.all : (this.#mentions?.candidates(typed) ?? [...this.#host.members.rows.values()]);
     const others = users.filter((user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed));
-    return exact ? [exact, ...others] : others;
+    // A user whose username would notify the whole room is not offered.
+    return (exact ? [exact, ...others] : others).filter(({ login }) => !(this.#canMentionEveryone && isEveryone(login)));
   }
 
   #suggest() {
@@ -365,23 +382,35 @@ export class Composer {
       if (!this.#completing) this.#mentions?.reset();
       return this.#suggestions.show([]);
     }
-    const { isPublic, isDirect } = this.#room;
     /** @param {string} login @param {Content} content */
     const choice = (login, content) => ({ content, choose: () => this.#replace(end - typed.length, end, `${login} `) });
-    const choices = this.#matches(typed)
-      .slice(0, SUGGESTIONS_MAX)
-      .map((user) => choice(user.login, userChoice(user)));
-    // Enter must not turn the start of another name into a notification for everyone.
-    const preselect = choices.length > 0 || typed.toLowerCase() === EVERYONE;
-    if (!isPublic && !isDirect && EVERYONE.startsWith(typed.toLowerCase())) {
-      const everyone = choice(EVERYONE, [
+    const users = this.#matches(typed),
+      choices = users.slice(0, SUGGESTIONS_MAX + 1).map((user) => choice(user.login, userChoice(user))),
+      word = this.#canMentionEveryone && EVERYONE_NAMES.find((one) => one.startsWith(typed.toLowerCase()));
+    if (word) {
+      const everyone = choice(word, [
         icon("people"),
-        make("b", {}, `@${EVERYONE}`),
+        make("b", {}, `@${word}`),
         make("span", "soft cut-short", "Notify everyone in this room"),
       ]);
-      choices.splice(typed.length === EVERYONE.length ? 0 : choices.length, 0, everyone);
+      choices.splice(isEveryone(typed) ? 0 : this.#visibleChoices - 1 || 1, 0, everyone);
     }
-    this.#suggestions.show(choices, preselect);
+    // Enter must not turn the start of another name into a notification for everyone, or the "ok" of "@maria ok" into a surname.
+    const mayBeText = typed.includes(" ") && this.#startsWithMention(typed);
+    this.#offer(choices, isEveryone(typed) || (users.length > 0 && (!mayBeText || fold(users[0].name) === fold(typed))));
+  }
+
+  // The number of suggestions that fit above the field, together with the line that says that there are more.
+  get #visibleChoices() {
+    const height = this.#form.getBoundingClientRect().top - (visualViewport?.offsetTop ?? 0);
+    return Math.max(1, Math.min(SUGGESTIONS_MAX, Math.floor(height / this.#submit.offsetHeight) - 1));
+  }
+
+  /** @param {{content: Content, choose: () => void}[]} choices @param {boolean} preselect */
+  #offer(choices, preselect) {
+    const count = this.#visibleChoices;
+    this.#suggestions.element.ariaDescription = choices.length > count ? "Keep typing to see more matches." : null;
+    this.#suggestions.show(choices.slice(0, count), preselect);
   }
 
   // Handles an Enter or a Tab that was faster than the search. The user can keep typing meanwhile.
@@ -415,7 +444,7 @@ export class Composer {
     if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
     const inCodeBlock = field.value.slice(0, field.selectionStart).split("```").length % 2 === 0;
     const typed = this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command && this.#typedName;
-    if (typed && !inCodeBlock && typed.toLowerCase() !== EVERYONE && !this.#state.people.named(typed)) {
+    if (typed && !inCodeBlock && !typed.endsWith(" ") && !this.#startsWithMention(typed) && !this.#state.people.named(typed)) {
       this.#completing = this.#completeLater(event, typed);
       this.#suggest();
       return event.preventDefault();
@@ -449,12 +478,15 @@ export class Composer {
     this.#typed();
   }
 
-  // Tells the sender which of the mentioned users are not in the room.
+  // Tells the sender which mentions have notified nobody.
   /** @param {string} text */
   async #reportUnreached(text) {
     this.#unreached.textContent = "";
     if (!/[@＠]/.test(text)) return;
-    this.#unreached.textContent = (await (await this.#loadMentions())?.describeUnreached(text)) ?? "";
+    const original = this.#editing?.caption,
+      module = await import("./chat_unreached.js").catch(() => null);
+    this.#unreached.textContent =
+      module && (await module.describeUnreached(this.#state, this.#room, this.#host.members, text, original));
   }
 
   /** @returns {void} */

@@ -176,8 +176,10 @@ export function format(text, mention) {
   return blocks;
 }
 
-// The name that mentions every member of a room.
-export const EVERYONE = "all";
+// Each of these names mentions every member of a room, even if it is also a username.
+export const EVERYONE_NAMES = ["all", "channel", "everyone", "here"];
+/** @param {string} name */
+export const isEveryone = (name) => EVERYONE_NAMES.includes(name.toLowerCase());
 
 // Returns the lowercase usernames that a text mentions outside of code and links.
 /** @param {string} text @param {(login: string) => unknown} exists Receives a lowercase text that could be a username. */
@@ -197,15 +199,15 @@ export function mentions({ text, mentioning, author, activity }, login, people) 
     tags = [(activity.object ?? activity).tag].flat();
   if (tags.some((tag) => tag?.type === "Mention" && typeof tag.name === "string" && tag.name.toLowerCase() === `@${own}`))
     return true;
-  const logins = mentionedLogins(mentioning ?? text, (one) => one === own || one === EVERYONE || people.named(one));
-  return logins.has(own) || (author !== "" && logins.has(EVERYONE));
+  const logins = mentionedLogins(mentioning ?? text, (one) => one === own || isEveryone(one) || people.named(one));
+  return logins.has(own) || (author !== "" && [...logins].some(isEveryone));
 }
 
 // Returns the start of a text on one line and without formatting marks.
 /** @param {string} text @param {People} people */
 export function excerpt(text, people, length = 160) {
   const blocks = format(text.slice(0, length * 4), (login) => {
-    const user = people.mentioned(login);
+    const user = !isEveryone(login) && people.mentioned(login);
     return user ? new Text(`@${user.name || login}`) : null;
   });
   const letters = Array.from(

@@ -1,6 +1,6 @@
 // Renders one message, and the separators between messages.
 import { avatarOf, called } from "../avatar.js";
-import { EVERYONE, format, messageExcerpt } from "./chat_format.js";
+import { format, isEveryone, messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { fill, hour, icon, make, name, toast } from "../dom.js";
@@ -50,7 +50,7 @@ function body(message, { state, room, actions, expanded }) {
   /** @param {string} login */
   const mention = (login) => {
     if (mentioning !== null && !mentioning.includes(`@${login}`)) return null;
-    if (login.toLowerCase() === EVERYONE && !room.isPublic) return make("span", "mention own", `@${login}`);
+    if (isEveryone(login) && !room.isPublic) return make("span", "mention own", `@${login}`);
     const user = state.people.mentioned(login),
       own = login.toLowerCase() === state.herald.me?.login.toLowerCase();
     return user

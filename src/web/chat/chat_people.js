@@ -180,7 +180,7 @@ export class People {
   mentioned(word) {
     const user = this.named(word);
     if (user) this.#want(user.uuid);
-    else if (word !== "all" && !/[.,;:!?'’")\]]$|\p{Cs}/u.test(word)) this.#want(word.toLowerCase());
+    else if (!/[.,;:!?'’")\]]$|\p{Cs}/u.test(word)) this.#want(word.toLowerCase());
     return user;
   }
 

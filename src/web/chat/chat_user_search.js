@@ -1,11 +1,7 @@
-// Searches the server for users: those whom the user can mention, and those who cannot read their mention.
-import { EVERYONE, mentionedLogins } from "./chat_format.js";
-import { beginsQuery, byDisplayName, displayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
+// Searches the server for the users whom the user can mention.
+import { beginsQuery, byDisplayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
-// After a message is sent, at most this many unknown names in it are looked up, and at most this many users are checked.
-const LOOKUPS_MAX = 10;
-const CHECKED_MAX = 100;
 
 // Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
 /** @param {Herald} herald @param {string} room @param {string} user */
@@ -93,42 +89,5 @@ export class Mentions {
     } catch {
       return (this.#hasFailed = true);
     }
-  }
-
-  // Resolves to a sentence about the mentioned users who cannot read a text, or to an empty string.
-  /** @param {string} text */
-  async describeUnreached(text) {
-    const absent = await this.#unreached(text);
-    if (absent.length === 0) return "";
-    const names = new Intl.ListFormat("en").format(absent.map(displayName));
-    return absent.length === 1
-      ? `${names} is not in this conversation and cannot see your message.`
-      : `${names} are not in this conversation and cannot see your message.`;
-  }
-
-  // Resolves to the users whom a text mentions, but who are not in the room.
-  /** @param {string} text */
-  async #unreached(text) {
-    const { herald, people } = this.#state,
-      { info, isDirect, isGeneral, uuid, path } = this.#room;
-    // Every user can read General and the public stream.
-    if (!info || isGeneral) return [];
-    const known = (/** @type {string} */ login) => login === EVERYONE || people.named(login);
-    /** @type {Set<string>} */
-    const unknown = new Set();
-    mentionedLogins(text, (login) => known(login) || (/[\p{L}\p{N}]$/u.test(login) && void unknown.add(login)));
-    for (const login of [...unknown].slice(0, LOOKUPS_MAX))
-      await herald.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`).then(
-        (user) => people.learn(user),
-        () => {},
-      );
-    const doubtful = [...mentionedLogins(text, known)]
-      .flatMap((login) => (login === EVERYONE ? [] : (people.named(login) ?? [])))
-      .filter((user) => user.uuid !== herald.me?.uuid && user.uuid !== uuid && !this.#members.rows.has(user.uuid))
-      .slice(0, CHECKED_MAX);
-    if (isDirect || doubtful.length === 0) return doubtful;
-    const page = await selectMembers(herald, path, usersQuery(doubtful.map((user) => user.uuid))).catch(() => null);
-    // An incomplete member list proves nothing.
-    return !page || page.next ? [] : doubtful.filter((user) => !page.members.some((member) => member.uuid === user.uuid));
   }
 }

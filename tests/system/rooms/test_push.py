@@ -132,7 +132,7 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
     for _ in range(2):  # The sender reads the later messages on another page.
         say(school, "ann", "to=late", "x" * 300_000)
     say(school, "ann", "with=long", '"\u202e' + '😀"é' * 3000)
-    last = say(school, "ann", "to=@general", "@all lunch")
+    last = say(school, "ann", "to=@general", "@channel lunch")
     assert phones["signed_out"].request("DELETE", "/v1/sessions/self").status == 204
     school.ask("DELETE", f"/v1/identities/{school['revoked'].uuid}/sessions")
     school.change("password", password="another long password")
@@ -143,8 +143,8 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
 
     assert [login for login, phone in phones.items() if phone.requests()] == ["member", "outsider", "long"]
     assert sorted((push["title"], push["body"], push["tag"]) for push in phones["member"].pushes()) == [
-        ("ann in @plans", "secret for @all", f"room={room}"), ("ann in General", "@all lunch", f"room={GENERAL}")]
-    assert phones["outsider"].texts() == ["@all lunch"]
+        ("ann in @plans", "secret for @all", f"room={room}"), ("ann in General", "@channel lunch", f"room={GENERAL}")]
+    assert phones["outsider"].texts() == ["@channel lunch"]
     longest = max(phones["long"].requests(), key=lambda one: len(one.body))
     assert len(longest.body) < 2000
     assert json.loads(phones["long"].decrypt(longest))["body"] == '"\\u202e' + '😀"é' * 51 + "…"

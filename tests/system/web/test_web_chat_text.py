@@ -59,7 +59,7 @@ def test_the_page_finds_the_same_mentions_as_the_server(window, shared):
 @pytest.mark.long
 def test_the_page_finds_no_mention_of_everyone_in_a_webhook_s_attachment(window, start):
     texts = ["**http://a/b**@all", "_@all_.x", "_@all._.x", "~~a`b~~ @all `", "_C:\\@all_", "@a\rll", "\x01http://a/@all",
-             "a\u2028> ```\n@all\n```"]
+             "a\u2028> ```\n@all\n```", "@here @channel", "@㋎eryone"]
     server = start()
     hook = add_incoming(Provider(server))
     for text in [*texts, "(https://ci/7)<!channel>"]:
@@ -174,7 +174,8 @@ def test_replies_and_all_are_mentions_and_the_sender_learns_who_is_not_in_the_ro
     chat.visit("ann", "10a").reads("Mara Keller")
     chat.send("@bob and @nobody, ask @root.")
     assert chat.wait("document.querySelector('.composer-unreached').textContent") == \
-        "Rita Root is not in this conversation and cannot see your message."
+        "Rita Root is not in this conversation and cannot see your message. " \
+        "@nobody notified nobody. To mention a user, type @ and choose from the list."
     chat.write("@al")
     chat.reads("Notify everyone in this room")
     assert chat.barriers() == []

@@ -170,6 +170,8 @@ static void the_word_all_in_quoted_text_notifies_nobody(void **state) {
     (void)state;
     check("{'attachments':[{'title':'@ALL!','text':'＠ａｌｌ <@all> &lt;!here&gt; @ida @all/core'}]}",
           SILENT "ALL!\n＠\u200cａｌｌ " SILENT "all <!here> @ida @all/core");
+    check("{'attachments':[{'text':'@here, @Channel _@everyone_ @c㏊nnel @channels'}]}",
+          SILENT "here, " SILENT "Channel _" SILENT "everyone_ " SILENT "c㏊nnel @channels");
     check("{'attachments':[{'text':'@all.@all'}]}", SILENT "all." SILENT "all");
     check("{'text':'Opened <http://a|#1 @all>'}", "Opened #1 " SILENT "all (http://a)");
     check("{'attachments':[{'text':'C:\\\\@all @a<!x|ll>'}]}", "C:\\" SILENT "all " SILENT "all");
@@ -186,6 +188,7 @@ static void the_sender_can_still_notify_everyone(void **state) {
     check("{'text':'<http://a|a>@all'}", "a (http://a) @all");
     check("{'blocks':[{'text':{'text':'@all'}}]}", "@all");
     check("@all", "@all");
+    check("@everyone", "@everyone");
 }
 
 static void many_other_names_do_not_hide_a_quoted_all(void **state) {

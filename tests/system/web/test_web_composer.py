@@ -1,0 +1,120 @@
+"""The suggestions and notices of the message field, in Chromium."""
+
+import pytest
+from herald_harness.admin_page import look
+from herald_harness.browser import Driver
+from herald_harness.chat_page import FIELD, Chat, Team
+
+OFFERED = "Array.from(document.querySelectorAll('.composer [role=option] b'), (one) => one.textContent)"
+CHOOSE = "To mention a user, type @ and choose from the list."
+
+
+@pytest.fixture(scope="module")
+def window():
+    with Driver() as driver:
+        yield driver.open("about:blank")
+
+
+@pytest.fixture
+def team(start):
+    return Team(start())
+
+
+@pytest.fixture
+def chat(window, team):
+    window.look(1440)
+    yield Chat(window, team)
+    window.go("about:blank")
+    assert not [line for line in window.log() if "Uncaught" in line or "Content Security Policy" in line]
+
+
+def offers(chat, text, *names):
+    """Replaces the text of the field, and waits for these suggestions."""
+    chat.run("document.querySelector(arguments[0]).select()", FIELD)
+    chat.write(text)
+    chat.wait(f"{OFFERED}.join() === a[0].join()", names)
+
+
+def notice(chat, text):
+    chat.wait("document.querySelector('.composer-unreached').textContent === a[0]", text)
+
+
+def test_the_field_completes_names_and_reports_a_mention_of_nobody(team, chat):
+    team.change("bob", name="Maria de Souza")
+    chat.visit("ann", "7b").reads("Maria de Souza")
+    for text in "@Maria ", "@Maria de S":
+        offers(chat, text, "Maria de Souza")
+    chat.keys("Enter")
+    chat.wait("document.querySelector(a[0]).value === '@bob '", FIELD)
+    chat.send("and @Marla, look")
+    notice(chat, f"@Marla notified nobody. {CHOOSE}")
+    chat.receives("@Maria de Souza and @Marla, look")
+
+
+@pytest.mark.long
+def test_enter_keeps_the_words_after_a_username_unless_they_are_a_full_name(team, chat):
+    team.change("bob", name="Mara Okafor")
+    team.import_users("login,name,groups\nhere,Here Tane,7b\n")
+    chat.visit("ann", "7b").reads("Here Tane")
+    offers(chat, "@Mara ", "Mara Keller", "Mara Okafor")
+    for text in "@Mara Ok", "@mara okafor":
+        offers(chat, text, "Mara Okafor")
+        chat.keys("Enter")
+        chat.wait(f"document.querySelector(a[0]).value === '@bob ' && {OFFERED}.length === 0", FIELD)
+    offers(chat, "@mara ok", "Mara Okafor")
+    chat.keys("Enter")
+    chat.receives("@Mara Keller ok")
+    # Choosing the user `here` would notify the whole room.
+    offers(chat, "@her", "@here")
+    chat.keys("Tab", "Enter")
+    chat.receives("@here")
+
+
+@pytest.mark.long
+def test_the_notice_gives_the_reason_why_each_mention_notified_nobody(team, chat):
+    team.change("mara", disabled=True)
+    chat.visit("ann", "7b").send("@root,@nobody,@mara's `@code` @here @ann me@example.org (@no.one)")
+    notice(chat, f"Mara Keller was not notified, because the account is disabled. @nobody and @no.one notified nobody. {CHOOSE}")
+    chat.enter("General")
+    chat.send("Ask @root.")
+    chat.shows("Ask @Rita Root.")
+    chat.act("Ask", "Edit")
+    chat.send(" Or @bob, or @channel.")
+    notice(chat, "An edit notifies nobody. To notify Bob Stone and @channel, send a new message.")
+    chat.enter("public")
+    chat.send("@everyone and @bob.")
+    notice(chat, "@everyone notified nobody, because the public stream has no members.")
+    chat.go(f"{team.address}#stream?{team.key('bob')}")
+    chat.reads("Only the two of you")
+    chat.send("@bob, ask @root.")
+    notice(chat, "Rita Root is not in this conversation and cannot see your message.")
+
+
+@pytest.mark.long
+def test_a_user_whom_a_private_directory_hides_is_not_reported_as_unknown(start, chat):
+    chat.team = Team(start("--directory", "admin"))
+    chat.visit("ann", "General").send("Hello")
+    chat.shows("Hello")
+    chat.act("Hello", "Edit")
+    chat.send(" @root.")
+    notice(chat, "An edit notifies nobody. To notify @root, send a new message.")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("width, dark", [(360, False), (360, True), (1440, False), (1440, True)])
+def test_the_suggestions_fit_above_a_keyboard_and_say_that_there_are_more(team, chat, width, dark):
+    team.import_users("login,name,groups\n" + "".join(f"p{number},Pupil {number},7b\n" for number in range(12)))
+    chat.look(width, 700, dark)
+    chat.visit("ann", "7b").send("Ask @Marla.")
+    chat.reads("notified nobody")
+    look(chat, f"unreached-{width}{'-dark' * dark}")
+    for name, text in [("mention", "@")]:
+        chat.look(width, 700, dark)
+        chat.write(text)
+        chat.wait(f"{OFFERED}.length === 8")
+        assert (chat.beyond(), chat.barriers()) == ([], [])
+        chat.look(width, 340, dark)
+        chat.wait(f"{OFFERED}.length < 8 && document.querySelector('[aria-description^=Keep]').getBoundingClientRect().top >= 0")
+        look(chat, f"{name}-suggestions-{width}{'-dark' * dark}")
+    offers(chat, "@Pupil 11", "Pupil 11")
+    chat.find(".composer .suggestions:not([aria-description])")
