@@ -456,13 +456,13 @@ class ChatView {
 
   // --- actions ---
 
-  /** @param {ChatUser} user */
-  showProfile(user) {
+  /** @param {ChatUser} user @param {MouseEvent} click */
+  showProfile(user, click) {
     const open = this.#open;
     // The user may click again, or change the room, while the dialog loads.
     const isWanted = () => open === this.#open && !document.querySelector("dialog[open]");
     import("./chat_profile.js").catch(explainImport).then(
-      ({ showProfile }) => open && showProfile(this.#state, open.room, open.members, user, isWanted),
+      ({ showProfile }) => open && showProfile(this.#state, open.room, open.members, user, click, isWanted),
       (why) => toast(why.message),
     );
   }

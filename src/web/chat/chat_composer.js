@@ -1,4 +1,4 @@
-// The message field of one room, with its draft, files, replies, edits and the completion of @mentions.
+// The message field of one room, with its draft, files, replies, edits and the completion of @mentions and emoji.
 import { avatarOf } from "../avatar.js";
 import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
@@ -10,9 +10,9 @@ import { tabStorage } from "../session.js";
 const SUGGESTIONS_MAX = 8;
 // The bytes that the server adds to an activity, at most, before it checks max_message.
 const ENVELOPE_BYTES = 300;
-// A key that completes a mention waits this long for the search.
+// A key that completes a mention waits this long for the search, and a message waits this long for the names of emoji.
 const SEARCH_MS = 3000;
-const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]((?:[^\\s@＠]+(?<![,:]) ){0,4}[^\\s@＠]*)$`, "u");
+const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]((?:[^\\s@＠]+(?<![,:]) (?!:)){0,4}[^\\s@＠]*)$`, "u");
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
@@ -20,6 +20,16 @@ export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
 
 // If this module cannot be loaded, the page offers only the users whom it knows.
 export const loadUserSearch = () => import("./chat_user_search.js").catch(() => null);
+
+/** @type {typeof import("./chat_emoji.js") | null | undefined} It is null if loading is slow or has failed. Codes then stay text. */
+let emoji;
+
+// Returns a promise if a text may contain a code such as :tada:, and the names of emoji must be loaded first.
+/** @param {string} text */
+const loadEmoji = (text) =>
+  emoji === undefined && /(?<![a-z\d]):[\w+-]/i.test(text)
+    ? import("./chat_emoji.js").catch(() => null).then((module) => (emoji = module))
+    : null;
 
 /**
  * @typedef {object} Draft
@@ -144,7 +154,7 @@ export class Composer {
   #host;
 
   #field = make("textarea", { rows: 1, dir: "auto" });
-  #suggestions = new Suggestions(this.#field, "Users to mention");
+  #suggestions = new Suggestions(this.#field, "Suggestions");
   #banner = make("div", { className: "composer-banner", hidden: true });
   #problem = make("p", { className: "wrong small", role: "alert" });
   #unreached = make("p", { className: "composer-unreached small names", role: "status" });
@@ -171,7 +181,7 @@ export class Composer {
     this.#problem,
     this.#unreached,
     this.#form,
-    make("p", "composer-hint", "**bold**  _italic_  `code`  ```code block```  @mention  ·  Shift+Enter adds a line"),
+    make("p", "composer-hint", "**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line"),
   );
 
   /**
@@ -376,11 +386,15 @@ export class Composer {
   #suggest() {
     const end = this.#field.selectionStart,
       typed = this.#completing ? undefined : this.#typedName,
-      searching = (this.#searching = typed === undefined ? null : this.#search(typed));
+      searching = (this.#searching = typed === undefined ? loadEmoji(this.#beforeCaret) : this.#search(typed));
     searching?.then(() => this.#searching === searching && this.#suggest());
     if (typed === undefined) {
       if (!this.#completing) this.#mentions?.reset();
-      return this.#suggestions.show([]);
+      const [choices, preselect] = emoji?.suggestEmoji(this.#beforeCaret, SUGGESTIONS_MAX + 1, this.#replace.bind(this)) ?? [
+        [],
+        false,
+      ];
+      return this.#offer(choices, preselect);
     }
     /** @param {string} login @param {Content} content */
     const choice = (login, content) => ({ content, choose: () => this.#replace(end - typed.length, end, `${login} `) });
@@ -408,8 +422,8 @@ export class Composer {
 
   /** @param {{content: Content, choose: () => void}[]} choices @param {boolean} preselect */
   #offer(choices, preselect) {
-    const count = this.#visibleChoices;
-    this.#suggestions.element.ariaDescription = choices.length > count ? "Keep typing to see more matches." : null;
+    const count = choices.length && this.#visibleChoices;
+    this.#suggestions.element.setAttribute("aria-description", choices.length > count ? "Keep typing to see more matches." : "");
     this.#suggestions.show(choices.slice(0, count), preselect);
   }
 
@@ -491,10 +505,13 @@ export class Composer {
 
   /** @returns {void} */
   #send() {
-    const unfinished = this.#adding ?? this.#completing;
+    const loading = loadEmoji(this.#field.value),
+      unfinished =
+        this.#adding ?? this.#completing ?? (loading && Promise.race([loading, pause(SEARCH_MS).then(() => (emoji ??= null))]));
     if (unfinished) return void unfinished.then(() => this.#send());
     // The indentation of the first line is kept, because the text may be code.
-    const text = this.#field.value.replace(/^\s*\n/, "").trimEnd(),
+    const typed = this.#field.value.replace(/^\s*\n/, "").trimEnd(),
+      text = emoji?.replaceCodes(typed) ?? typed,
       { herald, outbox, marks, attachments } = this.#state;
     const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#room.key))?.length;
     if (!text && !fileCount) {

@@ -1,166 +1,145 @@
-// The emoji that the picker offers, in its order. Each has its name, followed by further words that the search finds.
+// Finds emoji by their English names, for the reaction picker and the message field.
+import { EMOJI_ROWS } from "./chat_emoji_data.js";
+import { format, FORMATTED_MAX } from "./chat_format.js";
+import { fold } from "./chat_people.js";
+import { QUICK_EMOJI } from "./chat_reactions.js";
+import { make } from "../dom.js";
 
-/** @type {Record<string, string>} */
-export const EMOJI = {
-  // The most common reactions
-  "👍": "thumbs up, +1, yes, like, agree",
-  "✅": "check mark, done, tick",
-  "👀": "eyes, looking",
-  "❤️": "heart, love",
-  "😂": "tears of joy, laughing, lol",
-  "🎉": "party, tada, congratulations",
-  "🙏": "thanks, please, pray",
-  "👎": "thumbs down, -1, no, disagree",
-  // Faces
-  "😀": "grinning, happy",
-  "😄": "smile, happy",
-  "🙂": "slight smile",
-  "😉": "wink",
-  "😊": "blushing, pleased",
-  "😍": "heart eyes, love",
-  "🥰": "adoring, love",
-  "😘": "kiss",
-  "😎": "sunglasses, cool",
-  "🤩": "starstruck, wow",
-  "🥳": "celebrating, party, birthday",
-  "😅": "nervous laugh, sweat, phew",
-  "🤣": "rolling with laughter, rofl",
-  "🙃": "upside down, irony",
-  "😜": "tongue out, joke",
-  "😇": "halo, innocent",
-  "🤗": "hug",
-  "🤔": "thinking, hmm",
-  "🤨": "raised eyebrow, doubt",
-  "😐": "neutral, meh",
-  "🙄": "rolling eyes",
-  "😬": "grimace, awkward",
-  "🤐": "zipped mouth, secret",
-  "😮": "surprised, wow",
-  "😳": "embarrassed",
-  "🤯": "mind blown",
-  "😱": "scream, shock",
-  "😕": "confused",
-  "😟": "worried",
-  "😢": "crying, sad",
-  "😭": "sobbing, sad",
-  "😡": "angry",
-  "😴": "sleeping, tired",
-  "🤒": "ill, sick, fever",
-  "🤢": "nauseated, sick",
-  "🥶": "freezing, cold",
-  "🥵": "overheated, hot",
-  "🤓": "nerd",
-  "🤖": "robot, bot",
-  "👻": "ghost",
-  "💀": "skull, dead",
-  "💩": "poo",
-  "🙈": "see no evil, monkey, oops",
-  // Hands and people
-  "👏": "clapping, applause",
-  "🙌": "raised hands, hooray",
-  "👋": "wave, hello, bye",
-  "👌": "ok hand, perfect",
-  "✌️": "victory, peace",
-  "🤞": "fingers crossed, luck",
-  "🤝": "handshake, deal",
-  "💪": "muscle, strong",
-  "👊": "fist bump",
-  "✋": "raised hand, stop, high five",
-  "☝️": "pointing up, this",
-  "👇": "pointing down",
-  "✍️": "writing",
-  "🙋": "volunteer, me",
-  "🤷": "shrug, no idea",
-  "🤦": "facepalm",
-  "🏃": "running, on my way",
-  "💃": "dancing",
-  "🧠": "brain, clever",
-  // Signs
-  "❌": "cross, no, wrong",
-  "❓": "question",
-  "❗": "exclamation, important",
-  "⚠️": "warning",
-  "🚫": "forbidden, blocked",
-  "➕": "plus, add",
-  "➖": "minus",
-  "💯": "hundred, perfect",
-  "🔥": "fire, hot",
-  "✨": "sparkles, new",
-  "⭐": "star, favourite",
-  "⚡": "lightning, fast",
-  "💥": "explosion, boom, crash",
-  "💔": "broken heart",
-  "💙": "blue heart",
-  "💚": "green heart",
-  "🔴": "red circle",
-  "🟡": "yellow circle",
-  "🟢": "green circle",
-  "1️⃣": "one, 1",
-  "2️⃣": "two, 2",
-  "3️⃣": "three, 3",
-  "4️⃣": "four, 4",
-  // Work
-  "🚀": "rocket, launch, ship",
-  "💡": "light bulb, idea",
-  "🎯": "target, goal",
-  "🏆": "trophy, winner",
-  "📌": "pin",
-  "📝": "note, memo",
-  "📅": "calendar, date",
-  "⏰": "alarm clock, time",
-  "⏳": "hourglass, waiting",
-  "📈": "rising chart, up",
-  "📉": "falling chart, down",
-  "📣": "megaphone, announcement",
-  "📞": "telephone, call",
-  "✉️": "envelope, mail",
-  "📦": "package, release",
-  "📚": "books, reading",
-  "💻": "laptop, computer",
-  "🔧": "wrench, fix, tool",
-  "🔍": "magnifier, search",
-  "🔒": "lock, secure",
-  "🔑": "key",
-  "🐛": "bug",
-  "🚧": "roadworks, in progress",
-  "🚨": "siren, alert, incident",
-  "💰": "money",
-  "🗑️": "bin, trash, delete",
-  // Food and leisure
-  "☕": "coffee, tea, break",
-  "🍺": "beer",
-  "🥂": "cheers, toast",
-  "🍕": "pizza",
-  "🍔": "burger",
-  "🥗": "salad",
-  "🍜": "noodles, soup",
-  "🍎": "apple, fruit",
-  "🍪": "cookie, biscuit",
-  "🎂": "cake, birthday",
-  "🍿": "popcorn",
-  "🎁": "gift, present",
-  "🎈": "balloon",
-  "🎵": "music",
-  "🎮": "game",
-  "⚽": "football, soccer",
-  "🚲": "bicycle, bike",
-  "🚗": "car",
-  "🚆": "train",
-  "✈️": "plane, travel",
-  "🏠": "house, home",
-  "🏖️": "beach, holiday, vacation",
-  // Nature
-  "☀️": "sun",
-  "🌧️": "rain",
-  "❄️": "snow",
-  "🌈": "rainbow",
-  "🌙": "moon, night",
-  "🌍": "earth, world",
-  "🌱": "seedling, growth",
-  "🍀": "clover, luck",
-  "💐": "flowers",
-  "🐶": "dog",
-  "🐱": "cat",
-  "🐢": "turtle, slow",
-  "🦄": "unicorn",
-};
+// The most common reactions precede the others, which are in Unicode's order.
+const COMMON = [...QUICK_EMOJI, "❤️", "😂", "🎉", "🙏", "👎"];
+const SKIN_TONES = /** @type {Record<string, string>} */ ({
+  "🏻": "light",
+  "🏼": "medium-light",
+  "🏽": "medium",
+  "🏾": "medium-dark",
+  "🏿": "dark",
+});
+const PASTED_EMOJI = /^(\p{Extended_Pictographic}|\p{Regional_Indicator}|[#*\d]\ufe0f?\u20e3)/u;
+// Colons beside these characters belong to times, addresses, paths and code, such as 12:30:45, fe80::a: and list[:-1:].
+const CODE_START = /(?<![\p{sc=Latin}\p{N}:/\\[\]=])/u.source;
+const CODES = new RegExp(`${CODE_START}(?::[\\w+-]{1,80}:)+(?![\\p{sc=Latin}\\p{N}:/])`, "gu");
+const TYPED_CODE = new RegExp(`${CODE_START}:([\\w+-]{2,})$`, "u");
+const PRIVATE_USE = 0xe000;
+
+/**
+ * @typedef {object} Emoji
+ * @property {string} text
+ * @property {string} name
+ * @property {string[]} codes What a user can type between colons. The short names precede the code of the full name.
+ * @property {string} words The codes and keywords, with an underscore before each word.
+ */
+
+// Turns "Flag: Côte d’Ivoire" into flag_cote_divoire. The signs of +1 and -1 stay.
+/** @param {string} name */
+const toCode = (name) =>
+  (
+    fold(name)
+      .replaceAll("'", "")
+      .match(/(?<![^:])[+-][^\s:_]*|[\p{L}\p{N}#*]+/gu) ?? []
+  ).join("_");
+
+/** @param {string} text @param {string} name @param {string[]} codes @param {string} keywords @returns {Emoji} */
+const entry = (text, name, codes, keywords) => ({ text, name, codes, words: ["", ...codes, keywords].join("_") });
+
+/** @type {Emoji[]} */
+const plain = [];
+/** @type {Emoji[]} */
+const toned = [];
+for (const row of EMOJI_ROWS) {
+  const [text, name, shortNames, keywords = "", variants] = row.split("|"),
+    codes = [...(shortNames ? shortNames.split(" ") : []), name].map(toCode),
+    words = toCode(keywords);
+  plain.push(entry(text, name, codes, words));
+  for (const variant of variants?.split(" ") ?? []) {
+    const tones = `${[...new Set(variant)].flatMap((character) => SKIN_TONES[character] ?? []).join(" and ")} skin tone`,
+      suffix = tones.replace(/\W/g, "_");
+    toned.push(
+      entry(
+        variant,
+        `${name}: ${tones}`,
+        codes.map((code) => `${code}_${suffix}`),
+        words,
+      ),
+    );
+  }
+}
+/** @param {Emoji} emoji */
+const place = ({ text }) => (COMMON.includes(text) ? COMMON.indexOf(text) : COMMON.length);
+plain.sort((a, b) => place(a) - place(b));
+
+export const ALL_EMOJI = [...plain, ...toned];
+
+// A short name overrides a full name, so that :dog: is the same emoji as in other chats. An emoji's only code is never overridden.
+const byCode = new Map(ALL_EMOJI.map((emoji) => [emoji.codes.at(-1), emoji]));
+for (const emoji of ALL_EMOJI)
+  for (const code of emoji.codes.slice(0, -1)) if (byCode.get(code)?.codes.length !== 1) byCode.set(code, emoji);
+
+// Returns the emoji that have a word starting with each word of a text, best match first. Any emoji can also be pasted.
+/** @param {string} text @returns {Emoji[]} */
+export function findEmoji(text) {
+  if (!text) return plain;
+  if (PASTED_EMOJI.test(text)) return [ALL_EMOJI.find((emoji) => emoji.text === text) ?? entry(text, text, [], "")];
+  const code = toCode(text),
+    starts = code.split("_").map((word) => `_${word}`);
+  /** @param {Emoji} emoji */
+  const matches = ({ words }) => starts.every((start) => words.includes(start));
+  /** @param {Emoji} emoji */
+  const rank = (emoji) =>
+    [
+      byCode.get(code) === emoji,
+      emoji.codes.some((one) => one.startsWith(code)),
+      `${emoji.words}_`.includes(`_${code}_`),
+      true,
+    ].indexOf(true);
+  // The variants would crowd out other matches, so they appear only if the text matches nothing without a skin tone.
+  return (plain.some(matches) ? plain : toned)
+    .filter(matches)
+    .map((emoji) => ({ emoji, rank: rank(emoji) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ emoji }) => emoji);
+}
+
+// Replaces the matches of a pattern, except in code and links. Each match gets a unique character, which shows where the
+// formatter puts it. A text that is too long to be formatted stays as it is.
+/** @param {string} text @param {RegExp} pattern @param {(match: string) => string} replacement */
+function replaceInProse(text, pattern, replacement) {
+  if (text.length > FORMATTED_MAX) return text;
+  let next = PRIVATE_USE;
+  const marked = text.replace(pattern, (match) => `:${String.fromCharCode(next++)}${match.slice(2)}`),
+    elements = make("div", {}, ...format(marked, () => null)).querySelectorAll("code, a"),
+    literal = Array.from(elements, ({ textContent }) => textContent).join();
+  next = PRIVATE_USE;
+  return text.replace(pattern, (match) => (literal.includes(String.fromCharCode(next++)) ? match : replacement(match)));
+}
+
+// Turns codes such as :tada: into emoji. Unknown codes stay.
+/** @param {string} text */
+export const replaceCodes = (text) =>
+  replaceInProse(text, CODES, (codes) =>
+    codes.replace(/:(.+?):/g, (whole, code) => byCode.get(code.replace(/\b-\b/g, "_"))?.text ?? whole),
+  );
+
+/**
+ * Returns the suggestions for the start of a code at the end of a text, and whether Enter takes the first suggestion.
+ * @param {string} text @param {number} limit @param {(start: number, end: number, text: string) => void} replace
+ * @returns {[{content: Content, choose: () => void}[], boolean]}
+ */
+export function suggestEmoji(text, limit, replace) {
+  const typed = TYPED_CODE.exec(text)?.[1] ?? "",
+    code = toCode(typed),
+    isInOpenCode = text.split("`").length % 2 === 0;
+  if (!code || isInOpenCode || replaceInProse(text, TYPED_CODE, () => "") === text) return [[], false];
+  /** @param {Emoji} emoji */
+  const choice = (emoji) => {
+    const codes = emoji.codes.filter((one) => byCode.get(one) === emoji);
+    return {
+      content: [
+        make("span", "emoji", emoji.text),
+        make("b", "cut-short", `:${codes.find((one) => one.startsWith(code)) ?? codes[0]}:`),
+      ],
+      choose: () => replace(text.length - typed.length - 1, text.length, `${emoji.text} `),
+    };
+  };
+  // Enter must not turn the end of "the bus leaves at :30" into a clock.
+  return [findEmoji(typed).slice(0, limit).map(choice), /\D/.test(code) || byCode.has(code)];
+}

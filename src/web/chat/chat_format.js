@@ -6,7 +6,7 @@
 import { make } from "../dom.js";
 
 // Longer text is shown without formatting. Together with the bounded repetitions below, this limits the time for one message.
-const FORMATTED_MAX = 20_000;
+export const FORMATTED_MAX = 20_000;
 
 // Only a Latin letter or a digit hides the start of a link or a mention, because other scripts attach them to the preceding word.
 export const WORD_START = /(?<![\p{sc=Latin}\p{N}])/u.source;

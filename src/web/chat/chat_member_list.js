@@ -106,7 +106,11 @@ export class MemberList {
       { "data-user": user.uuid },
       make(
         "button",
-        { className: "member", "data-control": `user ${user.login}`, onclick: () => this.#actions.showProfile(user) },
+        {
+          className: "member",
+          "data-control": `user ${user.login}`,
+          onclick: (/** @type {MouseEvent} */ event) => this.#actions.showProfile(user, event),
+        },
         make("span", online ? "presence online" : "presence", avatarOf(user)),
         make(
           "span",

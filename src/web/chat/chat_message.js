@@ -27,7 +27,7 @@ export function dayLabel(ms) {
 /** @param {number} ms */
 const time = (ms) => make("time", { dateTime: new Date(ms).toISOString(), title: fullFormat.format(ms) }, hour(ms));
 
-/** @param {string} symbol @param {string} label @param {() => void} onclick @param {Record<string, any>} [props] */
+/** @param {string} symbol @param {string} label @param {(click: MouseEvent) => void} onclick @param {Record<string, any>} [props] */
 export const iconButton = (symbol, label, onclick, props = {}) =>
   make("button", { className: "icon-button", title: label, "aria-label": label, onclick, ...props }, icon(symbol));
 
@@ -56,7 +56,10 @@ function body(message, { state, room, actions, expanded }) {
     return user
       ? make(
           "button",
-          { className: own ? "mention own" : "mention", onclick: () => actions.showProfile(user) },
+          {
+            className: own ? "mention own" : "mention",
+            onclick: (/** @type {MouseEvent} */ event) => actions.showProfile(user, event),
+          },
           "@",
           name(displayName(user)),
         )
@@ -149,7 +152,9 @@ function toolbar(message, { state, room, actions }) {
     return make("button", { className: "icon-button quick", title, ariaLabel: title, tabIndex: -1, onclick }, emoji);
   };
   const buttons = [
-    ...(reacts ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", () => openPicker(state, room, message))] : []),
+    ...(reacts
+      ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", (event) => openPicker(state, room, message, event))]
+      : []),
     (room.isPublic ? me : open) && iconButton("reply", "Reply", () => actions.reply(message)),
     iconButton("copy", "Copy", () => copy(message.text)),
     reacts && open && iconButton("pin", pinned ? "Unpin" : "Pin", () => setPinned(state, message, !pinned)),
@@ -164,7 +169,7 @@ function toolbar(message, { state, room, actions }) {
 // Returns the avatar and the heading that start a run of messages from one user.
 /** @param {ChatUser} user @param {MessageContext} context @param {Content} details */
 function sender(user, { state, room, actions }, ...details) {
-  const onclick = () => actions.showProfile(user);
+  const onclick = (/** @type {MouseEvent} */ event) => actions.showProfile(user, event);
   return [
     make("span", { className: "message-avatar", onclick }, avatarOf(user)),
     make(

@@ -1,23 +1,13 @@
 // The dialog that adds a reaction. It also lists who has reacted, because a touch screen shows no tooltips.
 // Moderators remove reactions in that list.
 import { hasTouchKeyboard } from "./chat_composer.js";
-import { EMOJI } from "./chat_emoji.js";
-import { fold } from "./chat_people.js";
+import { findEmoji } from "./chat_emoji.js";
+import { popup } from "./chat_popup.js";
 import { toggleReaction, whoReacted } from "./chat_reactions.js";
-import { box, button, closer, fill, inRow, isComposing, make } from "../dom.js";
+import { button, closer, fill, isComposing, make } from "../dom.js";
 
-const PASTED_EMOJI = /^(\p{Extended_Pictographic}|\p{Regional_Indicator}|[#*\d]\ufe0f?\u20e3)/u;
-
-// Returns the emoji that have a word starting with each word of a text. Any other emoji can be typed or pasted.
-/** @param {string} text @returns {[string, string][]} */
-function findEmoji(text) {
-  if (PASTED_EMOJI.test(text)) return [[text, EMOJI[text] ?? text]];
-  const wanted = fold(text).split(/[\s:_]+/);
-  const found = Object.entries(EMOJI).filter(([, names]) => wanted.every((start) => ` ${names}`.includes(` ${start}`)));
-  /** @param {[string, string]} entry */
-  const isExact = ([, names]) => Number(names.split(", ").includes(wanted.join(" ").trim()));
-  return found.sort((a, b) => isExact(b) - isExact(a));
-}
+// The grid grows by this many emoji when the user scrolls or moves near its end.
+const PAGE = 120;
 
 // The grid is one tab stop, within which the arrow keys move.
 /** @param {KeyboardEvent} event @param {HTMLElement} grid @param {HTMLElement} field */
@@ -54,8 +44,10 @@ function listOfReactions(state, reactions, remove) {
   return list;
 }
 
-/** @param {ChatState} state @param {Room} room @param {ChatMessage} message */
-export function pickReaction(state, room, message) {
+/** @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click */
+export function pickReaction(state, room, message, click) {
+  // The user may have clicked again while this module was loading.
+  if (document.querySelector("dialog[open]")) return;
   const reactions = state.marks.reactions(message.id);
   const field = make("input", {
     "aria-label": "Search emoji",
@@ -64,20 +56,32 @@ export function pickReaction(state, room, message) {
     autocapitalize: "none",
     spellcheck: false,
   });
-  const grid = make("div", { className: "emoji-grid", role: "toolbar", "aria-label": "Emoji" }),
-    none = make("p", { className: "soft small", role: "status" });
-  /** @param {[string, string]} entry @param {number} index */
-  const choice = ([emoji, names], index) => {
-    const [title] = names.split(", "),
-      isOwn = reactions.some((one) => one.emoji === emoji && one.me);
+  const grid = make("div", { className: "emoji emoji-grid", role: "toolbar", "aria-label": "Emoji" }),
+    none = make("p", { className: "soft small", role: "status" }),
+    scroller = make("div", "emoji-choices", none, grid);
+  let found = findEmoji("");
+  /** @param {import("./chat_emoji.js").Emoji} entry */
+  const choice = ({ text: emoji, name: title }) => {
+    const isOwn = reactions.some((one) => one.emoji === emoji && one.me);
     const onclick = () => {
       dialog.close();
       toggleReaction(state, message, emoji);
     };
-    return make("button", { title, ariaLabel: title, ariaPressed: `${isOwn}`, tabIndex: index ? -1 : 0, onclick }, emoji);
+    return make(
+      "button",
+      { title, ariaLabel: title, ariaPressed: `${isOwn}`, tabIndex: emoji === found[0].text ? 0 : -1, onclick },
+      emoji,
+    );
+  };
+  const extend = () => grid.append(...found.slice(grid.children.length, grid.children.length + PAGE).map(choice));
+  scroller.onscroll = () => {
+    if (scroller.scrollHeight - scroller.scrollTop < 2 * scroller.clientHeight) extend();
   };
   const draw = () => {
-    fill(grid, ...findEmoji(field.value.trim()).map(choice));
+    found = findEmoji(field.value.trim());
+    fill(grid);
+    extend();
+    scroller.scrollTop = 0;
     none.textContent = grid.firstChild ? "" : "No emoji has this name. You can also paste any emoji.";
   };
   field.oninput = draw;
@@ -93,19 +97,15 @@ export function pickReaction(state, room, message) {
     dialog.close();
     await state.herald.attempt("DELETE", `/v1/activities/${message.key}/reactions/${encodeURIComponent(emoji)}?all=true`);
   };
-  const dialog = box(
+  const dialog = popup(
+    click,
+    "emoji-picker",
     "Add reaction",
     field,
-    make("div", "emoji-choices", none, grid),
+    scroller,
     reactions.length > 0 && listOfReactions(state, reactions, room.isModerator && state.features.has("moderation") && remove),
-    inRow(closer("Cancel")),
+    closer("Cancel"),
   );
-  dialog.classList.add("emoji-picker");
   // The keyboard of a phone would cover the emoji.
   if (hasTouchKeyboard()) grid.querySelector("button")?.focus();
-  // The button that opened the dialog is hidden by now, so it cannot take the focus back.
-  dialog.onclose = () =>
-    /** @type {HTMLElement | null} */ (document.querySelector(`.message[data-key="${message.key}"]`))?.focus({
-      preventScroll: true,
-    });
 }

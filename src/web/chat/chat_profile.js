@@ -1,9 +1,10 @@
 // The profile of a user, with the actions that the viewer may take: writing, blocking and moderating.
 import { avatarOf, called } from "../avatar.js";
 import { displayName } from "./chat_people.js";
+import { popup } from "./chat_popup.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
 import { isMember } from "./chat_user_search.js";
-import { box, button, closer, focusedCloser, inRow, make, name, pause, toast } from "../dom.js";
+import { button, closer, focusedCloser, inRow, make, name, pause, toast } from "../dom.js";
 
 // The dialog waits this long for the user's role and presence.
 const LOOKUP_MS = 2000;
@@ -86,8 +87,11 @@ function blockButton({ state, user, close }) {
   return block;
 }
 
-/** @param {ChatState} state @param {Room} room @param {Members} members @param {ChatUser} user @param {() => boolean} isWanted */
-export async function showProfile(state, room, members, user, isWanted) {
+/**
+ * @param {ChatState} state @param {Room} room @param {Members} members @param {ChatUser} user
+ * @param {MouseEvent} click @param {() => boolean} isWanted
+ */
+export async function showProfile(state, room, members, user, click, isWanted) {
   const lookup = members.fetch(user.uuid ? [user.uuid] : []).then(
     ([row]) => row ?? null,
     () => undefined,
@@ -110,7 +114,9 @@ export async function showProfile(state, room, members, user, isWanted) {
     });
   };
   const send = isOther && state.direct !== "off" && !member?.disabled && sendButton(profile);
-  const dialog = box(
+  const dialog = popup(
+    click,
+    "profile",
     displayName(user),
     avatarOf(user),
     make(
@@ -128,8 +134,6 @@ export async function showProfile(state, room, members, user, isWanted) {
       (send ? closer : focusedCloser)("Close"),
     ),
   );
-  dialog.classList.add("profile");
-  dialog.setAttribute("closedby", "any");
   drawStatus(row);
   lookup.then((current) => current && drawStatus(current));
 }

@@ -38,10 +38,10 @@ export function toggleReaction(state, message, emoji) {
   setMark(state, message, emoji, !me, count + (me ? -1 : 1));
 }
 
-/** @param {ChatState} state @param {Room} room @param {ChatMessage} message */
-export const openPicker = (state, room, message) =>
+/** @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click */
+export const openPicker = (state, room, message, click) =>
   import("./chat_picker.js").catch(explainImport).then(
-    ({ pickReaction }) => pickReaction(state, room, message),
+    ({ pickReaction }) => pickReaction(state, room, message, click),
     (why) => toast(why.message),
   );
 

@@ -193,7 +193,7 @@ type Attachments = import("./chat_attachments.js").Attachments;
 
 // The actions that the parts of the chat view offer to the user. chat.js implements them.
 interface ChatActions {
-  showProfile: (user: ChatUser) => void;
+  showProfile: (user: ChatUser, click: MouseEvent) => void;
   reply: (message: ChatMessage) => void;
   edit: (message: ChatMessage) => void;
   remove: (message: ChatMessage) => void;

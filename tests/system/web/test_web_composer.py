@@ -1,9 +1,12 @@
 """The suggestions and notices of the message field, in Chromium."""
 
+from contextlib import closing
+
 import pytest
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
-from herald_harness.chat_page import FIELD, Chat, Team
+from herald_harness.chat_page import FIELD, HOLD_TIMERS, Chat, Team
+from herald_harness.unreliable_proxy import UnreliableProxy
 
 OFFERED = "Array.from(document.querySelectorAll('.composer [role=option] b'), (one) => one.textContent)"
 CHOOSE = "To mention a user, type @ and choose from the list."
@@ -39,16 +42,63 @@ def notice(chat, text):
     chat.wait("document.querySelector('.composer-unreached').textContent === a[0]", text)
 
 
-def test_the_field_completes_names_and_reports_a_mention_of_nobody(team, chat):
+def test_the_field_completes_names_and_emoji_and_reports_a_mention_of_nobody(team, chat):
     team.change("bob", name="Maria de Souza")
     chat.visit("ann", "7b").reads("Maria de Souza")
     for text in "@Maria ", "@Maria de S":
         offers(chat, text, "Maria de Souza")
     chat.keys("Enter")
     chat.wait("document.querySelector(a[0]).value === '@bob '", FIELD)
-    chat.send("and @Marla, look")
+    assert not chat.run("return performance.getEntriesByType('resource').some(({ name }) => name.includes('emoji'))")
+    chat.write(":white_ch")
+    chat.wait(f"{OFFERED}[0] === ':white_check_mark:'")
+    chat.keys("Enter")
+    chat.send("and @Marla, look :tada:")
     notice(chat, f"@Marla notified nobody. {CHOOSE}")
-    chat.receives("@Maria de Souza and @Marla, look")
+    chat.receives("@Maria de Souza ✅ and @Marla, look 🎉")
+
+
+def call(window, function, texts):
+    """Applies a JavaScript function of the emoji module and a text to each text."""
+    script = f"return import('/web/chat_emoji.js').then((emoji) => arguments[0].map((text) => ({function})(emoji, text)))"
+    return dict(zip(texts, window.run(script, list(texts)), strict=True))
+
+
+def test_emoji_are_found_by_name_and_codes_are_replaced_only_in_prose(window, shared):
+    window.go(f"http://127.0.0.1:{shared.http_port}/")
+    names = {"thumbsup": "👍", "+1": "👍", ":-1:": "👎", "100": "💯", "tada": "🎉", "white_check_mark": "✅", "Thumbs Up": "👍",
+             "heart": "❤️", "dog": "🐶", "done": "✅", "thanks": "🙏", "cote d'iv": "🇨🇮", "thumbsup dark": "👍🏿", "no such name": None}
+    assert call(window, "(emoji, text) => emoji.findEmoji(text)[0]?.text", names) == names
+    unchanged = ["12:30:45", "1:100:1", "root:x:0", "fe80::a:", "list[:-1:]", "`a :tada:`", "```\n:tada:\n```", ":our_logo:",
+                 "https://example.org/a-:tada:", ":constructor:", r"\:tada:", ":A:", "`:x:`" + " " * 20_000]
+    texts = {":tada::+1: (:100:)": "🎉👍 (💯)", "`:x:` **:x:** _:t-rex:_": "`:x:` **❌** _🦖_", "> :owl:\n- :owl:": "> 🦉\n- 🦉",
+             "完了:tada:": "完了🎉"} | {text: text for text in unchanged}
+    assert call(window, "(emoji, text) => emoji.replaceCodes(text)", texts) == texts
+    enter_completes = dict.fromkeys([":ta", "a :+1", ":100"], True) | dict.fromkeys(
+        [":D", ":-D", ":-P", "at :30", "12:30", "note:ta", "`a :ta", "```\n:ta", "https://example.org/-:ta", ":tada:"], False)
+    assert call(window, "(emoji, text) => emoji.suggestEmoji(text, 1).every((part) => part === true || part.length)",
+                enter_completes) == enter_completes
+
+
+@pytest.mark.long
+def test_every_emoji_is_found_by_its_name_and_has_a_code(window, shared):
+    window.go(f"http://127.0.0.1:{shared.http_port}/")
+    assert window.run("""return import('/web/chat_emoji.js').then(({ ALL_EMOJI, findEmoji, replaceCodes }) => ALL_EMOJI.filter(
+        (one) => !findEmoji(one.name).includes(one) || !one.codes.some((code) => replaceCodes(`:${code}:`) === one.text)))""") == []
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault, sent", [("pass", "Done 🎉"), ("502", "Done :tada:"), ("stall", "Done :tada:")])
+def test_a_message_waits_briefly_for_the_names_of_emoji(team, chat, fault, sent):
+    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+        team.address = proxy.address + "/"
+        proxy.rule = lambda request: fault if "emoji" in request else "pass"
+        chat.visit("ann", "7b").run("" if fault == "stall" else HOLD_TIMERS % 3000)
+        chat.run("""const field = document.querySelector(arguments[0]);
+            field.value = "Done :tada:";
+            field.form.requestSubmit();
+            field.form.requestSubmit();""", FIELD)
+        chat.shows(sent)
 
 
 @pytest.mark.long
@@ -108,7 +158,7 @@ def test_the_suggestions_fit_above_a_keyboard_and_say_that_there_are_more(team, 
     chat.visit("ann", "7b").send("Ask @Marla.")
     chat.reads("notified nobody")
     look(chat, f"unreached-{width}{'-dark' * dark}")
-    for name, text in [("mention", "@")]:
+    for name, text in ("mention", "@"), ("emoji", " :hea"):
         chat.look(width, 700, dark)
         chat.write(text)
         chat.wait(f"{OFFERED}.length === 8")
@@ -117,4 +167,4 @@ def test_the_suggestions_fit_above_a_keyboard_and_say_that_there_are_more(team, 
         chat.wait(f"{OFFERED}.length < 8 && document.querySelector('[aria-description^=Keep]').getBoundingClientRect().top >= 0")
         look(chat, f"{name}-suggestions-{width}{'-dark' * dark}")
     offers(chat, "@Pupil 11", "Pupil 11")
-    chat.find(".composer .suggestions:not([aria-description])")
+    chat.find(".composer .suggestions[aria-description='']")

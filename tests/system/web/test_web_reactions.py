@@ -19,6 +19,12 @@ TYPISTS = "document.querySelector('.typists').textContent.replace(/[\\u2068\\u20
 # A typing notice lasts until the test calls expire().
 HOLD_TYPISTS = HOLD_TIMERS % 7000
 LAYOUT = """return Array.from(document.querySelectorAll('.message, .composer form'), (one) => one.getBoundingClientRect().top)"""
+POPUP_FITS = """[document.querySelector('dialog').getBoundingClientRect()]
+    .every(({ left, top, right, bottom }) => left >= 0 && top >= 0 && right <= innerWidth && bottom <= innerHeight)"""
+# Whether the dialog is next to the rectangle a[0] without covering it.
+POPUP_IS_BESIDE = """[document.querySelector('dialog').getBoundingClientRect()]
+    .map(({ left, top, right, bottom }) => Math.max(left - a[0].right, a[0].left - right, top - a[0].bottom, a[0].top - bottom))
+    .every((gap) => gap > 0 && gap < 16)"""
 # Delays the responses with pages of history until the test calls release().
 HOLD_HISTORY = """const real = fetch, held = new Promise((resolve) => (window.release = resolve));
     window.fetch = async (address, how) => {
@@ -434,9 +440,10 @@ def test_nothing_is_offered_until_every_node_has_the_feature(team, chat):
 
 
 @pytest.mark.long
-def test_the_server_accepts_every_emoji_of_the_picker(team, chat):
+def test_the_server_accepts_the_emoji_of_the_picker(team, chat):
     message = team.post("bob", "7b", "All of them")
-    for emoji in visit(chat).run("return import('/web/chat_emoji.js').then(({ EMOJI }) => Object.keys(EMOJI))"):
+    offered = visit(chat).run("return import('/web/chat_emoji.js').then(({ ALL_EMOJI }) => ALL_EMOJI.map(({ text }) => text))")
+    for emoji in offered[::24]:  # tests/unit/base/emoji.c checks all of them.
         for method in "PUT", "DELETE":
             react(team, "ann", message, emoji, method)
 
@@ -448,7 +455,7 @@ def test_reactions_and_pins_work_by_keyboard(team, chat):
     chat.keys("Shift+Tab", "Up", "Tab", "Tab", "Enter")
     chat.find("dialog input:focus")
     chat.keys("Down", "Down", "Right", "Up", "Right", "Left")
-    chat.find("[title='check mark']:focus")
+    chat.find("[title='check mark button']:focus")
     chat.keys("Up", "no such name")
     chat.reads("No emoji has this name.")
     chat.keys("Enter", "Control+a")
@@ -469,6 +476,35 @@ def test_reactions_and_pins_work_by_keyboard(team, chat):
     chat.keys("Escape")
     chat.find("[title='Room menu']:focus")
     chat.find("[data-panel=members]")
+
+
+@pytest.mark.long
+def test_the_picker_draws_more_emoji_as_the_user_scrolls(team, chat):
+    team.post("bob", "7b", "Vote")
+    visit(chat).act("Vote", "'Add reaction'")
+    assert chat.wait("document.querySelector('.emoji-grid').children.length") < 200
+    chat.wait("(document.querySelector('.emoji-grid').lastChild.focus(), document.activeElement.title === 'flag: Wales')")
+
+
+@pytest.mark.long
+def test_the_picker_and_profiles_open_beside_their_button_and_return_the_focus(team, chat):
+    team.post("bob", "7b", "Ask @mara")
+    visit(chat).receives("Ask @Mara Keller")
+    for opener in ".message-author", ".mention", "[title='Add reaction']", "[data-control='user bob']":
+        for by_keyboard in True, False:
+            rect = chat.run("""document.querySelector('.message').focus();
+                return document.querySelector(arguments[0]).getBoundingClientRect().toJSON()""", opener)
+            chat.click(opener)
+            chat.wait(f"{POPUP_FITS} && {POPUP_IS_BESIDE}", rect)
+            chat.wait("getComputedStyle(document.querySelector('dialog'), '::backdrop').backgroundColor === 'rgba(0, 0, 0, 0)'")
+            chat.click("dialog h2")
+            chat.find("dialog[open]")
+            if by_keyboard:
+                chat.keys("Escape")
+            else:
+                for event in "mousePressed", "mouseReleased":
+                    chat.tell("Input.dispatchMouseEvent", type=event, x=600, y=200, button="left", clickCount=1)
+            chat.find(f"body:not(:has(dialog)) {'.message' if 'reaction' in opener else opener}:focus")
 
 
 def tap(chat, selector):
@@ -505,8 +541,19 @@ def test_reactions_and_pins_fit_the_screen_and_pass_axe(team, chat, width, dark)
     chat.find("dialog button:focus" if width == 360 else "dialog input:focus")
     chat.reads("🙏 Mara Keller")
     check("emoji-picker")
-    press("[title=heart]")
+    chat.look(width, 340, dark)
+    chat.wait(POPUP_FITS)
+    check("emoji-picker-keyboard")
+    chat.look(width, 700, dark)
+    chat.wait("document.querySelector('dialog').offsetHeight > 340")
+    press("[title='red heart']")
     chips(chat, "first-aid", "🙏 1", "❤️ 1*")
+    press(".message-author")
+    chat.reads("Block…")
+    chat.wait(POPUP_FITS)
+    check("profile")
+    tap(chat, "[title='Room menu']")
+    chat.wait("!document.querySelector('dialog') && document.activeElement.matches('.message-author')")
     press("[title='Room menu']")
     chat.press("Pinned messages")
     chat.find("[data-panel=pins] a")

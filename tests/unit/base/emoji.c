@@ -4,6 +4,8 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -95,8 +97,30 @@ static void the_limit_applies_to_both_forms(void **state) {
     assert_refused(STR(FOUR(HEART) JOINER FOUR(HEART))); // It has 45 bytes, and 69 with its selectors.
 }
 
+// The page would not recognize its own reaction in another form.
+static void every_emoji_of_the_web_ui_stays_as_it_is(void **state) {
+    (void)state;
+    FILE *file = fopen(EMOJI_DATA, "re");
+    assert_non_null(file);
+    unsigned count = 0;
+    for (char line[4096]; fgets(line, sizeof line, file) != NULL;) {
+        if (!str_starts_with(str_of(line), "  \"")) continue;
+        char *rest = line + strlen("  \""), *row = strsep(&rest, "\"");
+        assert_non_null(row);
+        for (unsigned column = 0; row != NULL; column++) {
+            const char *item = strsep(&row, column < 4 ? "|" : " ");
+            if (column > 0 && column < 4) continue; // These columns have the names.
+            assert_form(item, item);
+            count++;
+        }
+    }
+    assert_int_equal(fclose(file), 0);
+    assert_true(count >= 3773);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_emoji_of_the_web_ui_stays_as_it_is),
         cmocka_unit_test(a_fully_qualified_emoji_stays_as_it_is),
         cmocka_unit_test(the_selector_is_added_or_removed_as_needed),
         cmocka_unit_test(other_text_is_refused),

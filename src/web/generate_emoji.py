@@ -1,0 +1,68 @@
+"""generate_emoji.py [ROOT]: rewrites chat/chat_emoji_data.js, which is committed so that the build needs no emoji data.
+
+It reads the Debian packages unicode-data, unicode-cldr-core and python3-emoji, which are installed or unpacked in ROOT.
+The license notices are copied from packaging/debian/copyright."""
+
+import dataclasses
+import json
+import pathlib
+import re
+import sys
+from xml.etree import ElementTree
+
+WEB = pathlib.Path(__file__).resolve().parent
+SKIN_TONE = re.compile("[\U0001f3fb-\U0001f3ff]")
+
+
+@dataclasses.dataclass
+class Emoji:
+    text: str
+    name: str
+    skin_tones: list[str]
+
+
+def read_emoji(listing: str) -> list[Emoji]:
+    """Parses emoji-test.txt, in which the variants with skin tones follow their emoji."""
+    found: list[Emoji] = []
+    for text, name in re.findall(r"; fully-qualified +# (\S+) E\S+ (.*)", listing):
+        if SKIN_TONE.search(text):
+            found[-1].skin_tones.append(text)
+        else:
+            found.append(Emoji(text, name, []))
+    return found
+
+
+def words(text: str) -> set[str]:
+    return set(re.findall(r"[^\W_]+", text.lower()))
+
+
+def row(emoji: Emoji, aliases: list[str], keywords: str) -> str:
+    """Leaves out the keywords that the names contain, and the aliases that only repeat a flag's name."""
+    short_names = " ".join(alias.strip(":").lower() for alias in aliases if not alias.startswith(":flag_for_"))
+    further = " ".join(sorted(words(keywords) - words(f"{emoji.name} {short_names}")))
+    return "|".join([emoji.text, emoji.name, short_names, further, " ".join(emoji.skin_tones)]).rstrip("|")
+
+
+def main() -> None:
+    usr = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "/") / "usr"
+    try:
+        listing = (usr / "share/unicode/emoji/emoji-test.txt").read_text(encoding="utf-8")
+        annotations = ElementTree.parse(usr / "share/unicode/cldr/common/annotations/en.xml")
+        details = json.loads((usr / "lib/python3/dist-packages/emoji/unicode_codes/emoji.json").read_bytes())
+    except FileNotFoundError as error:
+        sys.exit(f"generate_emoji.py: {error.filename} is missing; install unicode-data, unicode-cldr-core and python3-emoji")
+    keywords = {one.get("cp"): one.text or "" for one in annotations.iter("annotation") if not one.get("type")}
+    rows = [row(emoji, details.get(emoji.text, {}).get("alias", []), keywords.get(emoji.text.replace("\ufe0f", ""), ""))
+            for emoji in read_emoji(listing)]
+    version = re.findall(r"# Version: (\S+)", listing)[0]
+    notices = (WEB.parents[1] / "packaging/debian/copyright").read_text(encoding="utf-8")
+    (WEB / "chat/chat_emoji_data.js").write_text(
+        f"// The emoji of Unicode {version}. src/web/generate_emoji.py generates this file.\n"
+        f"/*\n{notices[notices.index('The emoji names'):]}*/\n\n"
+        "// A row is EMOJI|NAME|SHORT NAMES|KEYWORDS|VARIANTS WITH SKIN TONES. Spaces separate the items of a list.\n"
+        "export const EMOJI_ROWS = [\n" + "".join(f"  {json.dumps(one, ensure_ascii=False)},\n" for one in rows) + "];\n",
+        encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
