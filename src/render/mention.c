@@ -11,8 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EVERYONE        "all channel everyone here"
-#define EVERYONE_MAX    8    // characters of the longest of these names
+#define EVERYONE_MAX    8    // characters of the longest name in MENTION_EVERYONE
 #define CODE_MAX        1000 // characters between two backticks
 #define WORD_MAX        64   // characters of a word after an @ sign
 #define PATH_LOOK_BACK  120
@@ -131,7 +130,7 @@ static bool may_end_login(struct span word, size_t i) {
 static int try_name(struct mention_search *search, struct str name) {
     struct login login;
     if (login_parse(name, &login, NULL) != 0) return 0;
-    if (!text_has(EVERYONE, str_of(login.fold)))
+    if (!text_has(MENTION_EVERYONE, str_of(login.fold)))
         return search->visit ? search->visit(&login, search->context) : 0;
     search->everyone = true;
     return 1;

@@ -18,9 +18,6 @@ const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
 export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
 
-// If this module cannot be loaded, the page offers only the users whom it knows.
-export const loadUserSearch = () => import("./chat_user_search.js").catch(() => null);
-
 /** @type {typeof import("./chat_emoji.js") | null | undefined} It is null if loading is slow or has failed. Codes then stay text. */
 let emoji;
 
@@ -338,8 +335,9 @@ export class Composer {
     this.#field.style.height = `${this.#field.scrollHeight}px`;
   }
 
+  // If the module cannot be loaded, the page offers only the users whom it knows.
   async #loadMentions() {
-    const module = await loadUserSearch();
+    const module = await import("./chat_user_search.js").catch(() => null);
     return (this.#mentions ??= module && new module.Mentions(this.#state, this.#room, this.#host.members));
   }
 

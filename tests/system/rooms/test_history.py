@@ -227,7 +227,7 @@ def test_mentions_and_replies_are_listed_from_all_rooms(site):
     site.admin("POST", "/v1/identities", {"login": f"{dan.login}.lee"}, 201)
     site.admin("PUT", f"{path}/members/{dan.uuid}", {})
     name, query = f"@{dan.login}", f"mentions=true&after={site.ann.post(room, 'start')}"
-    wanted = [f"{name}, hello", f"Bye {name.upper()}.", "@all lunch", "＠ALL lunch"]
+    wanted = [f"{name}, hello", f"Bye {name.upper()}.", "@all lunch", "＠ALL lunch", "@channel lunch"]
     ids = [site.ann.post(room, text) for text in (*wanted, f"`{name}`", f"{name}.lee", f"{name}x", f"mail{name}", "@allergy")]
     site.bob.post(f"with={dan.login}", "a reply", tag=[{"type": "Mention", "name": name}])
     site.ann.post(f"with={site.bob.login}", f"{name} cannot read this")
@@ -237,7 +237,7 @@ def test_mentions_and_replies_are_listed_from_all_rooms(site):
 
     site.ann.request("PUT", f"/v1/activities/log.rooms/{ids[0]}", {"content": "hello"})
     site.ann.request("DELETE", f"/v1/activities/log.rooms/{ids[1]}")
-    site.ann.request("PUT", f"/v1/activities/log.rooms/{ids[4]}", {"content": name})
+    site.ann.request("PUT", f"/v1/activities/log.rooms/{ids[len(wanted)]}", {"content": name})
     dan.request("PUT", f"/v1/blocks/{site.bob.uuid}")
     assert dan.history(query) == [*wanted[2:], name]
     site.admin("DELETE", f"{path}/members/{dan.uuid}")
