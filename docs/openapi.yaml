@@ -5782,6 +5782,18 @@ paths:
             schema: {type: string, format: binary}
           image/webp:
             schema: {type: string, format: binary}
+          video/mp4:
+            schema: {type: string, format: binary}
+          video/webm:
+            schema: {type: string, format: binary}
+          video/ogg:
+            schema: {type: string, format: binary}
+          audio/mp4:
+            schema: {type: string, format: binary}
+          audio/mpeg:
+            schema: {type: string, format: binary}
+          audio/ogg:
+            schema: {type: string, format: binary}
       responses:
         "200":
           description: OK.
@@ -5866,7 +5878,7 @@ paths:
       tags: [files]
       summary: Download a file
       description: >-
-        Returns a file of a message that the user can read, or the user's own unattached file. A PNG, JPEG, GIF or WebP image has its own media type. A download that fails after it has begun ends before its `Content-Length`.
+        Returns a file of a message that the user can read, or the user's own unattached file. A PNG, JPEG, GIF, WebP, MP4, WebM, MP3 or Ogg file has its own media type. A download that fails after it has begun ends before its `Content-Length`.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: id
@@ -5910,6 +5922,18 @@ paths:
               schema: {type: string, format: binary}
             image/webp:
               schema: {type: string, format: binary}
+            video/mp4:
+              schema: {type: string, format: binary}
+            video/webm:
+              schema: {type: string, format: binary}
+            video/ogg:
+              schema: {type: string, format: binary}
+            audio/mp4:
+              schema: {type: string, format: binary}
+            audio/mpeg:
+              schema: {type: string, format: binary}
+            audio/ogg:
+              schema: {type: string, format: binary}
         "206":
           description: Partial Content.
           headers:
@@ -5924,6 +5948,18 @@ paths:
             image/gif:
               schema: {type: string, format: binary}
             image/webp:
+              schema: {type: string, format: binary}
+            video/mp4:
+              schema: {type: string, format: binary}
+            video/webm:
+              schema: {type: string, format: binary}
+            video/ogg:
+              schema: {type: string, format: binary}
+            audio/mp4:
+              schema: {type: string, format: binary}
+            audio/mpeg:
+              schema: {type: string, format: binary}
+            audio/ogg:
               schema: {type: string, format: binary}
         "304":
           description: Not Modified.

@@ -1,5 +1,5 @@
 // Uses the input as a range, a name and the start of a file. A range stays inside the file, and a name inside its quotes.
-#include "base/image_type.h"
+#include "base/media_type.h"
 #include "http/files/download_headers.h"
 
 #include <assert.h>
@@ -31,6 +31,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     check_range(input, 0);
     check_range(input, 1000);
     check_name(input);
-    (void)image_type_of(input);
+    (void)media_type_of(input);
     return 0;
 }

@@ -104,19 +104,30 @@ static int put_example(struct buf *out, const char *indent, const struct route *
     return value != NULL ? buf_printf(out, "%s    example: %s\n", indent, value) : 0;
 }
 
-// The media type of a download depends on the file's contents.
-static int put_file_contents(struct buf *out, const char *indent) {
-    static const char *const types[] = {"application/octet-stream", "image/png", "image/jpeg", "image/gif",
-                                        "image/webp"};
+// The media type of a download depends on the file's contents. Avatars and the logo are always images.
+static int put_file_contents(struct buf *out, const char *indent, const struct route *route) {
+    static const char *const types[] = {"application/octet-stream",
+                                        "image/png",
+                                        "image/jpeg",
+                                        "image/gif",
+                                        "image/webp",
+                                        "video/mp4",
+                                        "video/webm",
+                                        "video/ogg",
+                                        "audio/mp4",
+                                        "audio/mpeg",
+                                        "audio/ogg"};
+    enum { FIRST_VIDEO = 5 };
+    size_t count = strcmp(route->tag, "files") == 0 ? sizeof types / sizeof *types : FIRST_VIDEO;
     int rc = buf_printf(out, "%scontent:\n", indent);
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+    for (size_t i = 0; i < count; i++)
         rc |= buf_printf(out, "%s  %s:\n%s    schema: {type: string, format: binary}\n", indent, types[i],
                          indent);
     return rc;
 }
 
 static int put_content(struct buf *out, const char *indent, const struct route *route, struct str schema) {
-    if (str_equal_text(schema, "FileContents")) return put_file_contents(out, indent);
+    if (str_equal_text(schema, "FileContents")) return put_file_contents(out, indent, route);
     const char *media = media_of(schema);
     int rc = buf_printf(out, "%scontent:\n%s  %s:\n%s    schema: ", indent, indent, media, indent);
     if (strcmp(media, "application/json") != 0)

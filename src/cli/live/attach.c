@@ -5,7 +5,7 @@
 #include "cli/live/attach.h"
 
 #include "base/clock.h"
-#include "base/image_type.h"
+#include "base/media_type.h"
 #include "base/secret.h"
 #include "base/size_text.h"
 #include "cli/live/note.h"
@@ -114,19 +114,20 @@ static enum exits check_room(struct api *api) {
 
 // --- the message ------------------------------------------------------------------------------------------
 
-// Returns the media type of an image that the chat can show, or NULL.
-static const char *image_type(const struct file_upload *upload) {
-    char start[IMAGE_SIGNATURE_SIZE];
+// Returns the media type of a file that the chat can show or play, or NULL.
+static const char *media_type(const struct file_upload *upload) {
+    char start[MEDIA_SIGNATURE_SIZE];
     ssize_t len = pread(upload->fd, start, sizeof start, 0);
-    return len > 0 ? image_type_of((struct str){start, (size_t)len}) : NULL;
+    return len > 0 ? media_type_of((struct str){start, (size_t)len}) : NULL;
 }
 
 static int describe(struct buf *out, const struct file_upload *upload) {
-    const char *type = image_type(upload);
+    const char *type = media_type(upload);
     char url[sizeof FILES_PATH + UUID_TEXT_SIZE];
     (void)snprintf(url, sizeof url, FILES_PATH "/%s", upload->id);
     struct json_writer json = json_begin(out);
-    json_put_text(&json, "type", type != NULL ? "Image" : "Document");
+    json_put_text(&json, "type",
+                  type != NULL && str_starts_with(str_of(type), "image/") ? "Image" : "Document");
     json_put_text(&json, "name", upload->name);
     json_put_text(&json, "mediaType", type != NULL ? type : "application/octet-stream");
     json_put_text(&json, "url", url);

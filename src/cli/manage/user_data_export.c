@@ -4,7 +4,7 @@
 // even a killed command leaves other users' data behind.
 #include "cli/manage/user.h"
 
-#include "base/image_type.h"
+#include "base/media_type.h"
 #include "cli/manage/backup_download.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/user_data_text.h"

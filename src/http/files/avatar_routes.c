@@ -3,7 +3,7 @@
 
 #include "auth/rate_table.h"
 #include "base/clock.h"
-#include "base/image_type.h"
+#include "base/media_type.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"

@@ -230,7 +230,9 @@ static struct http_reply describe(struct call *call, const struct download *down
     struct buf *header = &call->worker->header;
     begin_headers(call, &reader->file, download->cache_control);
     int rc = buf_printf(header, "Accept-Ranges: bytes\r\nHerald-Checksum: %" PRIu32 "\r\n", reader->file.crc);
-    rc |= disposition_write(header, reader->image_type != NULL, str_of(reader->file.name));
+    // In a sandboxed tab of its own, Chromium cannot play a video. A player in a page ignores the disposition.
+    bool is_image = reader->media_type != NULL && str_starts_with(str_of(reader->media_type), "image/");
+    rc |= disposition_write(header, is_image, str_of(reader->file.name));
     if (download->is_partial)
         rc |= buf_printf(header, "Content-Range: bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64 "\r\n", range->start,
                          range->end - 1, reader->file.size);
@@ -239,7 +241,7 @@ static struct http_reply describe(struct call *call, const struct download *down
             header, "Access-Control-Expose-Headers: Content-Disposition, Content-Range, Herald-Checksum\r\n");
     if (rc != 0) call->conn->doomed = true;
     return (struct http_reply){.status = download->is_partial ? 206 : 200,
-                               .type = reader->image_type != NULL ? reader->image_type
+                               .type = reader->media_type != NULL ? reader->media_type
                                                                   : "application/octet-stream",
                                .headers = buf_str(header),
                                .length = range->end - range->start};

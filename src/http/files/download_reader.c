@@ -2,7 +2,7 @@
 #include "http/files/download_reader.h"
 
 #include "base/clock.h"
-#include "base/image_type.h"
+#include "base/media_type.h"
 #include "store/files/file_bytes.h"
 
 #include <errno.h>
@@ -58,11 +58,11 @@ static bool needs_verification(const struct file_reader *reader) {
 
 static enum read_result begin(struct file_reader *reader, int fd) {
     uint64_t size = reader->file.size;
-    char start[IMAGE_SIGNATURE_SIZE];
+    char start[MEDIA_SIGNATURE_SIZE];
     size_t len = (size_t)lesser(sizeof start, size);
     if (!needs_verification(reader) || was_verified(reader)) reader->checked = size;
     enum read_result result = result_of(reader, file_read_at(fd, 0, start, len));
-    if (result == READ_OK) reader->image_type = image_type_of((struct str){start, len});
+    if (result == READ_OK) reader->media_type = media_type_of((struct str){start, len});
     return result;
 }
 

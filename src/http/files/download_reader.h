@@ -58,7 +58,7 @@ struct file_reader {
     int socket;
 
     struct buf piece;
-    const char *image_type; // After the first step, the result of image_type_of.
+    const char *media_type; // After the first step, the result of media_type_of.
     int errnum;
 
     // Private to download_reader.c.

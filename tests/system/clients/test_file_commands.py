@@ -296,9 +296,11 @@ def test_the_lists_say_that_uploads_are_off(site):
 def test_the_first_bytes_decide_whether_a_file_is_an_image(site):
     (site.folder / "fake.png").write_text("text")
     (site.folder / "real").write_bytes(PNG)
-    site.run("ann", "post", "--to", "7b", "--attach", site.folder / "fake.png", "--attach", site.folder / "real")
+    (site.folder / "film").write_bytes(b"\0\0\0 ftypisom")
+    site.run("ann", "post", "--to", "7b", "--attach", site.folder / "fake.png", "--attach", site.folder / "real",
+             "--attach", site.folder / "film")
     assert [(one["type"], one["mediaType"]) for one in site.messages()[0]["activity"]["object"]["attachment"]] == [
-        ("Document", "application/octet-stream"), ("Image", "image/png")]
+        ("Document", "application/octet-stream"), ("Image", "image/png"), ("Document", "video/mp4")]
 
 
 @pytest.mark.long

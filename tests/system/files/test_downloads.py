@@ -163,6 +163,8 @@ def test_only_images_are_inline_and_a_name_is_never_a_header_or_a_path(school):
     (x,) = users(school, "x")
     svg = b"<svg xmlns='http://www.w3.org/2000/svg' onload='alert(1)'/>"
     for data, name, media, disposition in [(PNG, "page.html", "image/png", "inline"),
+                                           (b"\0\0\0 ftypisom" + svg, "page.html", "video/mp4", "attachment"),
+                                           (b"\0\0\0 ftypheic" + svg, "film.mp4", "application/octet-stream", "attachment"),
                                            (svg, "drawing.png", "application/octet-stream", "attachment")]:
         file = x.upload(data, name)
         for answer in x.download(file), x.download(file, Range="bytes=14-"), x.request("HEAD", f"/v1/files/{file}"):

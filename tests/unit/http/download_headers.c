@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "base/image_type.h"
+#include "base/media_type.h"
 #include "http/files/download_headers.h"
 
 static void an_image_is_recognized_only_by_its_whole_signature(void **state) {
@@ -18,12 +18,41 @@ static void an_image_is_recognized_only_by_its_whole_signature(void **state) {
                                             {"RIFF1234WEBP", "image/webp"}};
     for (size_t i = 0; i < sizeof images / sizeof *images; i++) {
         struct str whole = str_of(images[i][0]);
-        assert_true(whole.len <= IMAGE_SIGNATURE_SIZE);
+        assert_true(whole.len <= MEDIA_SIGNATURE_SIZE);
         assert_string_equal(image_type_of(whole), images[i][1]);
         for (size_t len = 0; len < whole.len; len++) assert_null(image_type_of((struct str){whole.ptr, len}));
     }
     assert_null(image_type_of(STR("RIFF1234WAVE")));
     assert_null(image_type_of(STR("<svg xmlns='")));
+}
+
+#define EBML "\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82"
+#define OGG  "OggS\0\2......................"
+
+static void video_and_audio_are_told_from_similar_formats(void **state) {
+    (void)state;
+    const struct {
+        struct str start;
+        const char *type;
+    } files[] = {
+        {STR("\0\0\0 ftypisom"), "video/mp4"}, {STR("\0\0\0 ftypmp42"), "video/mp4"},
+        {STR("\0\0\0 ftypM4A "), "audio/mp4"}, {STR(EBML "\x84webm"), "video/webm"},
+        {STR("ID3\4"), "audio/mpeg"},          {STR("\xff\xfb\x90\0"), "audio/mpeg"},
+        {STR(OGG "OpusHead"), "audio/ogg"},    {STR(OGG "\x80theora"), "video/ogg"},
+        {STR("GIF89a"), "image/gif"},          {STR("\0\0\0 ftypheic\0\0\0\0isom"), ""},
+        {STR("\0\0\0 ftypavif"), ""},          {STR("\0\0\0 ftypmif1"), ""},
+        {STR("\0\0\0 ftypqt  "), ""},          {STR("<!--ftypisom"), ""},
+        {STR(EBML "\x88matroska"), ""},        {STR("ID3,name"), ""},
+        {STR("OggS is a signature"), ""},      {STR("\xff\xfe<\0"), ""}, // UTF-16 text
+        {STR("\xff\xf1\x50\x80"), ""},                                   // AAC
+        {STR("\xff\xfb\xf0\0"), ""},                                     // a reserved bit rate
+    };
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        const char *type = media_type_of(files[i].start);
+        assert_string_equal(type != NULL ? type : "", files[i].type);
+        for (size_t len = 0; len < 4; len++)
+            assert_null(media_type_of((struct str){files[i].start.ptr, len}));
+    }
 }
 
 static void a_name_can_neither_choose_a_folder_nor_hide_its_extension(void **state) {
@@ -89,6 +118,7 @@ static void ranges_follow_rfc_9110(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_image_is_recognized_only_by_its_whole_signature),
+        cmocka_unit_test(video_and_audio_are_told_from_similar_formats),
         cmocka_unit_test(a_name_can_neither_choose_a_folder_nor_hide_its_extension),
         cmocka_unit_test(ranges_follow_rfc_9110),
     };
