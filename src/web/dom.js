@@ -64,10 +64,10 @@ export const isAppleApp = () => /** @type {any} */ (navigator).standalone === tr
 
 // --- time -----------------------------------------------------------------------------------------------------
 
-const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "short" });
 const date = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long" });
 
-// Formats a time, such as "09:02".
+// Formats a time for the browser's locale, such as "21:02" or "9:02 PM".
 /** @param {number} ms */
 export const hour = (ms) => clock.format(ms);
 // Formats a date, such as "Monday, 21 December".

@@ -10,7 +10,7 @@ const RUN_MAX = 20;
 // All members get an event at once, so each waits for a random part of this time for each member.
 const SPREAD_MS_PER_MEMBER = 3;
 
-const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short", hourCycle: "h23" });
+const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 
 /** @typedef {{kind: string, at: number, user?: ChatUser, by?: ChatUser}} Join */
 /** @typedef {(key: string, inputs: unknown[], create: () => HTMLElement) => void} PutRow */
