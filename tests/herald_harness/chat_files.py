@@ -41,13 +41,15 @@ DRAW = """const [width, height, type] = arguments, canvas = Object.assign(docume
     return canvas.toDataURL(type).split(",")[1];"""
 
 
+def png_chunk(kind: bytes, data: bytes) -> bytes:
+    return struct.pack(">I", len(data)) + kind + data + struct.pack(">I", zlib.crc32(kind + data))
+
+
 def png(width: int, height: int, colour: tuple[int, int, int] = (60, 120, 200), noisy_rows: int = 0) -> bytes:
     """Returns an image in one colour. Each noisy row adds three bytes for each of its pixels to the file."""
-    def chunk(kind: bytes, data: bytes) -> bytes:
-        return struct.pack(">I", len(data)) + kind + data + struct.pack(">I", zlib.crc32(kind + data))
     rows = b"".join(b"\0" + (contents(3 * width, row) if row < noisy_rows else bytes(colour) * width) for row in range(height))
     header = struct.pack(">IIBBBBB", width, height, 8, 2, 0, 0, 0)
-    return b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR", header) + chunk(b"IDAT", zlib.compress(rows)) + chunk(b"IEND", b"")
+    return b"\x89PNG\r\n\x1a\n" + png_chunk(b"IHDR", header) + png_chunk(b"IDAT", zlib.compress(rows)) + png_chunk(b"IEND", b"")
 
 
 def image_hint(file: str, preview: str = "", **fields: Any) -> dict[str, Any]:

@@ -2,8 +2,9 @@
 //
 //   sending:  chat_uploads (trays and waiting messages) ──► chat_upload (one file) ──► chat_upload_content (photos and previews)
 //             chat_tray draws them.
-//   showing:  chat_files (the timeline) ──► chat_viewer; both use chat_download.
+//   showing:  chat_files (the timeline) ──► chat_viewer and chat_player; all three use chat_download.
 import { gallery } from "./chat_files.js";
+import { keepPlayers } from "./chat_player.js";
 import { drawTray, pendingItems } from "./chat_tray.js";
 import { Uploads } from "./chat_uploads.js";
 import { Viewer } from "./chat_viewer.js";
@@ -19,6 +20,7 @@ export class Attachments {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #dragTimer;
   #state;
+  keepPlayers = keepPlayers;
 
   /** @param {ChatState} state @param {() => void} changed Asks for a render. @param {AbortSignal} closed Cancels all uploads. */
   constructor(state, changed, closed) {

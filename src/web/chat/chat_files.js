@@ -1,9 +1,10 @@
-// Draws the files of a message in the timeline: images as tiles, and other files as cards.
+// Draws the files of a message in the timeline: images as tiles, video and audio as players, and other files as cards.
 //
 // The server's list says which files a message has, and their names and sizes. `object.attachment` comes from the sender, so it
 // can only choose among these files. A tile's size never depends on its image, so the timeline does not move when images load.
 import { byteSize } from "../byte_size.js";
 import { downloadLink, fileIcon, fileLabel, visibleName, whyUnavailable } from "./chat_download.js";
+import { player, playerTag } from "./chat_player.js";
 import { fill, icon, make } from "../dom.js";
 
 // The timeline loads no larger image. Without a preview, such an image is a card.
@@ -40,7 +41,8 @@ function shownFiles({ activity }, files) {
         claimed && !hints.has(claimed) && !previews.has(claimed) && claimed.size <= PREVIEW_MAX_BYTES ? claimed : undefined;
     if (preview) previews.add(preview);
     const isImage = looksLikeImage && (preview ?? file).size <= AUTOMATIC_MAX_BYTES;
-    shown.set(file, { ...file, isImage, preview, width: dimension(hint?.width), height: dimension(hint?.height) });
+    const tag = looksLikeImage ? undefined : playerTag(file.name, hint?.mediaType);
+    shown.set(file, { ...file, isImage, tag, preview, width: dimension(hint?.width), height: dimension(hint?.height) });
   }
   for (const preview of previews) shown.delete(preview);
   return [...shown.values()];
@@ -109,7 +111,7 @@ function card(herald, file) {
     make("span", "grow", fileLabel(file.name), make("span", "file-details", byteSize(file.size))),
     icon("down"),
   );
-  return make("li", { "data-file": file.id }, link);
+  return file.tag ? player(herald, file, file.tag, link) : make("li", { "data-file": file.id }, link);
 }
 
 /**
@@ -120,12 +122,14 @@ export function gallery(herald, message, files, view) {
   const shown = shownFiles(message, files),
     images = shown.filter(({ isImage }) => isImage);
   const tiles = images.map((image) => tile(herald, image, () => view(images, image))),
-    cards = shown.filter(({ isImage }) => !isImage).map((file) => card(herald, file));
+    players = shown.filter(({ tag }) => tag).map((file) => card(herald, file)),
+    cards = shown.filter(({ isImage, tag }) => !isImage && !tag).map((file) => card(herald, file));
   if (tiles.length === 1) shape(tiles[0], images[0]);
   return make(
     "div",
     "files",
     tiles.length > 0 && make("ul", tiles.length > 1 ? "file-grid" : "", ...tiles),
+    players.length > 0 && make("ul", "players", ...players),
     cards.length > 0 && make("ul", "file-cards", ...cards),
   );
 }

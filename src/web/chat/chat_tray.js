@@ -16,6 +16,7 @@ class TrayItem {
   #size = make("span");
   #progress = make("progress");
   #error = make("p", { className: "wrong small", role: "alert" });
+  #metadata = make("p", "soft small", "Sent with its metadata, which may include the location.");
   #original = make("input", { type: "checkbox" });
   #choice = make("label", { className: "tick", title: "Keep the full size and the metadata" }, this.#original, "Original");
   #retry = make("button", { type: "button", className: "link" }, "Retry");
@@ -41,7 +42,7 @@ class TrayItem {
       "li",
       "file-card",
       this.#picture,
-      make("div", "grow", this.#name, details, this.#error),
+      make("div", "grow", this.#name, details, remove && this.#metadata, this.#error),
       remove && this.#remove,
     );
   }
@@ -59,10 +60,10 @@ class TrayItem {
   }
 
   render() {
-    const { record, thumbnail, progress, error, needsSpace, isDone, isPhoto, keepsOriginal, canRestart } = this.#upload,
+    const { record, thumbnail, progress, error, needsSpace, isDone, offersOriginal, keepsOriginal, canRestart } = this.#upload,
       name = visibleName(record.name);
     this.#progress.value = progress;
-    const look = JSON.stringify([record, thumbnail, error, isPhoto]);
+    const look = JSON.stringify([record, thumbnail, error, offersOriginal]);
     if (look === this.#look) return this.element;
     this.#look = look;
     fill(this.#picture, thumbnail ? make("img", { src: thumbnail, alt: "" }) : fileIcon());
@@ -73,7 +74,8 @@ class TrayItem {
     Object.assign(this.#progress, { hidden: isDone || error !== "", ariaLabel: `Uploading ${name}` });
     Object.assign(this.#original, { checked: keepsOriginal, ariaLabel: `Original of ${name}` });
     Object.assign(this.#retry, { hidden: !error || !canRestart, ariaLabel: `Retry ${name}` });
-    this.#choice.hidden = !isPhoto;
+    this.#choice.hidden = !offersOriginal;
+    this.#metadata.hidden = !record.hasMetadata;
     this.#remove.ariaLabel = `Remove ${name}`;
     return this.element;
   }

@@ -172,6 +172,8 @@ interface UploadRecord {
   // Only an image has dimensions.
   width?: number;
   height?: number;
+  // Whether the file is a picture or a video whose metadata has not been removed.
+  hasMetadata?: boolean;
   // The IDs of the file and of its preview, if it has one. The list is empty until both are complete.
   ids: string[];
 }
@@ -179,6 +181,8 @@ interface UploadRecord {
 // A file of a message as the page shows it. `preview` is the file that stands in for an image in the timeline.
 interface ShownFile extends StoredFile {
   isImage: boolean;
+  // The element that plays the file.
+  tag?: "video" | "audio";
   preview?: StoredFile;
   width?: number;
   height?: number;

@@ -59,7 +59,7 @@ export class Upload {
   error = "";
   // Whether the user can resolve the error by deleting other files.
   needsSpace = false;
-  isPhoto = false;
+  offersOriginal = false;
   keepsOriginal = false;
   // The address of a small image, or an empty string.
   thumbnail = "";
@@ -119,10 +119,10 @@ export class Upload {
   /** @param {File} source @param {AbortSignal} signal */
   async #prepare(source, signal) {
     signal.throwIfAborted();
-    const { file, preview, width, height, isPhoto = false } = await contentOf(source, this.keepsOriginal);
+    const { file, preview, width, height, offersOriginal, hasMetadata } = await contentOf(source, this.keepsOriginal);
     signal.throwIfAborted();
-    this.record = { name: file.name, size: file.size, mediaType: file.type, width, height, ids: [] };
-    this.isPhoto = isPhoto;
+    this.record = { name: file.name, size: file.size, mediaType: file.type, width, height, hasMetadata, ids: [] };
+    this.offersOriginal = offersOriginal;
     if (width) this.thumbnail ||= URL.createObjectURL(preview ?? file);
     this.#changed();
     return preview ? [file, preview] : [file];
@@ -144,12 +144,6 @@ export class Upload {
       finished += part.size;
     }
     this.record.ids = [...this.#stored];
-  }
-
-  // Deletes the preview, for which the message has no place.
-  dropPreview() {
-    this.record.ids.splice(1);
-    for (const id of this.#stored.splice(1)) this.#delete(id);
   }
 
   // Stops the upload, and frees the user's quota. The files of a record stay, because another tab may have posted them.

@@ -1,14 +1,19 @@
 // Decides what is uploaded for a file that the user has added:
 //
-//   PNG, GIF, animated WebP   unchanged, so that screenshots stay sharp and animations keep moving
+//   PNG                       the same pixels without metadata, unless the user chooses the original
+//   GIF, animated WebP        unchanged, so that animations keep moving
 //   other images (photos)     upright, scaled and without metadata, unless the user chooses the original
 //   anything else             unchanged, as a plain file
 //
 // A large image also gets a preview, which the timeline shows in its place.
 import { AUTOMATIC_MAX_BYTES } from "./chat_files.js";
+import { withoutMetadata } from "./chat_png.js";
 import { decodePicture, encodePicture } from "../pictures.js";
 
-const PHOTO_SIDE = 2560;
+// A limit on the area keeps a panorama or a scrolling screenshot legible. Not every browser has a canvas with a longer side.
+const [PHOTO_PIXELS, PHOTO_SIDE] = [2560 * 2560, 16_384];
+// Browsers do not know the media type of every format that cameras write.
+const CAMERA_NAME = /\.(hei[cf]|avif|tiff?|dng|cr[23]|nef|arw|mov|mp4)$/i;
 // This is twice the largest size in the timeline, for screens with a high density.
 const PREVIEW_SIDE = 720;
 const PREVIEW_BYTES = 128 * 1024;
@@ -29,7 +34,8 @@ const [WEBP_FLAGS, WEBP_ANIMATED] = [20, 2];
  * @property {File} [preview]
  * @property {number} [width] Only a file that the chat can show as an image has dimensions.
  * @property {number} [height]
- * @property {boolean} [isPhoto] Whether the choice of the original makes a difference.
+ * @property {boolean} offersOriginal Whether the choice of the original makes a difference.
+ * @property {boolean} hasMetadata Whether the file is a picture or a video whose metadata has not been removed.
  */
 
 // Returns a name that the server accepts. A long name keeps its extension.
@@ -57,6 +63,11 @@ async function formatOf(file) {
   return { type, isAnimated: type === "image/gif" || (start.includes("WEBPVP8X") && (bytes[WEBP_FLAGS] & WEBP_ANIMATED) > 0) };
 }
 
+// Returns the length that the longer side of a photo may have.
+/** @param {HTMLImageElement} image */
+const photoSide = ({ naturalWidth: width, naturalHeight: height }) =>
+  Math.min(PHOTO_SIDE, Math.sqrt(PHOTO_PIXELS * Math.max(width / height, height / width)));
+
 /**
  * @param {File} source @param {boolean} keepOriginal
  * @returns {Promise<UploadContent>} Rejects if the file cannot be read.
@@ -66,14 +77,19 @@ export async function contentOf(source, keepOriginal) {
     unchanged = named(source, source.name, type || source.type);
   const mayBeImage = type !== "" || /^image\/(?!svg)/.test(source.type),
     image = mayBeImage && (await decodePicture(unchanged).catch(() => null));
-  if (!image) return { file: unchanged };
-  const isPhoto = type !== "image/png" && !isAnimated;
-  // Other browsers may not know the format, such as HEIC.
-  if (keepOriginal && !type) return { file: unchanged, isPhoto };
-  const photo = isPhoto && !keepOriginal && (await encodePicture(image, { side: PHOTO_SIDE })),
-    file = photo ? converted(photo.blob, source.name) : unchanged;
-  const { width, height } = photo || { width: image.naturalWidth, height: image.naturalHeight };
-  if (file.size <= (isAnimated ? AUTOMATIC_MAX_BYTES : PREVIEW_BYTES)) return { file, width, height, isPhoto };
+  const png = type === "image/png" ? await withoutMetadata(source) : null,
+    isPhoto = Boolean(image) && type !== "image/png" && !isAnimated;
+  const offersOriginal = png ? png.blob.size < source.size : isPhoto,
+    mayHaveMetadata = !png && (mayBeImage || source.type.startsWith("video/") || CAMERA_NAME.test(source.name));
+  const facts = { offersOriginal, hasMetadata: offersOriginal ? keepOriginal : mayHaveMetadata };
+  let file = png && !keepOriginal ? named(png.blob, source.name) : unchanged;
+  // Other browsers may not know the format of an original, such as HEIC.
+  if (!image || (keepOriginal && !type)) return { file, ...facts };
+  const redrawn =
+    !keepOriginal && (isPhoto || png?.isTurned) && (await encodePicture(image, { side: photoSide(image), sharp: !isPhoto }));
+  if (redrawn) file = converted(redrawn.blob, source.name);
+  const { width, height } = redrawn || { width: image.naturalWidth, height: image.naturalHeight };
+  if (file.size <= (isAnimated ? AUTOMATIC_MAX_BYTES : PREVIEW_BYTES)) return { file, width, height, ...facts };
   const { blob } = await encodePicture(image, { side: PREVIEW_SIDE, maxBytes: PREVIEW_BYTES, sharp: !isPhoto });
-  return { file, preview: converted(blob, `Preview of ${file.name}`), width, height, isPhoto };
+  return { file, preview: converted(blob, `Preview of ${file.name}`), width, height, ...facts };
 }

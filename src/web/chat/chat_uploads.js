@@ -8,9 +8,11 @@
 import { visibleName } from "./chat_download.js";
 import { isUploading } from "./chat_outbox.js";
 import { Upload } from "./chat_upload.js";
+import { note } from "../herald.js";
 import { tabStorage } from "../session.js";
 
-// The server's limit for one message. It includes previews.
+// The server's limit for one message. It includes previews, so the files of a full tray can take two messages. Released clients
+// may refuse a message with more files, because their API description has this limit.
 const MESSAGE_FILES_MAX = 20;
 
 // Returns an entry of `object.attachment`.
@@ -105,7 +107,12 @@ export class Uploads {
   /** @param {string} room @param {Activity} activity */
   send(room, activity) {
     // The tray has more files only after a message was cancelled. They stay for the next message.
-    for (const upload of this.inTray(room).slice(0, MESSAGE_FILES_MAX)) upload.message = activity.id;
+    this.#post(room, activity, this.inTray(room).slice(0, MESSAGE_FILES_MAX));
+  }
+
+  /** @param {string} room @param {Activity} activity @param {Upload[]} uploads */
+  #post(room, activity, uploads) {
+    for (const upload of uploads) upload.message = activity.id;
     this.#state.outbox.send(room, activity, []);
     this.#changed();
   }
@@ -139,7 +146,7 @@ export class Uploads {
 
   /** @param {PendingMessage} pending A message that waits for its files. */
   #advance(pending) {
-    const { outbox } = this.#state,
+    const { outbox, herald } = this.#state,
       uploads = this.of(pending);
     if (!this.#restarted.has(pending)) {
       // Send and Retry both create a new entry in the outbox, and both give failed uploads another chance.
@@ -149,10 +156,11 @@ export class Uploads {
     const failed = uploads.find(({ error }) => error);
     if (failed) return outbox.fail(pending, { message: `${visibleName(failed.record.name)} could not be uploaded.` });
     if (!uploads.every(({ isDone }) => isDone)) return;
-    const withPreview = uploads.filter(({ record }) => record.ids.length > 1).sort((a, b) => b.record.size - a.record.size);
-    for (const upload of withPreview.slice(MESSAGE_FILES_MAX - uploads.length)) upload.dropPreview();
-    pending.files = uploads.map(({ record }) => record);
+    let count = 0;
+    const fitting = uploads.filter(({ record }) => (count += record.ids.length) <= MESSAGE_FILES_MAX);
+    pending.files = fitting.map(({ record }) => record);
     pending.activity.object.attachment = pending.files.map(describe);
     outbox.retry(pending);
+    if (count > MESSAGE_FILES_MAX) this.#post(pending.room, note("", herald.me?.login ?? ""), uploads.slice(fitting.length));
   }
 }

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 from herald_harness import eventually, reserve_port
-from herald_harness.chat_files import ANIMATED_GIF, CARDS, TILES, TRAY, FileChat, FileTeam, chat, png, team, window
+from herald_harness.chat_files import ANIMATED_GIF, CARDS, TILES, TRAY, FileChat, FileTeam, chat, png, png_chunk, team, window
 from herald_harness.chat_page import FIELD
 from herald_harness.files import contents
 from herald_harness.proxies import HOST, SUB_PATH, Proxy
@@ -18,6 +18,8 @@ PUT = "PUT /v1/files/"
 POST = "POST /v1/activities"
 SHOWS_TRAY = "return document.querySelector('.composer .tray').checkVisibility()"
 NO_PAPERCLIP = "document.querySelector('[title=\"Attach files\"]').hidden"
+WITH_METADATA = """[...document.querySelectorAll('.composer .tray li')].filter((one) => one.innerText.includes('its metadata'))
+    .map((one) => one.querySelector('.file-name').textContent)"""
 PLACE = b"52.52N 13.40E"
 # Returns the size of an image as a browser shows it, and whether the pixel at its top right is red.
 INSPECT = """const [url, done] = arguments, image = Object.assign(new Image(), { src: url });
@@ -40,10 +42,19 @@ PAUSE_AT = """const real = fetch, offsets = arguments[0];
     };"""
 
 
+def exif(orientation):
+    return b"MM\0*" + struct.pack(">IHHHIHHI", 8, 1, 0x112, 3, 1, orientation, 0, 0) + PLACE
+
+
 def turned(jpeg):
     """Adds EXIF data with a place, which says that the picture must be turned clockwise."""
-    exif = b"Exif\0\0MM\0*" + struct.pack(">IHHHIHHI", 8, 1, 0x112, 3, 1, 6, 0, 0) + PLACE
-    return jpeg[:2] + b"\xff\xe1" + struct.pack(">H", len(exif) + 2) + exif + jpeg[2:]
+    segment = b"Exif\0\0" + exif(6)
+    return jpeg[:2] + b"\xff\xe1" + struct.pack(">H", len(segment) + 2) + segment + jpeg[2:]
+
+
+def with_chunks(image, **chunks):
+    """Inserts chunks after the header of a PNG image."""
+    return image[:33] + b"".join(png_chunk(kind.encode(), data) for kind, data in chunks.items()) + image[33:]
 
 
 def animated_webp(still, width, height):
@@ -138,7 +149,7 @@ def test_a_paste_or_drop_that_cannot_be_sent_says_why(team, chat):
 @pytest.mark.long
 def test_a_photo_is_turned_and_loses_its_metadata_unless_the_user_chooses_the_original(team, chat):
     chat.visit("ann", "7b")
-    photo = turned(chat.draw(3000, 1500, "image/jpeg"))
+    photo = turned(chat.draw(4000, 2000, "image/jpeg"))
     chat.pick({"IMG_1.JPEG": photo})
     chat.has_uploaded("IMG_1.jpg")
     chat.send()
@@ -146,8 +157,8 @@ def test_a_photo_is_turned_and_loses_its_metadata_unless_the_user_chooses_the_or
     (described,), received = attachment(message), team.contents_of(message)
     assert list(received) == ["IMG_1.jpg", "Preview of IMG_1.jpg"] and len(received["Preview of IMG_1.jpg"]) <= 128 * 1024
     assert not [data for data in received.values() if PLACE in data or b"Exif" in data]
-    assert (described["width"], described["height"]) == (1280, 2560)
-    for url, size in (described["url"], [1280, 2560]), (described["preview"]["url"], [360, 720]):
+    assert (described["width"], described["height"]) == (1810, 3620)
+    for url, size in (described["url"], [1810, 3620]), (described["preview"]["url"], [360, 720]):
         assert chat.ask("POST", "/execute/async", {"script": INSPECT, "args": [url]}) == [*size, True]
     chat.lists_names(TILES, "IMG_1.jpg")
     assert chat.run("return document.querySelector('.file-tile img').src").endswith(described["preview"]["url"])
@@ -160,8 +171,39 @@ def test_a_photo_is_turned_and_loses_its_metadata_unless_the_user_chooses_the_or
     chat.send()
     original = team.messages(2)[1]
     assert team.contents_of(original)["IMG_1.JPEG"] == photo
-    assert (attachment(original)[0]["width"], attachment(original)[0]["height"]) == (1500, 3000)
+    assert (attachment(original)[0]["width"], attachment(original)[0]["height"]) == (2000, 4000)
     team.await_uploads("ann", 4)
+
+
+@pytest.mark.long
+def test_a_png_loses_its_metadata_and_the_tray_names_the_files_that_keep_theirs(team, chat):
+    clean = with_chunks(png(300, 200, (0, 0, 0), noisy_rows=20), tRNS=bytes(6))
+    located = with_chunks(clean, eXIf=exif(1), tEXt=b"Place\0" + PLACE, prVt=PLACE) + PLACE
+    files = {"map.png": located, "kept.png": located, "turned.png": with_chunks(png(30, 20), eXIf=exif(6)),
+             "cut.png": located[:70], "phone.heic": PLACE, "film.mov": PLACE, "notes.txt": PLACE}
+    chat.visit("ann", "7b").pick(files)
+    chat.has_uploaded(*files)
+    chat.click("[aria-label='Original of kept.png']")
+    chat.lists_names(WITH_METADATA, "kept.png", "cut.png", "phone.heic", "film.mov")
+    chat.check_screen("tray-metadata")
+    chat.send()
+    received = team.contents_of(team.messages(1)[0])
+    assert (received["map.png"], received["kept.png"]) == (clean, located)
+    assert PLACE not in received["turned.png"] and struct.unpack(">II", received["turned.png"][16:24]) == (20, 30)
+    chat.shows_images(3)
+    chat.check_screen("transparent")
+    chat.click(".file-tile > button")
+    chat.look(1440, dark=True)
+    for place in ".file-tile", ".viewer":
+        chat.wait("parseInt(getComputedStyle(document.querySelector(a[0])).backgroundColor.slice(4)) > 200", f"{place} img")
+    chat.check_screen("transparent-viewer")
+
+
+@pytest.mark.long
+def test_a_scrolling_screenshot_stays_legible(team, chat):
+    chat.visit("ann", "7b").pick({"page.jpg": chat.draw(400, 6000, "image/jpeg")})
+    chat.send()
+    assert attachment(team.messages(1)[0])[0]["width"] == 400
 
 
 @pytest.mark.long
@@ -308,18 +350,19 @@ def test_the_reason_for_a_refusal_comes_into_view_in_a_full_tray(team, chat):
 
 
 @pytest.mark.long
-def test_a_message_has_twenty_files_including_previews(team, chat):
+def test_twenty_files_keep_their_previews_in_two_messages(team, chat):
     images = {"smaller.png": png(800, 80, noisy_rows=60), "larger.png": png(800, 80, noisy_rows=70)}
     files = images | {f"{number}.txt": b"x" for number in range(20)}
     chat.visit("ann", "7b").pick(files)
     chat.reads("A message can have at most 20 files. 18.txt and 1 more were not added.")
     chat.has_uploaded(*list(files)[:20])
     chat.check_screen("tray-full")
-    chat.click("[aria-label='Remove 17.txt']")
-    chat.send()
-    (message,) = team.messages(1)
-    assert len(message["files"]) == 20 and [one["name"] for one in attachment(message) if "preview" in one] == ["larger.png"]
-    team.await_uploads("ann", 20)
+    chat.send("All of them")
+    first, second = map(attachment, team.messages(2))
+    assert [one["name"] for one in first + second] == list(files)[:20]
+    assert len(first) == 18 and [one["name"] for one in first if "preview" in one] == list(images)
+    chat.shows("All of them", "")
+    team.await_uploads("ann", 22)
 
 
 @pytest.mark.long
