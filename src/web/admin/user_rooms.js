@@ -1,5 +1,5 @@
 // The admin page for the rooms that users create: all rooms with their members, and the names that are reserved.
-import { memberCount } from "../chat/chat_header.js";
+import { formatTopic, memberCount } from "../chat/chat_header.js";
 import { archive, cleanName, confirmRemoval, editTopic, makePrivate, rename, unarchive } from "../chat/chat_room_dialogs.js";
 import { box, button, closer, inRow, make, name, toast } from "../dom.js";
 import { address, list, rowButton, search } from "../list.js";
@@ -58,7 +58,7 @@ async function roomPanel(herald, uuid, on) {
   const warning = "This deletes the room and all its messages, and cannot be undone. Its name stays reserved.";
   const whole = panel(on.close, name(room.name), ...marks(room));
   whole.append(
-    make("p", "names", room.topic ? name(room.topic) : make("span", "soft", "No topic")),
+    make("p", "names", room.topic ? formatTopic(room.topic) : make("span", "soft", "No topic")),
     creator
       ? make("p", "soft names", "Creator: ", make("a", { href: address("people", { open: creator.uuid }) }, name(creator.login)))
       : "",

@@ -3,7 +3,7 @@
 //   chat_connection ──events──► chat_state ──changed──► chat.js ──render──► sidebar, header, timeline, composer, members
 //
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
-// &message=ID opens a room at that message.
+// &message=ID opens a room at that message. A link to a direct message has `with` twice, once for each user.
 import { loadNotificationDialogs, Notifier, showCountInIcon } from "./chat_alerts.js";
 import { watchAttention } from "./chat_attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
@@ -32,10 +32,11 @@ const MENTIONS_TITLE = "Mentions and replies";
 const wide = matchMedia("(min-width: 68rem)");
 
 // Returns the key of the room that a URL fragment names, or an empty string.
-/** @param {URLSearchParams} query */
-function requestedKey(query) {
+/** @param {URLSearchParams} query @param {string} own The user's UUID. */
+function requestedKey(query, own = "") {
   const kind = ["room", "with"].find((one) => query.has(one)),
-    value = query.get(kind ?? "") ?? "";
+    values = query.getAll(kind ?? ""),
+    value = values[values.length > 1 ? 1 - values.indexOf(own) : 0];
   if (!kind) return "";
   // An invalid address must not fall back to another room, in which the user might then post by mistake.
   return `${kind}=${value}` === PUBLIC ? PUBLIC : `${kind}=${UUID.test(value) ? value : "unknown"}`;
@@ -49,7 +50,9 @@ function whyUnavailable({ key, isPublic, isDirect }) {
   if (isPublic) return ["The public stream is off", "An admin has turned it off for this site."];
   return [
     "This conversation is not available",
-    isDirect ? "The user does not exist, or you cannot write to them." : "You are not a member of this room, or it was deleted.",
+    isDirect && key !== "with=unknown"
+      ? "The user does not exist, or you cannot write to them."
+      : "You are not a member of this room, or it was deleted.",
   ];
 }
 
@@ -63,6 +66,8 @@ class ChatView {
   #panel = "";
   /** @type {import("./chat_pins.js").PinList | undefined} It exists while its panel is shown. */
   #pins;
+  // The ID of the message that the address names, or 0.
+  #linked = 0;
   #toolsLook = "";
   #renderDelay = RENDER_MIN_MS;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -271,8 +276,9 @@ class ChatView {
     this.#sidebar.render(this.#open?.room);
     const { order } = this.#sidebar,
       fallback = order.find(({ key }) => key === last.get()) ?? order.find((room) => state.isAvailable(room));
-    const room = state.room(me ? requestedKey(query) || (fallback?.key ?? NO_ROOM) : PUBLIC);
+    const room = state.room(me ? requestedKey(query, me.uuid) || (fallback?.key ?? NO_ROOM) : PUBLIC);
     last.set(room.key);
+    this.#linked = id;
     this.#showDrawer(false);
     if (room !== this.#open?.room) this.#openRoom(room);
     else if (me?.admin && !this.#open.members.hasDetails) {
@@ -517,7 +523,7 @@ class ChatView {
     // The user has joined or left the open room, or the public stream was turned on or off.
     if (this.#open && this.#open.available !== state.isAvailable(this.#open.room)) {
       this.#openRoom(this.#open.room);
-      if (this.#open.available) this.#open.timeline.open();
+      if (this.#open.available) this.#open.timeline.open(this.#linked);
       if (!hasTouchKeyboard() && document.activeElement === document.body) this.#open.composer?.focus();
     }
     const open = this.#open;

@@ -1,6 +1,6 @@
 // Formats message text with a small subset of Markdown: **bold**, *italic* or _italic_, ~~strikethrough~~, `code`, code blocks
-// between ``` lines, "> " quotes, links and @mentions. A backslash escapes a mark that would format. The result is built from
-// DOM nodes, so text never becomes markup.
+// between ``` lines, "> " quotes, lists, links and @mentions. A backslash escapes a mark that would format. The result is built
+// from DOM nodes, so text never becomes markup.
 //
 // A link always shows its own address, because a label could disguise the destination.
 import { make } from "../dom.js";
@@ -46,9 +46,11 @@ const LANGUAGES = [
   "makefile markdown md perl php plaintext powershell py python rb ruby rust scala sh shell sql swift text toml ts tsx txt",
   "typescript xml yaml yml zsh",
 ].flatMap((line) => line.split(" "));
-// A code block, or a run of quoted lines.
+// A list item is one line. A line with a fence is no item, so lists never change what is code, and the server can ignore them.
+const ITEM = /^(?<indent>[ \t]{0,12})(?:[-*•]|(?<number>[1-9]\d?\d?)[.)]) +(?<item>(?=\S)(?!.*```).+)\n*/.source;
+// A code block, a run of quoted lines, or a list item.
 const BLOCK = new RegExp(
-  `(?<!\\\\)\`\`\`(?:(?:${LANGUAGES.join("|")})?\\n(?!\`\`\`))?(?<code>[^]+?)\\n?\`\`\`\\n?|^(?<quote>(?:> .*(?:\\n|$))+)`,
+  `(?<!\\\\)\`\`\`(?:(?:${LANGUAGES.join("|")})?\\n(?!\`\`\`))?(?<code>[^]+?)\\n?\`\`\`\\n?|^(?<quote>(?:> .*(?:\\n|$))+)|${ITEM}`,
   "gim",
 );
 
@@ -154,21 +156,40 @@ function inline(text, offset, paragraph) {
   }
 }
 
-// Returns the paragraphs, quotes and code blocks of a text.
+// Returns the content of one paragraph or of a room's topic.
 /** @param {string} text @param {MentionRenderer} mention */
-export function format(text, mention) {
+export const formatInline = (text, mention = () => null) => inline(text.trimEnd(), 0, { mention, escapes: escapesIn(text) });
+
+// Returns the paragraphs, quotes, lists and code blocks of a text. Without `hasLists`, bullets and numbers remain text.
+/** @param {string} text @param {MentionRenderer} mention */
+export function format(text, mention, hasLists = true) {
   if (text.length > FORMATTED_MAX) return [make("p", { dir: "auto" }, text)];
   /** @type {HTMLElement[]} */
   const blocks = [];
   /** @param {"p" | "blockquote"} tag @param {string} part */
-  const add = (tag, part) =>
-    part.trim() && blocks.push(make(tag, { dir: "auto" }, ...inline(part.trimEnd(), 0, { mention, escapes: escapesIn(part) })));
+  const add = (tag, part) => part.trim() && blocks.push(make(tag, { dir: "auto" }, ...formatInline(part, mention)));
+  /** @type {HTMLElement[]} The lists that the next item can continue. The index of a list is its indentation. */
+  let lists = [];
+  /** @param {string} indent @param {string | undefined} number @param {string} item */
+  const addItem = ({ length }, number, item) => {
+    const tag = number ? "ol" : "ul";
+    lists = lists.find(Boolean) === blocks.at(-1) ? lists.slice(0, length + 1) : [];
+    if (lists[length]?.localName !== tag) {
+      const parent = lists.slice(0, length).filter(Boolean).at(-1)?.lastChild;
+      lists[length] = make(tag, { dir: "auto" });
+      if (parent) parent.appendChild(lists[length]);
+      else blocks.push(lists[length]);
+    }
+    lists[length].append(make("li", { value: number }, ...formatInline(item, mention)));
+  };
   let from = 0;
   for (const match of text.matchAll(BLOCK)) {
-    const { code, quote } = match.groups ?? {},
+    const { code, quote, indent, number, item } = match.groups ?? {},
       at = match.index ?? 0;
+    if (item && !hasLists) continue;
     add("p", text.slice(from, at));
     if (code) blocks.push(make("pre", { dir: "ltr" }, make("code", {}, code)));
+    else if (item) addItem(indent, number, item);
     else add("blockquote", quote.replace(/^> /gm, ""));
     from = at + match[0].length;
   }
@@ -206,12 +227,13 @@ export function mentions({ text, mentioning, author, activity }, login, people) 
 // Returns the start of a text on one line and without formatting marks.
 /** @param {string} text @param {People} people */
 export function excerpt(text, people, length = 160) {
-  const blocks = format(text.slice(0, length * 4), (login) => {
+  /** @type {MentionRenderer} */
+  const mention = (login) => {
     const user = !isEveryone(login) && people.mentioned(login);
     return user ? new Text(`@${user.name || login}`) : null;
-  });
+  };
   const letters = Array.from(
-    blocks
+    format(text.slice(0, length * 4), mention, false)
       .map(({ textContent }) => textContent)
       .join(" ")
       .replace(/\s+/g, " ")

@@ -1,4 +1,5 @@
 // The header of the open conversation: its name, its topic and other details, and the menu that opens from the name.
+import { formatInline } from "./chat_format.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { roomSymbol } from "./chat_sidebar.js";
@@ -14,6 +15,9 @@ import { fill, icon, make, name } from "../dom.js";
 
 /** @param {number} count */
 export const memberCount = (count) => `${count.toLocaleString()} ${count === 1 ? "member" : "members"}`;
+
+/** @param {string} topic */
+export const formatTopic = (topic) => make("bdi", { className: "topic", translate: false }, ...formatInline(topic));
 
 // Returns the short facts that follow the name. Falsy values stand for facts that do not apply.
 /** @param {Room} room @param {About} about @param {string} presence */
@@ -111,7 +115,7 @@ export class RoomHeader {
     if (offered.length === 0) fill(this.#heading, label);
     else if (!this.#opener.isConnected) fill(this.#heading, this.#opener);
     fill(this.#symbol, roomSymbol(room));
-    fill(this.#details, details, details && info?.topic && " · ", info?.topic && name(info.topic));
+    fill(this.#details, details, details && info?.topic && " · ", info?.topic && formatTopic(info.topic));
     this.#details.title = info?.topic ?? "";
     this.notice.textContent = notice;
     this.notice.hidden = !notice;

@@ -1,15 +1,14 @@
 // Renders one message, and the separators between messages.
 import { avatarOf, called } from "../avatar.js";
-import { format, isEveryone, messageExcerpt } from "./chat_format.js";
+import { format, FORMATTED_MAX, isEveryone, messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
-import { fill, hour, icon, make, name, toast } from "../dom.js";
+import { day, explainImport, fill, hour, icon, make, name, toast } from "../dom.js";
 
 // A longer message is collapsed, so that it cannot push the rest of the room out of sight.
 const COLLAPSED_LINES = 14;
 const COLLAPSED_LENGTH = 1200;
 
-const dayFormat = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long" });
 const yearFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "full" });
 const fullFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
 
@@ -21,11 +20,21 @@ export function dayLabel(ms) {
     yesterday = new Date(today.getFullYear(), today.getMonth(), today.getDate() - 1);
   if (date.toDateString() === today.toDateString()) return "Today";
   if (date.toDateString() === yesterday.toDateString()) return "Yesterday";
-  return (date.getFullYear() === today.getFullYear() ? dayFormat : yearFormat).format(date);
+  return date.getFullYear() === today.getFullYear() ? day(ms) : yearFormat.format(ms);
 }
 
-/** @param {number} ms */
-const time = (ms) => make("time", { dateTime: new Date(ms).toISOString(), title: fullFormat.format(ms) }, hour(ms));
+// Returns the address of a stored message. In a direct conversation it names both users, so that it works for either of them.
+/** @param {ChatMessage} message @param {MessageContext} context */
+const addressOf = ({ id }, { state, room }) =>
+  new URL(`${room.href}${room.isDirect ? `&with=${state.herald.me?.uuid}` : ""}&message=${id}`, location.href).href;
+
+/** @param {ChatMessage} message @param {MessageContext} context */
+const time = (message, context) =>
+  make(
+    "a",
+    { className: "message-time", ...(message.id && { href: addressOf(message, context), tabIndex: -1 }) },
+    make("time", { dateTime: new Date(message.at).toISOString(), title: fullFormat.format(message.at) }, hour(message.at)),
+  );
 
 /** @param {string} symbol @param {string} label @param {(click: MouseEvent) => void} onclick @param {Record<string, any>} [props] */
 export const iconButton = (symbol, label, onclick, props = {}) =>
@@ -65,11 +74,7 @@ function body(message, { state, room, actions, expanded }) {
         )
       : null;
   };
-  const short = Array.from(text.slice(0, 2 * COLLAPSED_LENGTH))
-    .slice(0, COLLAPSED_LENGTH)
-    .join("")
-    .split("\n", COLLAPSED_LINES)
-    .join("\n");
+  const isLong = text.length > COLLAPSED_LENGTH || text.split("\n").length > COLLAPSED_LINES;
   const toggle = make("button", {
     className: "link small",
     onclick: () => {
@@ -79,20 +84,21 @@ function body(message, { state, room, actions, expanded }) {
     },
   });
   const draw = () => {
-    const collapsed = short !== text && !expanded.has(key);
-    // A code block that is cut off needs its closing fence.
-    const blocks = format(collapsed ? `${short.trimEnd()}…${short.split("```").length % 2 ? "" : "```"}` : text, mention);
+    const collapsed = isLong && !expanded.has(key);
+    content.classList.toggle("collapsed", collapsed);
+    // Only a text that is too long to be formatted is cut, which saves the time for its layout.
+    const blocks = format(collapsed ? text.slice(0, FORMATTED_MAX + 1) : text, mention);
     const label = kind && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
     fill(content, label && !label.parentNode && label, ...blocks);
-    if (message.editedAt)
-      (content.querySelector(":scope > p:last-child") ?? content).append(
-        make("span", { className: "edited", title: fullFormat.format(message.editedAt) }, " (edited)"),
-      );
     toggle.textContent = collapsed ? "Show more" : "Show less";
   };
   draw();
-  return [content, short !== text && toggle];
+  const edited =
+    message.editedAt > 0 && make("span", { className: "edited", title: fullFormat.format(message.editedAt) }, " (edited)");
+  if (isLong) return [content, toggle, edited];
+  if (edited) (content.querySelector(":scope > p:last-child") ?? content).append(edited);
+  return [content];
 }
 
 // Returns the files of a message. Their names stand in until the code that shows them has loaded.
@@ -116,29 +122,19 @@ function quote(original, { state: { people }, room }) {
   );
 }
 
-// Copies a message as it was written, with its formatting marks. The Clipboard API needs HTTPS, and the copy command does not.
-/** @param {string} text */
-async function copy(text) {
-  /** @param {ClipboardEvent} event */
-  const supply = (event) => {
-    event.clipboardData?.setData("text/plain", text);
-    event.preventDefault();
-  };
-  let copied = await navigator.clipboard?.writeText(text).then(
-    () => true,
-    () => false,
-  );
-  if (!copied) {
-    document.addEventListener("copy", supply);
-    copied = document.execCommand("copy");
-    document.removeEventListener("copy", supply);
-  }
-  toast(copied ? "The text was copied." : "The browser does not allow copying. Select the text and copy it instead.");
-}
+/** @param {string} text @param {string} confirmation */
+const copy = (text, confirmation) =>
+  (navigator.clipboard?.writeText(text) ?? Promise.reject())
+    .catch(async () => (await import("./chat_copy.js").catch(explainImport)).copyByCommand(text))
+    .then(
+      () => toast(confirmation),
+      (why) => toast(why.message),
+    );
 
 /** @param {ChatMessage} message @param {MessageContext} context */
-function toolbar(message, { state, room, actions }) {
-  const { me } = state.herald,
+function toolbar(message, context) {
+  const { state, room, actions } = context,
+    { me } = state.herald,
     own = state.people.authorOf(message).uuid === me?.uuid,
     stored = message.id > 0,
     open = Boolean(room.info?.can_post);
@@ -156,7 +152,8 @@ function toolbar(message, { state, room, actions }) {
       ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", (event) => openPicker(state, room, message, event))]
       : []),
     (room.isPublic ? me : open) && iconButton("reply", "Reply", () => actions.reply(message)),
-    iconButton("copy", "Copy", () => copy(message.text)),
+    iconButton("copy", "Copy", () => copy(message.text, "The text was copied.")),
+    stored && iconButton("link", "Copy link", () => copy(addressOf(message, context), "The link was copied.")),
     reacts && open && iconButton("pin", pinned ? "Unpin" : "Pin", () => setPinned(state, message, !pinned)),
     own && stored && open && !message.kind && iconButton("edit", "Edit", () => actions.edit(message)),
     (own || moderates) &&
@@ -216,8 +213,8 @@ export function messageRow(message, context, { first, original, earlier }) {
     "li",
     { className: "message", tabIndex: -1, "data-key": message.key },
     ...(first
-      ? sender(user, context, message.actor && make("span", {}, "as ", name(message.actor)), time(message.at))
-      : [time(message.at), make("span", "unseen", name(displayName(user)))]),
+      ? sender(user, context, message.actor && make("span", {}, "as ", name(message.actor)), time(message, context))
+      : [time(message, context), make("span", "unseen", name(displayName(user)))]),
     make(
       "div",
       "message-body",

@@ -66,10 +66,10 @@ export function drawReactions(row, message, { state, room }) {
   const reactions = state.marks.reactions(message.id),
     allowed = mayReact(state, room, message);
   const look = reactions.length > 0 ? JSON.stringify([reactions, allowed, state.people.version]) : "";
-  if (look === (row.dataset.reactions ?? "")) return;
-  row.dataset.reactions = look;
-  const place = /** @type {HTMLElement} */ (row.querySelector(".reactions")),
-    chips = new Map(Array.from(place.querySelectorAll("button"), (chip) => [chip.value, chip]));
+  const place = /** @type {HTMLElement} */ (row.querySelector(".reactions"));
+  if (look === (place.dataset.look ?? "")) return;
+  place.dataset.look = look;
+  const chips = new Map(Array.from(place.querySelectorAll("button"), (chip) => [chip.value, chip]));
   for (const reaction of reactions) {
     const { emoji, count, me } = reaction,
       title = `${whoReacted(state, reaction)} reacted with ${emoji}`,

@@ -1,5 +1,5 @@
 // Finding, creating, joining and leaving user rooms.
-import { memberCount } from "./chat_header.js";
+import { formatTopic, memberCount } from "./chat_header.js";
 import { displayName } from "./chat_people.js";
 import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
 import { statusSymbol } from "./chat_sidebar.js";
@@ -19,7 +19,8 @@ async function enter(state, uuid, dialog) {
   await state.lookUp(room);
   state.refresh();
   dialog?.close();
-  location.hash = room.href;
+  // The address may already name a message in the room.
+  if (!location.hash.startsWith(room.href)) location.hash = room.href;
 }
 
 /** @param {ChatState} state @param {string} uuid @param {HTMLDialogElement} [dialog] */
@@ -104,7 +105,7 @@ const summary = ({ members, archived, topic }) => [
   memberCount(members),
   archived && " · Archived",
   topic && " · ",
-  topic && name(topic),
+  topic && formatTopic(topic),
 ];
 
 /** @param {ChatState} state */

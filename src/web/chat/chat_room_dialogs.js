@@ -1,6 +1,7 @@
 // The dialogs that show and change one room. The room menu and the admin page for user rooms share them.
 // Each takes the room as it was last read, and a function to call after a change. Requests name the room by its UUID.
 import { avatarOf, called } from "../avatar.js";
+import { formatTopic } from "./chat_header.js";
 import { beginsQuery, displayName, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
 import { GENERAL } from "./chat_room.js";
 import { box, closer, form, inRow, make, name, toast } from "../dom.js";
@@ -98,7 +99,7 @@ function audience({ to, user_room: isUserRoom, private: isPrivate }) {
 /** @type {RoomDialog} */
 export function showDetails(_, room) {
   const facts = {
-    Topic: room.topic ? name(room.topic) : "None",
+    Topic: room.topic ? formatTopic(room.topic) : "None",
     "Who can read it": audience(room),
     "Address for programs": room.to && make("code", { translate: false }, room.to),
     Webhooks: room.webhooks?.length && name(room.webhooks.join(", ")),

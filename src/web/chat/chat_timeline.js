@@ -10,7 +10,7 @@ import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_m
 import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
 import { merge, UNREAD_MAX } from "./chat_room.js";
-import { fill, icon, loadFailure, make, name } from "../dom.js";
+import { fill, icon, loadFailure, make, name, toast } from "../dom.js";
 
 const WINDOW = 400;
 const PAGE = 50;
@@ -28,8 +28,8 @@ const GLANCE_MS = 1000;
 const REPLAY_MS = 2000;
 // A message is on the screen if this many pixels of its text or its files are.
 const LEGIBLE_HEIGHT = 16;
-// The quick reactions are no tab stops, because the picker starts with the same emoji.
-const CONTROLS = "a, button:not(.quick)";
+// The quick reactions are no tab stops, because the picker starts with the same emoji. "Copy link" stands in for the time.
+const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
 
 // Returns whether the user is looking at an element: its window is attended, and no dialog, drawer or panel covers it.
 /** @param {HTMLElement} element */
@@ -147,6 +147,7 @@ export class Timeline {
       this.#draw();
       const found = this.#messages.find((message) => message.id >= id),
         target = id ? this.#rows.get(found?.key ?? "") : this.#rows.get("new");
+      if (id && found?.id !== id) toast("This message was deleted, or you cannot read it.");
       if (target && (id || unread)) this.#scrollTo(target.element, id ? this.#scroller.clientHeight / 3 : 48);
       else if (id || unread) this.#scrollToBottom();
       for (const { element } of this.#rows.values())
@@ -349,8 +350,9 @@ export class Timeline {
     const focused = /** @type {HTMLElement | null} */ (this.#list.querySelector(".message:focus-within"));
     this.#drawEdges();
     this.#drawRows();
-    if (focused && !focused.isConnected)
+    if (focused && !focused.contains(document.activeElement))
       (this.#rows.get(focused.dataset.key ?? "")?.element ?? scroller).focus({ preventScroll: true });
+    else if (focused) this.#exposeControls(focused);
 
     const anchor = anchors.find(({ key }) => this.#rows.has(key));
     const shift = anchor ? (this.#rows.get(anchor.key)?.element.getBoundingClientRect().bottom ?? 0) - anchor.bottom : 0;
@@ -424,7 +426,7 @@ export class Timeline {
       putJoins?.(Date.parse(date));
       if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
       const followsJoin = putJoins?.(message.at);
-      if (isFirstNew) put("new", [], () => separator("New messages", "new"));
+      if (isFirstNew) put("new", [message.key], () => separator("New messages", "new"));
       const first =
         followsJoin ||
         !before ||
@@ -462,7 +464,7 @@ export class Timeline {
           const row = messageRow(message, context, { first, original, earlier });
           for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
           if (previous.get(message.key)?.element.classList.contains("highlighted")) row.classList.add("highlighted");
-          return row;
+          return this.#state.attachments?.keepPlayers(row, previous.get(message.key)?.element) ?? row;
         },
       );
       drawReactions(rows.get(message.key).element, message, context);

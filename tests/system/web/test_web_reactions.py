@@ -406,9 +406,9 @@ def test_only_users_with_the_right_are_offered_reactions_and_pins(team, chat):
     visit(chat)
     team.change_group("7b", speakers=team.groups["10a"])
     team.ask("DELETE", f"/v1/groups/{team.groups['10a']}/members/{team['ann'].uuid}")
-    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy"], "a reader may only react")
+    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy", "Copy link"], "a reader may only react")
     team.put("ann", "7b", muted=True)
-    eventually(lambda: chat.actions("Rules") == ["Copy"], "a muted user may not react")
+    eventually(lambda: chat.actions("Rules") == ["Copy", "Copy link"], "a muted user may not react")
     chat.click(".reactions [aria-disabled=true]")
     chat.reads("Bob Stone reacted with 👍")
 
@@ -425,7 +425,7 @@ def test_nothing_is_offered_until_every_node_has_the_feature(team, chat):
     team.await_subscriptions(1)
     chat.type(FIELD, "typing")
     chat.click("[title='Room menu']")
-    assert chat.actions("Mixed") == ["Reply", "Copy"] and team.proxy.count("POST /v1/typing") == 0
+    assert chat.actions("Mixed") == ["Reply", "Copy", "Copy link"] and team.proxy.count("POST /v1/typing") == 0
     assert chat.run("return document.querySelector('.chat-title .menu').innerText") == "View members"
     # A second tab finds the feature. The first tab has the subscription, which must now ask for the new events.
     chat.run("window.fetch = upgraded")
@@ -465,7 +465,7 @@ def test_reactions_and_pins_work_by_keyboard(team, chat):
     chat.find(".message:focus")
     chat.keys("Tab", "Tab", "Enter")
     chips(chat, "Keys")
-    chat.keys(*["Tab"] * 5, "Enter")
+    chat.keys(*["Tab"] * 6, "Enter")
     chat.find(".message:focus .pin-mark")
     chat.run("document.querySelector('[title=\"Pinned messages\"]').focus()")
     chat.keys("Enter")

@@ -1,0 +1,103 @@
+"""Links to messages, links in topics and in long messages, and the format of times, in Chromium."""
+
+import re
+
+import pytest
+from herald_harness import reserve_port
+from herald_harness.chat_files import FileChat, FileTeam, chat, team, window
+from herald_harness.chat_page import FIELD, ROW
+from herald_harness.proxies import HOST, SUB_PATH, Proxy
+
+__all__ = ["chat", "team", "window"]
+pytestmark = pytest.mark.long
+
+GONE = "This message was deleted, or you cannot read it."
+LINK = "https://example.org/agenda"
+
+
+def copy_link(chat, text):
+    chat.wait(f"!{ROW}.focus()", text)
+    chat.reach(".message:focus-within [title='Copy link']")
+    chat.keys("Enter")
+    chat.reads("The link was copied.")
+    chat.click(FIELD)
+    chat.keys("Control+v")
+    link = chat.wait("document.querySelector(a[0]).value", FIELD)
+    assert chat.wait(f"{ROW}.querySelector('time').parentNode.href", text) == link
+    return link
+
+
+def open_as(chat, login, link):
+    chat.tell("Network.clearBrowserCookies")
+    chat.go("about:blank")
+    chat.go(link)
+    return chat.sign_in(login)
+
+
+def highlights(chat, text):
+    chat.wait("document.querySelector('.highlighted .message-text').innerText === a[0]", text)
+    assert chat.in_view(text) and GONE not in chat.text()
+
+
+def test_a_link_to_a_direct_message_works_for_both_users_under_a_path_prefix(start, window, tmp_path):
+    port = reserve_port()
+    proxy = start.keep(Proxy("nginx", SUB_PATH, port, tmp_path))
+    (tmp_path / "herald.conf").write_text(proxy.herald_conf())
+    team = FileTeam(start("-c", tmp_path / "herald.conf", http=f"127.0.0.1:{port}"), f"https://{HOST}:{proxy.port}{SUB_PATH}/")
+    window.tell("Security.setIgnoreCertificateErrors", ignore=True)
+    message = team.post("ann", "bob", "The plan")["id"]
+    chat = FileChat(window, team, tmp_path).visit("ann", "bob")
+    link = copy_link(chat, "The plan")
+    assert link.startswith(team.address)
+    team.post("bob", "ann", *map(str, range(70)))
+    open_as(chat, "mara", link).reads("You are not a member")
+    for login in "ann", "bob":
+        highlights(open_as(chat, login, link), "The plan")
+    team.request("ann", "DELETE", f"/v1/activities/log.rooms/{message}")
+    chat.reload()
+    chat.reads(GONE)
+    window.go("about:blank")
+
+
+def test_a_link_opens_its_message_for_a_member_and_after_joining(team, chat):
+    team.create("ann", "plans", "bob")
+    team.post("ann", "plans", "The plan")
+    link = copy_link(chat.visit("ann", "plans"), "The plan")
+    team.post("bob", "plans", *map(str, range(70)))
+    highlights(open_as(chat, "bob", link), "The plan")
+    open_as(chat, "mara", link).press("Join room")
+    highlights(chat, "The plan")
+
+
+def test_links_in_a_topic_and_in_a_collapsed_message_can_be_used(team, chat):
+    team.create("ann", "plans", topic=f"{LINK} <b>is</b> **new**")
+    team.post("ann", "plans", "Some words. " * 99 + LINK + " and more" * 30,
+              "Today:\n1. Ask @bob\n  - about the **budget**, which takes more than one line on a phone\n  - and lunch\n2. Leave")
+    chat.visit("ann", "plans").find(".collapsed")
+    assert chat.run("return document.querySelector('.collapsed a').href") == LINK
+    assert chat.run("return document.querySelector('.topic').textContent") == f"{LINK} <b>is</b> new"
+    for width in 360, 2560:
+        chat.look(width)
+        chat.wait("document.querySelector('.collapsed').scrollHeight > document.querySelector('.collapsed').clientHeight")
+        assert chat.run("""const { x, y } = document.querySelector('.topic a').getBoundingClientRect();
+            return document.elementFromPoint(x + 5, y + 5).href""") == LINK
+    chat.wait(f"!{ROW}.focus()", "Today")
+    chat.check_screen("links-and-lists")
+    chat.keys("Up")
+    chat.reach(".collapsed a")
+    chat.wait("document.querySelector('.collapsed').scrollHeight === document.querySelector('.collapsed').clientHeight")
+    chat.choose("Room details")
+    chat.find(f"dialog a[href='{LINK}']")
+    chat.check_screen("topic")
+
+
+@pytest.mark.parametrize("locale, time, date", [("en-US", r"\d\d?:\d\d\s[AP]M", r"[A-Z][a-z]+ \d\d?, \d{4}"),
+                                                ("de-DE", r"\d\d:\d\d", r"\d\d\.\d\d\.\d{4}")])
+def test_times_and_dates_follow_the_locale(request, team, chat, locale, time, date):
+    team.create("ann", "plans", "bob")
+    team.post("ann", "plans", "One")
+    chat.tell("Emulation.setLocaleOverride", locale=locale)
+    request.addfinalizer(lambda: chat.tell("Emulation.setLocaleOverride"))
+    chat.visit("ann", "plans")
+    assert re.fullmatch(time, chat.wait("document.querySelector('.message time').textContent"))
+    assert re.search(f"{date}, {time}$", chat.wait("document.querySelector('.join').textContent"))

@@ -1,0 +1,171 @@
+"""Video and audio in the chat, in Chromium and Firefox, and files that only pretend to be a video."""
+
+import threading
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+from herald_harness import eventually
+from herald_harness.chat_files import CARDS, FileChat, FileTeam, chat, team, window
+from herald_harness.earlier import LEVEL_12, earlier
+from herald_harness.firefox import Firefox
+from herald_harness.server import ROOT
+
+__all__ = ["chat", "team", "window"]
+
+GET = "GET /v1/files/"
+TYPES = {"clip.webm": "video/webm", "clip.mp4": "video/mp4", "silence.mp3": "audio/mpeg", "silence.ogg": "audio/ogg"}
+SAMPLES = {name: (ROOT / "tests/data/media" / name).read_bytes() for name in TYPES}
+SCRIPT = b"<html><script>localStorage.ran = 'yes'</script></html>"
+PRETENDERS = {name: data[:44] + SCRIPT for name, data in SAMPLES.items()} | {"page.mp4": SCRIPT}
+NOTICE = "media.nextSibling.textContent"
+
+
+class TypeByName(SimpleHTTPRequestHandler):
+    def end_headers(self):
+        self.send_header("X-Content-Type-Options", "nosniff")
+        super().end_headers()
+
+
+@pytest.fixture(params=["chromium", "firefox"])
+def browser(request, start, team, tmp_path):
+    """Each browser saves its downloads in tmp_path/downloads."""
+    downloads = tmp_path / "downloads"
+    downloads.mkdir()
+    if request.param == "firefox":
+        preferences = {"browser.download.folderList": 2, "browser.download.dir": str(downloads), "media.autoplay.default": 0}
+        return FileChat(start.keep(Firefox("about:blank", preferences)), team, tmp_path)
+    chromium = request.getfixturevalue("chat")
+    chromium.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(downloads))
+    return chromium
+
+
+def share(team, files):
+    """Returns the ID of the message, and the ID of each file."""
+    ids = {name: team.files("ann").upload(data, name) for name, data in files.items()}
+    return team.share("ann", "The recordings", *ids.values()), ids
+
+
+def play(chat, name):
+    """Starts a player with the keyboard. The page's variable `media` is then that player."""
+    chat.wait("Boolean(window.media = document.querySelector(`.player [aria-label='${a[0]}']`))", name)
+    chat.run("window.media.focus(); window.media.muted = true")  # The machine may have no sound card.
+    chat.keys("Space")
+
+
+def seek(chat, seconds):
+    chat.wait("window.media.currentTime > 0")
+    chat.run("window.media.currentTime = arguments[0]", seconds)
+    chat.wait("!window.media.seeking && window.media.currentTime > a[0]", seconds)
+
+
+def test_a_video_loads_only_when_it_is_played_and_survives_changes_of_its_message(team, chat):
+    before = team.post("ann", "7b", "Before")["id"]
+    message, _ = share(team, {"clip.webm": SAMPLES["clip.webm"]})
+    chat.visit("bob", "7b").wait("document.querySelector('video').networkState === HTMLMediaElement.NETWORK_IDLE")
+    team.await_subscriptions(1)
+    assert team.proxy.count(GET) == 0
+    play(chat, "clip.webm")
+    seek(chat, 100)
+    path = f"/v1/activities/log.rooms/{message}"
+    team.request("ann", "PUT", f"{path}/reactions/%F0%9F%91%8D")
+    chat.find(".reactions button")
+    team.request("ann", "PUT", path, {"type": "Create", "object": {"type": "Note", "content": "The film"}})
+    team.request("ann", "DELETE", f"/v1/activities/log.rooms/{before}")
+    team.post("ann", "7b", "After")
+    chat.shows("The film (edited)", "After")
+    chat.find(".first .reactions button")
+    assert chat.run("return [document.activeElement === media, media.paused, media.currentTime > 100]") == [True, False, True]
+    team.request("ann", "DELETE", path)
+    chat.wait("media.paused && media.readyState === 0")
+
+
+@pytest.mark.long
+def test_each_format_plays_and_seeks_and_stops_the_previous_player(team, browser):
+    _, ids = share(team, SAMPLES)
+    assert {name: team.files("bob").download(file).header("content-type") for name, file in ids.items()} == TYPES
+    browser.visit("bob", "7b")
+    for name, file in ids.items():
+        assert team.proxy.count(GET + file) == 0
+        play(browser, name)
+        seek(browser, 100 if name.startswith("clip") else 0.5)
+        browser.wait("""[...document.querySelectorAll('video, audio')]
+            .every((one) => one === window.media || (one.paused && one.readyState === 0))""")
+    browser.click("video")
+    browser.wait("document.querySelector('video').readyState > 1 && document.querySelector('video').currentTime > 100")
+
+
+@pytest.mark.long
+def test_a_file_that_pretends_to_be_a_video_runs_no_script(team, browser, tmp_path):
+    def has_run(page):
+        """Reads the storage from another page, because a sandboxed document cannot."""
+        browser.go(page)
+        return browser.run("const { ran } = localStorage; delete localStorage.ran; return ran === 'yes'")
+
+    # As a control, each file does run its script if a server calls it HTML.
+    with ThreadingHTTPServer(("127.0.0.1", 0), partial(TypeByName, directory=tmp_path)) as careless:
+        threading.Thread(target=careless.serve_forever, daemon=True).start()
+        address, results = f"http://127.0.0.1:{careless.server_port}/", []
+        for name, data in PRETENDERS.items():
+            (tmp_path / f"{name}.html").write_bytes(data)
+            browser.go(f"{address}{name}.html")
+            results.append(has_run(address))
+        careless.shutdown()
+    assert all(results)
+
+    _, ids = share(team, PRETENDERS)
+    browser.visit("bob", "7b")
+    for name in ids:
+        play(browser, name)
+        browser.wait(f"window.{NOTICE}.includes('cannot play')")
+    assert not has_run(team.address)
+    for name, file in ids.items():
+        browser.run("location.href = arguments[0]", f"{team.address}v1/files/{file}")
+        eventually((tmp_path / "downloads" / name).exists, f"the download of {name}")
+        assert not has_run(team.address)
+
+
+@pytest.mark.long
+def test_a_player_explains_its_failures_and_works_by_keyboard(team, chat):
+    _, ids = share(team, {"broken.mp3": b"no sound", "clip.webm": SAMPLES["clip.webm"], "sound.ogv": SAMPLES["silence.ogg"],
+                          "phone.heic": b"\0\0\0 ftypheic"})
+    chat.visit("bob", "7b").lists_names(CARDS, "phone.heic")
+    chat.reach(".timeline-scroller", "Shift+Tab")
+    chat.keys("Up")
+    chat.reach("audio")
+    chat.keys("Space")
+    chat.reads("This browser cannot play the file. Download it instead.")
+    chat.reach(".player a")
+    with chat.downloading("broken.mp3", b"no sound"):
+        chat.keys("Enter")
+    team.proxy.fail_once(GET + ids["sound.ogv"], "502")
+    play(chat, "sound.ogv")
+    chat.wait(f"{NOTICE}.includes('plays only the sound')")
+    team.proxy.rule = lambda request: "502" if request.startswith(GET) else "pass"
+    play(chat, "clip.webm")
+    chat.wait(f"{NOTICE}.includes('unavailable for now')")
+    chat.check_screen("players")
+    team.proxy.rule = lambda request: "pass"
+    chat.reach(".player .link")
+    chat.keys("Enter")
+    chat.wait(f"media.currentTime > 0 && !{NOTICE} && document.activeElement === media")
+    team.files("ann").delete(ids["broken.mp3"])
+    chat.wait("!document.querySelector('audio') && document.activeElement === media && !media.paused")
+
+
+@pytest.mark.long
+def test_a_video_from_the_previous_release_plays(start, window, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(LEVEL_12)))
+        team = FileTeam.restartable(start)
+    file = team.files("ann").upload(SAMPLES["clip.mp4"], "CLIP.MP4")
+    hint = {"type": "Document", "mediaType": "application/octet-stream", "url": f"/v1/files/{file}"}
+    team.share("ann", "", file, hints=[hint])
+    assert team.files("bob").download(file).header("content-type") == "application/octet-stream"
+    team.server.stop()
+    team.restart()
+    assert team.files("bob").download(file).header("content-type") == "video/mp4"
+    chat = FileChat(window, team, tmp_path).visit("bob", "7b")
+    play(chat, "CLIP.MP4")
+    seek(chat, 100)
+    window.go("about:blank")
