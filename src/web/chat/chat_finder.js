@@ -1,38 +1,17 @@
 // The parts of "Go to" and "New direct message" that need the server: further users, open rooms, and writing to several users.
-import { beginsQuery, displayName, fold, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
+import { displayName, fold, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { statusSymbol } from "./chat_sidebar.js";
+import { searchUsers } from "./chat_user_search.js";
 import { icon, make, name } from "../dom.js";
 
 const PAGE = 20;
-const SEARCHED_GROUPS_MAX = 10;
 // The server's limit for the parameter `users`.
 const USERS_MAX = 100;
 // Where each user needs a request, users are checked only once a name has this few matches.
 const LOOKUPS_MAX = 4;
 
 /** @typedef {{dialog: HTMLDialogElement, field: HTMLInputElement, buttons: HTMLElement, usersOnly: boolean, draw: () => void}} View */
-
-// General lists only enabled users, so it is preferred. If the directory is private, the user's first groups are searched.
-/** @param {ChatState} state @param {string} text @returns {Promise<MemberPage[]>} */
-async function searchUsers({ herald, rooms, directory, features }, text) {
-  const query = `limit=${PAGE}${beginsQuery(text)}`,
-    path = directory && features.has("details") ? `${directory.path}/members` : "/v1/identities";
-  try {
-    const { identities, members = identities, next } = await herald.attempt("GET", `${path}?${query}`);
-    // The user with exactly this username may be beyond the first results.
-    const exact =
-      text && next && (await herald.attempt("GET", `/v1/identities?login=${encodeURIComponent(text)}`).catch(() => null));
-    return [{ members: exact ? [exact, ...members] : members, next }];
-  } catch (why) {
-    if (/** @type {Refused} */ (why).status !== 403) return [];
-    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
-    const pages = groups
-      .slice(0, SEARCHED_GROUPS_MAX)
-      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => []));
-    return (await Promise.all(pages)).flat();
-  }
-}
 
 // Resolves to those of some users with whom no conversation can be opened, or to null if that is unknown.
 /** @param {ChatState} state @param {string[]} users */
@@ -115,8 +94,9 @@ export class Finder {
     // Drawing moves the selection to the first choice, so it happens only after a change.
     const look = () => `${state.people.version} ${this.#unavailable.size} ${this.#rooms.size} ${this.hasMore}`,
       before = look();
+    const enabledUsers = state.directory && state.features.has("details") ? `${state.directory.path}/members` : undefined;
     const [pages, found] = await Promise.all([
-      state.direct === "off" ? [] : searchUsers(state, text),
+      state.direct === "off" ? [] : searchUsers(state, text, enabledUsers),
       text && !this.#view.usersOnly ? this.#listRooms(`limit=${PAGE}&q=${encodeURIComponent(text)}`) : null,
     ]);
     for (const user of pages.flatMap(({ members }) => members)) {

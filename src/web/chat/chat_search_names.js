@@ -21,7 +21,8 @@ const searchFrom = (user, words) => ({ label: `From ${fullLabel(user)}`, text: `
 // Returns the users who match a name, disabled ones too. The page also knows users whom a private directory does not list.
 /** @param {ChatState} state @param {string} name @returns {Promise<ChatUser[]>} */
 async function usersLike(state, name) {
-  const users = [...(await searchUsers(state, name)), ...state.people.all].filter((user) => matchesUser(user, name));
+  const found = (await searchUsers(state, name)).flatMap(({ members }) => members);
+  const users = [...found, ...state.people.all].filter((user) => matchesUser(user, name));
   return [...new Map(users.map((user) => [user.uuid, user])).values()];
 }
 

@@ -1,7 +1,28 @@
-// Searches the server for the users whom the user can mention.
+// Searches the server for the users whom the user can write to or mention.
 import { beginsQuery, byDisplayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
+const SEARCHED_GROUPS_MAX = 10;
+
+// Searches all users, or the members at `path`. If the directory is private, the user's first groups are searched.
+/** @param {ChatState} state @param {string} text @returns {Promise<MemberPage[]>} */
+export async function searchUsers({ herald, rooms }, text, path = "/v1/identities") {
+  const query = `limit=20${beginsQuery(text)}`;
+  try {
+    const { identities, members = identities, next } = await herald.attempt("GET", `${path}?${query}`);
+    // The user with exactly this username may be beyond the first results.
+    const exact =
+      text && next && (await herald.attempt("GET", `/v1/identities?login=${encodeURIComponent(text)}`).catch(() => null));
+    return [{ members: exact ? [exact, ...members] : members, next }];
+  } catch (why) {
+    if (/** @type {Refused} */ (why).status !== 403) return [];
+    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
+    const pages = groups
+      .slice(0, SEARCHED_GROUPS_MAX)
+      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => []));
+    return (await Promise.all(pages)).flat();
+  }
+}
 
 // Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
 /** @param {Herald} herald @param {string} room @param {string} user */

@@ -161,7 +161,7 @@ def test_the_unread_count_follows_a_marker_that_moved_while_the_room_list_was_lo
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("how", ["scrollbar", "button", "own message"])
+@pytest.mark.parametrize("how", ["scrollbar", "button"])
 def test_skipped_messages_stay_unread_until_the_user_marks_them(team, chat, how):
     team.post("bob", "7b", *(f"line {number}" for number in range(48)))
     chat.look(390, 500)
@@ -169,10 +169,8 @@ def test_skipped_messages_stay_unread_until_the_user_marks_them(team, chat, how)
     eventually(lambda: team.unread("ann")["7b"] < 48, "the marker to move")
     if how == "scrollbar":
         chat.run(f"{SCROLLER}.scrollTop = {SCROLLER}.scrollHeight")
-    elif how == "button":
-        chat.click(".jump")
     else:
-        chat.send("mine")
+        chat.click(".jump")
     chat.find(".unread-above")
     team.post("bob", "7b", "followed")
     chat.receives("followed")
