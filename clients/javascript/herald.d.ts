@@ -7,7 +7,7 @@ export function note(text: string, login: string): Activity;
 /** An error response from the server, or from a proxy in front of it. */
 export class Refused extends Error {
     /**
-     * @param {number} status @param {{detail?: string, title?: string, code?: string, field?: string}} problem
+     * @param {number} status @param {{detail?: string, title?: string, code?: string, field?: string, reason?: string}} problem
      * @param {number} wait
      */
     constructor(status: number, problem: {
@@ -15,11 +15,14 @@ export class Refused extends Error {
         title?: string;
         code?: string;
         field?: string;
+        reason?: string;
     }, wait: number);
     status: number;
     code: string;
     /** The request field that caused the error. */
     field: string;
+    /** Why a sign-up link was refused, such as "expired". */
+    reason: string;
     /** Retry-After in seconds, or 0 if it is absent. */
     wait: number;
 }

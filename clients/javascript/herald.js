@@ -140,7 +140,7 @@ const OPTIONAL_EVENTS = { presence: "presence", members: "presence", updated: "r
 /** An error response from the server, or from a proxy in front of it. */
 export class Refused extends Error {
   /**
-   * @param {number} status @param {{detail?: string, title?: string, code?: string, field?: string}} problem
+   * @param {number} status @param {{detail?: string, title?: string, code?: string, field?: string, reason?: string}} problem
    * @param {number} wait
    */
   constructor(status, problem, wait) {
@@ -150,6 +150,8 @@ export class Refused extends Error {
     this.code = problem.code || "";
     /** The request field that caused the error. */
     this.field = problem.field || "";
+    /** Why a sign-up link was refused, such as "expired". */
+    this.reason = problem.reason || "";
     /** Retry-After in seconds, or 0 if it is absent. */
     this.wait = wait;
   }

@@ -28,6 +28,7 @@ const TABS = [
   { id: "my-apps", title: "My applications", all: true, load: () => import("./account/my_apps.js") },
   { id: "people", title: "Users", load: () => import("./admin/users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./admin/import.js") },
+  { id: "signups", title: "Sign-up links", under: "people", load: () => import("./admin/signups.js") },
   { id: "groups", title: "Groups", load: () => import("./admin/groups.js") },
   { id: "rooms", title: "User rooms", under: "groups", load: () => import("./admin/user_rooms.js") },
   { id: "apps", title: "Applications", load: () => import("./admin/applications.js") },
@@ -121,7 +122,7 @@ function showSession(page, left) {
 async function watchServers(page, left) {
   /** @type {import("./admin/problems.js").Banner | undefined} */
   let banner;
-  page.refreshBanner = (withSetup) => banner?.refresh(withSetup);
+  page.refreshBanner = (withReminders) => banner?.refresh(withReminders);
   for (; !left.aborted && herald.me?.admin; await pause(3000)) {
     if (document.hidden || herald.state !== "active") continue;
     await Promise.allSettled([
@@ -336,9 +337,6 @@ function stay(about, isFresh) {
   });
 }
 
-// Returns the token of a password link or verification link in the address bar, or an empty string.
-const linkInAddress = (kind = "link") => new URLSearchParams(location.hash.slice(1)).get(kind) || "";
-
 // Returns the owner of a password link. If the link is no longer valid, explains that and resolves to null afterwards.
 /** @param {string} link @returns {Promise<{login: string, name: string} | null>} */
 async function linkOwner(link) {
@@ -362,14 +360,15 @@ const isRestored = () =>
 
 async function start() {
   // Pasting a link into an open page changes only the fragment, which does not load the page again.
-  addEventListener("hashchange", () => (linkInAddress() || linkInAddress("verify")) && location.reload());
+  addEventListener("hashchange", () => /^#(link|verify|signup)=./.test(location.hash) && location.reload());
   // A click on a notification also reaches a tab that shows the sign-in form, which then continues to the room.
   navigator.serviceWorker?.addEventListener("message", ({ data }) => {
     if (data?.type === "clicked" && data.hash) location.hash = data.hash;
   });
   watchBranding();
   await finishSignOut();
-  const secret = pendingLink("link");
+  const secret = pendingLink("link"),
+    signup = pendingLink("signup");
   let verification = pendingLink("verify");
   const resume = () => insist(() => herald.resume()).catch(() => {});
   await Promise.all([insist(() => herald.loadAbout()), secret || resume()]);
@@ -378,6 +377,10 @@ async function start() {
   const owner = secret ? await linkOwner(secret) : null;
   if (!owner) forgetLink("link");
   if (secret && !owner) await resume();
+  if (signup) {
+    const module = await import("./account/signup.js").catch(explainImport).catch((why) => void toast(why.message));
+    await module?.signUp(herald, signup, insist, signOut);
+  }
   for (let link = owner ? secret : "", isFresh = herald.me !== null && !isRestored(); ; link = "", isFresh = false) {
     herald.showsLink = link !== "";
     const isFirstAdmin = link !== "" && !about.has_admin;

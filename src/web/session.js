@@ -49,7 +49,7 @@ export class SessionClient extends Herald {
   hasPublicMessages = false;
   // The number of messages that wait to be sent.
   unsent = 0;
-  // Whether the page shows a password link, which a sign-in in another tab must not interrupt.
+  // Whether the page shows a password link or a sign-up link, which a sign-in in another tab must not interrupt.
   showsLink = false;
   #wasAdmin = false;
   #aboutRequests = 0;

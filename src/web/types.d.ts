@@ -2,7 +2,7 @@
 type Herald = import("./herald.js").Herald;
 type Activity = import("./herald.js").Activity;
 // A node of release 0.2.0 reports neither the session's ID nor whether the session is kept.
-type Me = import("./herald.js").Me & { id?: string; kept?: boolean };
+type Me = import("./herald.js").Me & { id?: string; kept?: boolean; signup_requests?: number };
 type SessionClient = import("./session.js").SessionClient;
 type Refused = import("./herald.js").Refused;
 
@@ -39,8 +39,8 @@ interface AppPage extends Page {
   // Chooses the start page once, as soon as that is possible. Returns whether the chat may open a room. Until then it must wait,
   // so that a late response cannot take the user away from it.
   chooseStart: (chat: ChatUse) => boolean;
-  // Updates an admin's banner at once. `withSetup` says that the setup guide may have been started.
-  refreshBanner: (withSetup?: boolean) => void;
+  // Updates an admin's banner at once. `withReminders` says that the setup guide or the sign-up requests may have changed.
+  refreshBanner: (withReminders?: boolean) => void;
 }
 // Whether the user has messages to read, has only empty rooms, or cannot chat at all. It is empty until the rooms have loaded.
 type ChatUse = "" | "used" | "empty" | "off";

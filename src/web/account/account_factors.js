@@ -1,9 +1,10 @@
 // The sections of the account page for the authenticator app, passkeys and app passwords.
 import { section } from "./account_section.js";
-import { box, button, closer, draw, focusedCloser, form, inRow, make, name, siteName, toast } from "../dom.js";
+import { box, button, closer, focusedCloser, form, inRow, make, name, siteName, toast } from "../dom.js";
 import { blobLink } from "../download.js";
 import { date } from "../list.js";
 import { lockDialog } from "../panel.js";
+import { qrCode } from "../qr_code.js";
 import { createPasskey } from "./passkey.js";
 import { hasPasskeys, signInAgain, signInWithPasskey } from "./signin.js";
 import { once } from "../admin/user.js";
@@ -89,27 +90,6 @@ export function adminNotice({ page, credentials }) {
 // --- the authenticator app ------------------------------------------------------------------------------------
 
 // Scanners need dark modules on a light ground with a margin of four modules, also in the dark theme.
-/** @param {string[]} rows */
-function qrCode(rows) {
-  const size = rows.length + 8;
-  const modules = rows.flatMap((row, y) =>
-    Array.from(row.matchAll(/1+/g), (run) => `M${(run.index || 0) + 4} ${y + 4}h${run[0].length}v1h-${run[0].length}z`),
-  );
-  return draw(
-    "svg",
-    {
-      viewBox: `0 0 ${size} ${size}`,
-      width: "100%",
-      height: String(Math.max(225, size * 3)),
-      role: "img",
-      "aria-label": "QR code",
-      "shape-rendering": "crispEdges",
-    },
-    draw("rect", { width: String(size), height: String(size), fill: "#fff" }),
-    draw("path", { d: modules.join(""), fill: "#000" }),
-  );
-}
-
 /** @param {Page} page @param {string[]} codes */
 function showRecoveryCodes({ herald, about }, codes) {
   const text = `${codes.join("\n")}\n`;

@@ -5,9 +5,9 @@ const APPLICATION = "application sign-in";
 const DETOUR_MS = 3_600_000;
 
 /**
- * Returns the token of a password link or a verification link, or an empty string. The token moves from the address bar, which
+ * Returns the token of a password, verification or sign-up link, or an empty string. The token moves from the address bar, which
  * the browser's history records, to this tab's storage. It survives only a reload, because the next visitor may be somebody else.
- * @param {"link" | "verify"} kind
+ * @param {"link" | "verify" | "signup"} kind
  */
 export function pendingLink(kind) {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
@@ -23,7 +23,7 @@ export function pendingLink(kind) {
   return token;
 }
 
-/** @param {"link" | "verify"} kind */
+/** @param {"link" | "verify" | "signup"} kind */
 export const forgetLink = (kind) => sessionStorage.removeItem(`token ${kind}`);
 
 /**

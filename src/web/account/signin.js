@@ -31,6 +31,24 @@ const CODE = {
 };
 const KEEP = { name: "keep", label: "Keep me signed in on this device", type: "checkbox" };
 
+// Users install the app for push, which needs a kept session.
+const keepField = () => ({ ...KEEP, checked: isAppleApp() });
+
+/** @returns {Field[]} */
+export const newAccountFields = () => [
+  LOGIN,
+  {
+    name: "name",
+    label: "Full name",
+    hint: "Optional",
+    required: false,
+    autocomplete: "name",
+    autocapitalize: "words",
+  },
+  NEW_PASSWORD,
+  keepField(),
+];
+
 /** @param {string} text @param {() => void} onclick */
 export const link = (text, onclick) => make("button", { className: "link", onclick }, text);
 
@@ -145,6 +163,18 @@ const hasSuspendedPasskey = (herald) =>
   );
 
 /**
+ * Shows a form as the whole page, below the site's logo.
+ * @param {About} about @param {string} title @param {string} words @param {HTMLFormElement} content @param {Content[0]} [more] Follows the words.
+ */
+export function showGate(about, title, words, content, more) {
+  const flag = icon("flag");
+  flag.classList.add("flag");
+  content.prepend(logoOf(about), flag, make("div", {}, make("h1", {}, title), make("p", "soft", words), more));
+  byId("page").replaceChildren(make("main", "gate", content));
+  (content.querySelector("input") || content.querySelector("button"))?.focus();
+}
+
+/**
  * Shows the sign-in screen. Resolves when the user has signed in or continues as a guest.
  * @param {Page} page @param {string} secret The token of a password reset link, or empty.
  * @param {string} [owner] The username of the link's owner.
@@ -154,15 +184,10 @@ const hasSuspendedPasskey = (herald) =>
  */
 export function gate(page, secret, owner, app) {
   const { herald, about } = page;
-  // Users install the app for push, which needs a kept session.
-  const keepField = () => ({ ...KEEP, checked: isAppleApp() });
   options = undefined;
   return new Promise((done) => {
     /** @param {string} title @param {string} words @param {HTMLFormElement} content */
     const show = (title, words, content) => {
-      const flag = icon("flag");
-      flag.classList.add("flag");
-      content.prepend(logoOf(about), flag, make("div", {}, make("h1", {}, title), make("p", "soft", words), app?.destination));
       if (!about.has_admin && !secret && !app) {
         content.append(
           make(
@@ -174,9 +199,8 @@ export function gate(page, secret, owner, app) {
           ),
         );
       }
-      byId("page").replaceChildren(make("main", "gate", content));
+      showGate(about, title, words, content, app?.destination);
       if (content.querySelector("[minlength]")) serverOptions(herald);
-      (content.querySelector("input") || content.querySelector("button"))?.focus();
     };
     const ways = () => [
       link("Forgot password?", () => forgotPassword(page, app?.name)),
@@ -208,19 +232,7 @@ export function gate(page, secret, owner, app) {
         "Create account",
         "Your username appears next to your messages.",
         form(
-          [
-            LOGIN,
-            {
-              name: "name",
-              label: "Full name",
-              hint: "Optional",
-              required: false,
-              autocomplete: "name",
-              autocapitalize: "words",
-            },
-            NEW_PASSWORD,
-            keepField(),
-          ],
+          newAccountFields(),
           "Create account",
           async ({ login, password, name, keep }) => {
             await herald.request("POST", "/v1/identities", { login, password, name });

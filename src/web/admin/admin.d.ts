@@ -57,6 +57,21 @@ interface Slip {
   until?: string;
 }
 
+interface SignupLink {
+  id: string;
+  state: "active" | "used_up" | "expired" | "ended";
+  groups: { uuid: string; name: string }[];
+  uses: number;
+  used: number;
+  needs_approval: boolean;
+  created_at: string;
+  expires_at: string;
+}
+interface SignupRequest extends Omit<Person, "uuid" | "groups"> {
+  id: string;
+  groups: SignupLink["groups"];
+}
+
 // An item of a batch that could not be processed.
 interface Failure<Item> {
   item: Item;

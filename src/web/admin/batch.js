@@ -57,22 +57,24 @@ export const fullName = (user) => (user.name ? `${user.name} (${user.login})` : 
 
 // Lists the first users by name, so that an admin can check whom an action affects.
 /** @param {Person[]} users @param {(index: number) => string} [remark] */
-export const nameList = (users, remark = () => "") =>
+export const nameList = (users, remark = () => "", most = NAMED_MOST) =>
   make(
     "ul",
     "small names",
-    ...users.slice(0, NAMED_MOST).map((user, index) => make("li", {}, name(fullName(user)), remark(index))),
-    users.length > NAMED_MOST && make("li", "soft", `and ${(users.length - NAMED_MOST).toLocaleString()} more`),
+    ...users.slice(0, most).map((user, index) => make("li", {}, name(fullName(user)), remark(index))),
+    users.length > most && make("li", "soft", `and ${(users.length - most).toLocaleString()} more`),
   );
 
 /** @param {Failure<Person>[]} failures */
 export const failureList = (failures) =>
   make(
     "div",
-    { className: "note alarm", role: "alert" },
+    { className: "note alarm failures", role: "alert", tabIndex: 0 },
     make("b", {}, `This failed for ${failures.length === 1 ? "1 user" : `${failures.length.toLocaleString()} users`}:`),
     nameList(
       failures.map(({ item }) => item),
       (index) => `: ${failures[index].why.message}`,
+      // Each refusal is named. The users whom an outage or Stop has skipped come last, and share one error.
+      Math.max(NAMED_MOST, new Set(failures.map(({ why }) => why)).size),
     ),
   );

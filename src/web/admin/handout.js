@@ -38,7 +38,7 @@ const counted = (count, kind) => `${count.toLocaleString()} ${KINDS[kind].noun}$
 const siteAddress = ({ about, herald }) => about.address || herald.address;
 
 /** @param {Page} page */
-const addressWarning = (page) =>
+export const addressWarning = (page) =>
   /^https?:\/\/(localhost|127\.|\[::1\])/.test(siteAddress(page)) &&
   make(
     "p",
@@ -115,18 +115,24 @@ function slipMaker(herald, kind) {
   };
 }
 
+// Returns the element that is printed while a dialog is open. The dialog itself would be cut off on paper.
+/** @param {HTMLDialogElement} dialog */
+export function paperOf(dialog) {
+  const paper = make("div", "slips");
+  document.body.append(paper);
+  dialog.addEventListener("close", () => paper.remove());
+  return paper;
+}
+
 // Creates the slips and shows them. Nothing but the Done button closes the dialog, because the secrets exist nowhere else.
 /** @param {Page} page @param {HTMLDialogElement} dialog @param {HTMLElement} body @param {Kind} kind @param {Recipient[]} users */
 async function createSlips(page, dialog, body, kind, users) {
   /** @type {Slip[]} */
   const slips = [];
   const create = slipMaker(page.herald, kind);
-  // A modal dialog is cut off on paper, so the slips are printed from the page behind it.
-  const paper = make("div", "slips");
+  const paper = paperOf(dialog);
   let saved = false;
   lockDialog(dialog);
-  document.body.append(paper);
-  dialog.addEventListener("close", () => paper.remove());
   dialog.addEventListener("copy", () => (saved ||= slips.length === 1));
 
   const finish = () => {

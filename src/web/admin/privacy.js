@@ -7,7 +7,7 @@ import { perhaps } from "./server_status.js";
 import { writeText } from "./settings.js";
 
 export const PRIVATE_MEANS =
-  "Only admins create accounts. Visitors see nothing but the sign-in page. Users cannot change their own name or e-mail address.";
+  "Only admins add or invite users. Visitors see nothing but the sign-in page. Users cannot change their own name or e-mail address.";
 export const OPEN_MEANS =
   "Unless the server’s options forbid it, anyone who can reach the server can create an account, list all users and send them messages.";
 const PAST_EXPOSED =
@@ -90,7 +90,7 @@ export async function privacySection(page, changed, justChanged = false) {
       ? make("p", {}, make("b", {}, "This server is private. "), PRIVATE_MEANS)
       : make("p", {}, make("b", {}, "This server is open. "), OPEN_MEANS),
     privacy.private && leftovers(privacy, justChanged),
-    !privacy.private && make("p", "soft", "On a private server, only admins create accounts, and visitors must sign in."),
+    !privacy.private && make("p", "soft", "On a private server, only admins add or invite users, and visitors must sign in."),
     wrong,
     privacy.forced ? make("p", "soft", FORCED) : inRow(button(privacy.private ? "Make open…" : "Make private", toggle)),
   );

@@ -1,5 +1,5 @@
 // The server's list of problems (GET /v1/status), as a banner above every page of an admin. The Health page shows the same list.
-// The banner also leads back to an unfinished setup guide.
+// The banner also leads to an unfinished setup guide and to waiting sign-up requests.
 import { byId, day, fill, hour, make, name } from "../dom.js";
 import { Herald, Refused } from "../herald.js";
 
@@ -63,6 +63,9 @@ export class Banner {
   #inSetup;
   /** @type {boolean | undefined} Whether the server had no added users when the page was opened. */
   #wasNew;
+  // The number of sign-up requests that await approval. The session reports it, and every tenth refresh reads it again.
+  #requests;
+  #refreshes = 0;
   // It shares the session cookie, but never asks for a password.
   #client;
   #dismissedKey;
@@ -75,16 +78,27 @@ export class Banner {
   /** @param {AppPage} page @param {AbortSignal} left */
   constructor(page, left) {
     this.#page = page;
+    this.#requests = /** @type {Me | null} */ (page.herald.me)?.signup_requests;
     this.#client = new Herald(page.herald.address);
     this.#dismissedKey = `dismissed notices ${page.herald.address}`;
     if (!left.aborted) byId("page").prepend(this.#element, this.#announcer);
   }
 
   // After a failure the banner stays as it is, because the problems have not been repaired.
-  /** @param {boolean} [withSetup] The setup guide may have been started. */
-  async refresh(withSetup = false) {
-    await Promise.allSettled([this.#loadProblems(), (withSetup || this.#inSetup !== false) && this.#loadSetup()]);
+  /** @param {boolean} [withReminders] The setup guide or the sign-up requests may have changed. */
+  async refresh(withReminders = false) {
+    await Promise.allSettled([
+      this.#loadProblems(),
+      (withReminders || this.#inSetup !== false) && this.#loadSetup(),
+      (withReminders || ++this.#refreshes % 10 === 0) && this.#loadRequests(),
+    ]);
     this.#draw();
+  }
+
+  async #loadRequests() {
+    this.#requests = (
+      await this.#client.request("GET", "/v1/sessions/self", undefined, { Prefer: "session-details" })
+    ).signup_requests;
   }
 
   async #loadProblems() {
@@ -128,14 +142,15 @@ export class Banner {
 
   #draw() {
     const shown = this.#problems.filter(({ severity, name: id }) => severity !== "notice" || !this.#dismissed.includes(id));
-    if (!differs(this.#list, [shown, this.#inSetup])) return;
+    if (!differs(this.#list, [shown, this.#inSetup, this.#requests])) return;
     const hadFocus = this.#list.contains(document.activeElement),
       summaries = shown.map(({ summary }) => sentence(summary)).join(" ");
     fill(
       this.#list,
       ...shown.map((one) => problemItem(one, one.severity === "notice" && this.#dismissButton(one))),
+      this.#requests && make("li", "reminder", make("a", { href: "#signups" }, `Waiting sign-up requests: ${this.#requests}`)),
       this.#inSetup &&
-        make("li", "setup-reminder", "The setup is not finished. ", make("a", { href: "#setup?start" }, "Continue the setup")),
+        make("li", "reminder", "The setup is not finished. ", make("a", { href: "#setup?start" }, "Continue the setup")),
     );
     this.#element.hidden = !this.#list.firstChild;
     if (differs(this.#announcer, summaries)) this.#announcer.textContent = summaries;

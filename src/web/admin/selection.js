@@ -1,4 +1,4 @@
-// Selects users in the list of the Users page, and applies an action to all of them.
+// Selects users in a list, and applies an action to all of them.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
 import { handOut } from "./handout.js";
@@ -17,31 +17,19 @@ export class Selection {
   #count = make("b", { role: "status" });
 
   /**
-   * @param {Page} page @param {HTMLElement} body The table body that holds the rows.
-   * @param {() => {groups: Group[], shown: string}} groups Returns all groups, and the UUID of the one that is shown.
+   * @param {HTMLElement} body The table body that holds the rows.
    * @param {(deleted: string[]) => void} changed Called after an action, with the UUIDs of deleted users.
+   * @param {[string, () => unknown][]} actions The label and the function of each button.
    */
-  constructor(page, body, groups, changed) {
-    this.page = page;
+  constructor(body, changed, actions) {
     this.body = body;
-    this.groups = groups;
     this.changed = changed;
     this.all = make("input", {
       type: "checkbox",
       "aria-label": "Select all listed users",
       onchange: () => this.#set(this.#boxes(), this.all.checked),
     });
-    /** @type {[string, () => unknown][]} */
-    const actions = [
-      ["Add to group…", () => this.#membership(true)],
-      ["Remove from group…", () => this.#membership(false)],
-      ["New passwords…", () => handOut(page, "New passwords", this.#chosen(), "passwords")],
-      ["Invitation links…", () => handOut(page, "Invitation links", this.#chosen(), "links")],
-      ["Disable…", () => this.#status(true)],
-      ["Enable…", () => this.#status(false)],
-      ["Delete…", () => this.#delete()],
-    ];
-    // On a phone the buttons would cover the list, so this button unfolds them.
+    // On a phone, many buttons would cover the list, so this button unfolds them.
     const unfold = make(
       "button",
       {
@@ -56,7 +44,7 @@ export class Selection {
       { className: "selection sheet", role: "group", "aria-label": "Selected users", hidden: true },
       inRow(
         make("span", "grow", this.#count, " ", make("button", { className: "link", onclick: () => this.#clear() }, "Clear")),
-        unfold,
+        actions.length > 2 && unfold,
       ),
       inRow(...actions.map(([text, onclick]) => make("button", { className: text === "Delete…" ? "alarm" : "", onclick }, text))),
     );
@@ -90,7 +78,7 @@ export class Selection {
     return /** @type {Person} */ (this.#owners.get(input));
   }
 
-  #chosen() {
+  chosen() {
     return Array.from(this.#users.values()).sort(byLogin);
   }
 
@@ -125,7 +113,7 @@ export class Selection {
    * @param {HTMLDialogElement} dialog @param {Person[]} users @param {string} result Completes "3 users ...".
    * @param {(user: Person) => Promise<unknown>} act
    */
-  async #apply(dialog, users, result, act) {
+  async apply(dialog, users, result, act) {
     const bar = progressBar(),
       content = /** @type {HTMLElement} */ (dialog.firstElementChild),
       [heading] = content.children;
@@ -147,11 +135,33 @@ export class Selection {
     this.all.focus();
     toast(summary);
   }
+}
+
+/** The selection of the Users page. */
+export class UserSelection extends Selection {
+  /**
+   * @param {Page} page @param {HTMLElement} body
+   * @param {() => {groups: Group[], shown: string}} groups Returns all groups, and the UUID of the one that is shown.
+   * @param {(deleted: string[]) => void} changed
+   */
+  constructor(page, body, groups, changed) {
+    super(body, changed, [
+      ["Add to group…", () => this.#membership(true)],
+      ["Remove from group…", () => this.#membership(false)],
+      ["New passwords…", () => handOut(page, "New passwords", this.chosen(), "passwords")],
+      ["Invitation links…", () => handOut(page, "Invitation links", this.chosen(), "links")],
+      ["Disable…", () => this.#status(true)],
+      ["Enable…", () => this.#status(false)],
+      ["Delete…", () => this.#delete()],
+    ]);
+    this.page = page;
+    this.groups = groups;
+  }
 
   /** @param {boolean} adds */
   #membership(adds) {
     const { herald } = this.page,
-      users = this.#chosen(),
+      users = this.chosen(),
       { groups, shown } = this.groups();
     const title = adds ? `Add ${people(users.length)} to a group` : `Remove ${people(users.length)} from a group`;
     if (!groups.length)
@@ -171,12 +181,8 @@ export class Selection {
       adds ? "Add to group" : "Remove from group",
       () => {
         const path = `/v1/groups/${choice.value}/members`;
-        return this.#apply(
-          dialog,
-          users,
-          `${adds ? "added to" : "removed from"} ${choice.selectedOptions[0].text}`,
-          ({ uuid }) =>
-            adds ? herald.request("PUT", `${path}/${uuid}`, {}) : perhaps(herald.request("DELETE", `${path}/${uuid}`)),
+        return this.apply(dialog, users, `${adds ? "added to" : "removed from"} ${choice.selectedOptions[0].text}`, ({ uuid }) =>
+          adds ? herald.request("PUT", `${path}/${uuid}`, {}) : perhaps(herald.request("DELETE", `${path}/${uuid}`)),
         );
       },
       closer("Cancel"),
@@ -187,8 +193,8 @@ export class Selection {
   // Returns the selected users except the signed-in admin, who must not be locked out, and a note if that admin was selected.
   /** @returns {[Person[], Node | false]} */
   #others() {
-    const users = this.#chosen().filter(({ uuid }) => uuid !== this.page.herald.me?.uuid);
-    return [users, users.length < this.#users.size && make("p", "soft", "Your own account is left out.")];
+    const users = this.chosen().filter(({ uuid }) => uuid !== this.page.herald.me?.uuid);
+    return [users, users.length < this.chosen().length && make("p", "soft", "Your own account is left out.")];
   }
 
   /** @param {boolean} disabled */
@@ -198,7 +204,7 @@ export class Selection {
     const confirm = button(
       verb,
       () =>
-        this.#apply(dialog, users, disabled ? "disabled" : "enabled", ({ uuid }) =>
+        this.apply(dialog, users, disabled ? "disabled" : "enabled", ({ uuid }) =>
           this.page.herald.request("PATCH", `/v1/identities/${uuid}`, { disabled }),
         ),
       { className: "main", disabled: !users.length },
@@ -219,9 +225,7 @@ export class Selection {
       [{ name: "typed", label: `Type “${phrase}” to confirm` }],
       "Delete",
       () =>
-        this.#apply(dialog, users, "deleted", ({ uuid }) =>
-          perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`)),
-        ),
+        this.apply(dialog, users, "deleted", ({ uuid }) => perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`))),
       closer("Cancel"),
     );
     const dialog = box(

@@ -73,6 +73,10 @@ function accessStep(page, privacy, next) {
   };
 }
 
+/** @param {SessionClient} herald */
+const hasSignupLink = async (herald) =>
+  (await herald.supports("signups")) && (await herald.request("GET", "/v1/signups?limit=1")).signups.length > 0;
+
 // Returns a step that leads to other pages.
 /** @param {string} id @param {string} title @param {boolean} done @param {string} text @param {Content} links @returns {SetupStep} */
 const linkStep = (id, title, done, text, ...links) => ({
@@ -98,8 +102,9 @@ async function loadSteps(page, next) {
     linkStep(
       "users",
       "Add users",
-      await hasAddedUsers(herald, herald.me, privacy),
-      "Create accounts one by one, or import a spreadsheet and hand out passwords or invitation links.",
+      (await hasAddedUsers(herald, herald.me, privacy)) || (await hasSignupLink(herald)),
+      "Share a link with which users create their own accounts, add users one by one, or import a spreadsheet.",
+      go("#signups?new", "Create a sign-up link"),
       go("#people", "Go to Users"),
       go("#import", "Import a list"),
     ),

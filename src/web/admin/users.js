@@ -3,7 +3,7 @@ import { button, form, box, closer, make, name, toast } from "../dom.js";
 import { address, byLogin, byName, list, search, sheet } from "../list.js";
 import { columns } from "../panel.js";
 import { loadRecipient, welcome } from "./handout.js";
-import { Selection } from "./selection.js";
+import { UserSelection } from "./selection.js";
 import { NAME_PARTS, newPassword, person, VERIFIED } from "./user.js";
 import { avatarOf, called } from "../avatar.js";
 import { memberPage } from "../chat/chat_people.js";
@@ -187,7 +187,7 @@ export const open = (root, page) => {
   };
   const body = make("tbody");
   const people = list(body, ask, row, end);
-  const selection = new Selection(
+  const selection = new UserSelection(
     page,
     body,
     () => ({ groups, shown: at.group }),
@@ -242,6 +242,7 @@ export const open = (root, page) => {
     "Users",
     "All accounts on this server",
     [
+      make("a", { href: "#signups" }, "Sign-up links"),
       make("a", { href: "#import" }, "Import users"),
       button("Export", () => exportAll(herald)),
       button("Add user", async () => create(page, { begins: "", group: at.group }, ours(), made), { className: "main" }),

@@ -47,7 +47,7 @@ def register(server, login):
 def reminds_after_reload(window):
     window.reload()
     window.wait("document.querySelector('#banner ul')?.dataset.told")
-    return window.run("return Boolean(document.querySelector('.setup-reminder'))")
+    return window.run("return Boolean(document.querySelector('.reminder'))")
 
 
 def change_database(server, statement):
@@ -127,8 +127,8 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
         phone.wait("document.activeElement.getBoundingClientRect().bottom <= document.getElementById('tabs').offsetTop")
         phone.keys("Enter")
         phone.find(".chat")
-        phone.wait("!document.querySelector('.setup-reminder')")
-    window.wait("!document.querySelector('.setup-reminder')")
+        phone.wait("!document.querySelector('.reminder')")
+    window.wait("!document.querySelector('.reminder')")
     window.press("Settings")
     window.press("Setup guide")
     steps(window, "open done done done done")
@@ -152,7 +152,7 @@ def test_a_first_admin_who_was_promoted_is_led_to_the_guide_until_it_is_finished
     steps(window, "open open open open open")
     window.press("Finish setup")
     window.press("Finish anyway")
-    window.wait("!document.querySelector('.setup-reminder')")
+    window.wait("!document.querySelector('.reminder')")
     assert not reminds_after_reload(window)
 
 

@@ -1,0 +1,187 @@
+// The pages that a visitor sees after opening a sign-up link (#signup=SECRET).
+import { form, make, name, setPasswordMin, siteName } from "../dom.js";
+import { Refused } from "../herald.js";
+import { forgetLink } from "./detours.js";
+import { link, newAccountFields, showGate } from "./signin.js";
+
+/** @type {Record<string, string>} */
+const REASONS = {
+  used_up: "This link has been used as many times as it allows. Ask an admin for a new link.",
+  expired: "This link has expired. Ask an admin for a new link.",
+  deleted: "An admin has deleted this link. Ask for a new link.",
+  ended: "This link is no longer valid. Ask an admin for a new link.",
+  unknown: "This link is not known. Check that you copied all of it, or ask an admin for a new link.",
+};
+const EMAIL = { name: "email", label: "E-mail", hint: "Optional", required: false, autocomplete: "email", inputMode: "email" };
+
+/** @typedef {{needs_approval: boolean, groups: {uuid: string, name: string}[], password_min: number}} Offer */
+/** @typedef {{unanswered?: string, waiting?: string}} Progress The username of a request that got no response, or awaits approval. */
+
+// The history entry keeps the progress across a reload. Opening the link again starts afresh, as the next visitor needs.
+/** @returns {Progress} */
+const progress = () => history.state ?? {};
+/** @param {Progress} state */
+const record = (state) => history.replaceState(state, "");
+
+const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+
+/** @param {Refused} why */
+const explain = (why) => REASONS[why.reason] ?? why.message;
+
+/** @param {string} login */
+const perhapsDone = (login) =>
+  `Your earlier attempt as ${login} may have succeeded. Try to sign in, or ask an admin whether your request awaits approval.`;
+
+class Visit {
+  // A repeat of the same values has the same idempotency key, so that it gets the response that was lost.
+  /** @type {Map<string, string>} */
+  #keys = new Map();
+
+  /** @param {SessionClient} herald @param {string} secret @param {() => void} done */
+  constructor(herald, secret, done) {
+    this.herald = herald;
+    this.secret = secret;
+    this.done = done;
+  }
+
+  /** @param {string} title @param {string} words @param {string} [note] */
+  #showResult(title, words, note) {
+    const next = form(note ? [make("p", {}, note)] : [], "Continue to sign-in", async () => this.done());
+    showGate(this.herald.about, title, words, next);
+    // The focus is on the button, so a screen reader would otherwise skip the result.
+    next.querySelector("div")?.setAttribute("role", "alert");
+  }
+
+  /** @param {string} login */
+  showWaiting(login) {
+    this.#showResult(
+      "Your request awaits approval",
+      `When an admin has approved it, you can sign in as ${login} with the password that you chose.`,
+      "You will not be notified, and this page will not change. Try to sign in later.",
+    );
+  }
+
+  /** @param {Refused} why */
+  showInvalid(why) {
+    const { unanswered } = progress();
+    this.#showResult("This sign-up link does not work", explain(why), unanswered && perhapsDone(unanswered));
+  }
+
+  /** @param {Offer | Refused} offer @param {() => unknown} signOut */
+  showSignedIn(offer, signOut) {
+    const login = this.herald.me?.login,
+      works = !(offer instanceof Refused);
+    showGate(
+      this.herald.about,
+      "You are already signed in",
+      works ? "This link creates a new account. To join a group with your present account, ask an admin." : explain(offer),
+      form([], `Continue as ${login}`, async () => this.done(), works && link("Sign out and create another account", signOut)),
+    );
+  }
+
+  /** @param {Offer} offer */
+  showForm(offer) {
+    const { about } = this.herald,
+      [login, fullName, ...rest] = newAccountFields(),
+      groups = offer.groups.map((group) => group.name).join(", ");
+    setPasswordMin(offer.password_min);
+    showGate(
+      about,
+      `Join ${siteName(about)}`,
+      offer.needs_approval
+        ? "Choose a username and a password. An admin must approve your account."
+        : "Choose a username and a password.",
+      form(
+        [
+          { ...login, value: progress().unanswered },
+          about.private ? { ...fullName, hint: "Optional. Only an admin can change it later." } : fullName,
+          EMAIL,
+          ...rest.filter((field) => field.name !== "keep" || !offer.needs_approval),
+        ],
+        offer.needs_approval ? "Request account" : "Create account",
+        (values) => this.#submit(offer, values),
+        link("Already have an account? Sign in", this.done),
+      ),
+      groups && make("p", "soft", name(offer.groups.length > 1 ? `Your groups: ${groups}` : `Your group: ${groups}`)),
+    );
+  }
+
+  // Returns whether the account has been created. Otherwise the request awaits approval.
+  /** @param {Record<string, string>} account */
+  async #create(account) {
+    const values = JSON.stringify(account),
+      key = this.#keys.get(values) ?? newKey(),
+      before = progress();
+    this.#keys.set(values, key);
+    record({ unanswered: account.login });
+    try {
+      return (
+        "uuid" in
+        (await this.herald.attempt("POST", "/v1/identities", { ...account, signup: this.secret }, { "Idempotency-Key": key }))
+      );
+    } catch (why) {
+      if (!(why instanceof Refused)) throw new Error("The server did not respond. Check your connection, and try again.");
+      if (why.code && why.status < 500) {
+        record(before);
+        this.#keys.delete(values);
+      }
+      throw why;
+    }
+  }
+
+  /** @param {Offer} offer @param {Record<string, any>} values */
+  async #submit({ groups: [group] }, { login, name: fullName, email, password, keep }) {
+    const signIn = async () => {
+      await this.herald.signIn(login, password, keep);
+      if (group) history.replaceState(null, "", `#stream?room=${group.uuid}`);
+      this.done();
+    };
+    try {
+      if (await this.#create({ login, name: fullName.trim(), email: email.trim(), password }))
+        return await signIn().catch(() =>
+          this.#showResult("Your account has been created", `Sign in as ${login} with the password that you chose.`),
+        );
+      record({ waiting: login });
+      this.showWaiting(login);
+    } catch (why) {
+      if (!(why instanceof Refused)) throw why;
+      if (why.code === "signup_invalid") return this.showInvalid(why);
+      if (why.code !== "login_taken") throw why;
+      // A reload has discarded the idempotency key, so the visitor's own earlier attempt may have taken the username.
+      const isRepeat = progress().unanswered === login;
+      Object.assign(why, { field: "login", message: isRepeat ? perhapsDone(login) : "This username is taken. Choose another." });
+      if (!isRepeat) throw why;
+      await signIn().catch(() => Promise.reject(why));
+    }
+  }
+}
+
+/**
+ * Resolves when the visitor has signed up and is signed in, or has left the link's pages.
+ * @param {SessionClient} herald @param {string} secret
+ * @param {(ask: () => Promise<any>) => Promise<any>} insist Repeats a request until the server responds. @param {() => unknown} signOut
+ */
+export async function signUp(herald, secret, insist, signOut) {
+  const left = new AbortController();
+  // Signing out erases the stored secret, so the page opens the link again.
+  if (herald.me) herald.on("change", () => herald.me || location.replace(`#signup=${encodeURIComponent(secret)}`), left.signal);
+  herald.showsLink = true;
+  // A throttled check is shown, because only unknown links are throttled.
+  const check = () =>
+    herald.attempt("POST", "/v1/signups/check", { signup: secret }).catch((why) => {
+      if (why.code !== "too_many_requests") throw why;
+      return Object.assign(why, { reason: "unknown" });
+    });
+  const offer = await insist(check).catch((why) => why);
+  await new Promise((done) => {
+    const visit = new Visit(herald, secret, () => done(null)),
+      { waiting } = progress();
+    if (herald.me) visit.showSignedIn(offer, signOut);
+    else if (waiting) visit.showWaiting(waiting);
+    else if (offer instanceof Refused) visit.showInvalid(offer);
+    else visit.showForm(offer);
+  });
+  left.abort();
+  forgetLink("signup");
+  record({});
+}

@@ -1,0 +1,119 @@
+// The dialogs that create a sign-up link, and show it for copying and printing.
+import { box, closer, form, inRow, make, name, siteName } from "../dom.js";
+import { checkbox, lockDialog } from "../panel.js";
+import { qrCode } from "../qr_code.js";
+import { addressWarning, paperOf } from "./handout.js";
+import { dropDown } from "./room_options.js";
+import { copyButton } from "./user.js";
+import { allGroups } from "./users.js";
+
+/** @type {Choice[]} */
+const LIFETIMES = [
+  ["1h", "1 hour"],
+  ["1d", "1 day"],
+  ["7d", "7 days"],
+  ["30d", "30 days"],
+  ["365d", "1 year"],
+];
+/** @type {Choice[]} The values are JSON. */
+const APPROVALS = [
+  ["null", "If an application exists"],
+  ["true", "Always"],
+  ["false", "Never"],
+];
+
+/** @param {{groups: {name: string}[]}} item */
+export const groupNames = ({ groups }) => groups.map((group) => group.name).join(", ");
+
+/** @param {SignupLink} link */
+export const expiry = (link) => new Date(link.expires_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
+
+/** @param {Page} page @param {SignupLink & {url: string, qr_code: string[]}} link */
+function showLink({ about }, link) {
+  const address = () => make("p", "names", make("code", { translate: false }, link.url));
+  const dialog = box(
+    "Sign-up link",
+    make(
+      "p",
+      {},
+      link.needs_approval
+        ? "Anyone who has this link can request an account, which an admin must approve."
+        : "Anyone who has this link can create an account.",
+    ),
+    qrCode(link.qr_code),
+    address(),
+    make("p", "soft", "Copy or print it now. It will not be shown again. It stops working if your password changes."),
+    inRow(
+      copyButton(link.url),
+      make("button", { onclick: () => print() }, "Print"),
+      Object.assign(closer("Done"), { className: "main" }),
+    ),
+  );
+  lockDialog(dialog);
+  paperOf(dialog).append(
+    make(
+      "section",
+      "poster",
+      make("h1", {}, `Join ${siteName(about)}`),
+      make("p", {}, name(groupNames(link))),
+      qrCode(link.qr_code),
+      make("p", {}, "To create your account, scan the code with your phone's camera, or open this address:"),
+      address(),
+      make("p", {}, `The link expires on ${expiry(link)}.`),
+    ),
+  );
+}
+
+/** @param {Page} page @param {() => void} changed Also called after a failure, because only the response may have been lost. */
+export async function createLink(page, changed) {
+  const { herald } = page;
+  const groups = (await allGroups(herald)).map((group) => checkbox(name(group.name), "", { name: "groups", value: group.uuid })),
+    expires = dropDown("expires", "Expires after", LIFETIMES, "7d"),
+    approve = dropDown(
+      "approve",
+      "Require an admin's approval",
+      APPROVALS,
+      "null",
+      "Applications identify users by username. Without approval, a visitor could choose the username of somebody's account there.",
+    );
+  /** @param {Record<string, any>} values */
+  const send = async ({ uses }) => {
+    const wanted = {
+      groups: groups.filter(({ input }) => input.checked).map(({ input }) => input.value),
+      uses: Number(uses),
+      expires: expires.input.value,
+      approve: JSON.parse(approve.input.value),
+    };
+    const link = await herald
+      .request("POST", "/v1/signups", wanted)
+      .finally(changed)
+      .catch((why) => {
+        throw why.status === 401 ? new Error("No link was created, because this needs a recent sign-in.") : why;
+      });
+    dialog.close();
+    showLink(page, link);
+  };
+  const dialog = box(
+    "New sign-up link",
+    addressWarning(page),
+    form(
+      [
+        { name: "uses", label: "Maximum number of users", type: "number", min: 1, max: 10_000, value: 1 },
+        make(
+          "fieldset",
+          {},
+          make("legend", {}, "Add them to these groups"),
+          groups.length
+            ? make("div", "picklist", ...groups.map(({ whole }) => whole))
+            : make("p", "soft", "There are no groups yet."),
+        ),
+        expires.whole,
+        approve.whole,
+      ],
+      "Create link",
+      send,
+      closer("Cancel"),
+    ),
+  );
+  dialog.querySelector("input")?.select();
+}

@@ -1,0 +1,271 @@
+"""Sign-up links in Chromium: the admin's page, and the pages of a visitor on a private server."""
+
+import base64
+import re
+import sqlite3
+from contextlib import closing
+
+import pytest
+from herald_harness import eventually, new_name
+from herald_harness.admin_page import ADMIN, ask, check_screen, look, show, sign_in, signs_in, tick, user, with_admin
+from herald_harness.browser import Driver
+from herald_harness.http import Http
+from herald_harness.unreliable_proxy import UnreliableProxy
+
+PASSWORD = "chalk and board"
+USED_UP = "This link has been used as many times as it allows."
+
+
+@pytest.fixture
+def server(start):
+    started = with_admin(start(registers_per_minute=2))
+    ask(started, "PUT", "/v1/settings/herald.private", b"on")
+    ask(started, "PUT", "/v1/settings/herald.name", b"Harbour School")
+    return started
+
+
+@pytest.fixture
+def window(server):
+    with Driver() as driver:
+        yield driver.open("about:blank", width=360, height=740)
+
+
+def visit(window, address):
+    """Opens the address as a new visitor."""
+    window.go("about:blank")
+    window.tell("Network.clearBrowserCookies")
+    window.go(address)
+
+
+def as_admin(window, server, place):
+    visit(window, f"http://127.0.0.1:{server.http_port}/#{place}")
+    sign_in(window)
+
+
+def submit(window, login):
+    window.wait("document.querySelector('[name=email]') && document.activeElement.name === 'login'")
+    window.keys("Control+a")
+    window.paste(login)
+    window.keys("Tab", "Tab", "Tab")
+    window.paste(PASSWORD)
+    window.keys("Enter")
+
+
+def in_room(window, name):
+    window.wait("document.querySelector('.chat-title h1').innerText.includes(a[0])", name)
+
+
+def new_link(server, **fields):
+    """Returns the link's address on loopback, because the harness sends another Host header."""
+    return f"http://127.0.0.1:{server.http_port}/#{ask(server, 'POST', '/v1/signups', fields)['url'].split('#')[1]}"
+
+
+def sign_up(server, link, login):
+    with Http(server) as http:
+        account = {"login": login, "name": f"<b>{login}</b>", "password": PASSWORD, "signup": link.split("=")[1]}
+        assert http.post("/v1/identities", account).status in (201, 202)
+
+
+def shown_link(window):
+    address = window.wait("document.querySelector('dialog code').textContent")
+    window.press("Done")
+    window.wait("!document.body.innerHTML.includes(a[0])", address)
+    return address
+
+
+def test_a_visitor_joins_a_group_with_the_link_that_an_admin_has_created(server, window):
+    ask(server, "POST", "/v1/groups", {"name": "7b"})
+    as_admin(window, server, "signups?new")
+    tick(window, "7b")
+    window.keys("Enter")
+    visit(window, shown_link(window))
+    submit(window, "ann")
+    in_room(window, "7b")
+
+
+@pytest.mark.long
+def test_thirty_users_behind_one_address_join_on_phones_and_the_next_is_told_why_not(server, window):
+    group = ask(server, "POST", "/v1/groups", {"name": "7b"})["uuid"]
+    link = new_link(server, groups=[group], uses=30)
+    for number in range(30):
+        visit(window, link)
+        submit(window, f"pupil{number}")
+        in_room(window, "7b")
+        assert user(server, f"pupil{number}")["groups"] == ["7b"]
+    visit(window, link)
+    window.reads(USED_UP)
+    assert window.run("return document.querySelector('input')") is None
+    check_screen(window, "signup-used-up")
+
+
+@pytest.mark.long
+def test_the_setup_guide_leads_to_a_link_that_is_copied_printed_and_deleted(server, window):
+    for name in "7b", "<i>Choir</i>":
+        ask(server, "POST", "/v1/groups", {"name": name})
+    as_admin(window, server, "setup")
+    window.find("[data-step=users][data-state=open]")
+    check_screen(window, "signup-setup")
+    with closing(sqlite3.connect(server.directory / "state.db", timeout=30)) as database, database:
+        database.execute("UPDATE sessions SET made_ms = made_ms - 11 * 60000")
+    window.press("Create a sign-up link")
+    window.find("[name=uses]:focus")
+    check_screen(window, "signup-new")
+    window.keys("30", "Tab", "Space", "Tab", "Tab", "Down", "Tab", "Down", "Tab", "Enter")
+    window.press("Not now")
+    window.reads("No link was created, because this needs a recent sign-in.")
+    window.press("Create link")
+    window.type("dialog [name=password]", ADMIN[1])
+    window.keys("Enter")
+    window.dialog_focuses("Copy")
+    [link] = ask(server, "GET", "/v1/signups")["signups"]
+    assert (link["uses"], link["approve"], [group["name"] for group in link["groups"]]) == (30, True, ["<i>Choir</i>"])
+    check_screen(window, "signup-link")
+    window.tell("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
+    window.keys("Escape", "Enter")
+    window.reads("Copied")
+    assert len(re.findall(rb"/Type /Page\b", base64.b64decode(window.tell("Page.printToPDF")["data"]))) == 1
+    window.tell("Emulation.setEmulatedMedia", media="print")
+    window.find(".poster svg")
+    look(window, "signup-poster")
+    window.look(1440)
+    address = shown_link(window)
+    assert window.run("return navigator.clipboard.readText()") == address
+    window.press("Continue the setup")
+    window.find("[data-step=users][data-state=done]")
+
+    show(window, "people")
+    window.find("td.who")
+    check_screen(window, "signup-users")
+    window.press("Sign-up links")
+    window.reads("0 of 30 used")
+    window.click(".signups .choices button")
+    window.press("Delete link")
+    window.reads("There are no sign-up links.")
+    for broken, reason in (address, "An admin has deleted this link."), (address[:-5], "Check that you copied all of it"):
+        visit(window, broken)
+        window.reads(reason)
+    window.keys("Enter")
+    window.reads("Forgot password?")
+
+
+@pytest.mark.long
+def test_requests_wait_for_an_admin_who_decides_many_at_once_and_sees_each_failure(server, window):
+    link, taken = new_link(server, uses=24, approve=True), [f"taken{number}" for number in range(22)]
+    for login in "bob", *taken:
+        sign_up(server, link, login)
+    visit(window, link)
+    window.reads("An admin must approve your account.")
+    submit(window, "ann")
+    window.reads("Your request awaits approval")
+    window.reload()
+    window.reads("you can sign in as ann")
+    check_screen(window, "signup-waiting")
+    assert not signs_in(server, "ann", PASSWORD)
+
+    for login in taken:
+        ask(server, "POST", "/v1/identities", {"login": login})
+    as_admin(window, server, "stream")
+    window.press("Waiting sign-up requests: 24")
+    window.reads("<b>bob</b>")
+    window.click(".signups thead input")
+    check_screen(window, "signup-requests")
+    window.press("Approve…")
+    window.dialog_focuses("Cancel")
+    window.keys("Shift+Tab", "Enter")
+    window.reads("2 users approved.")
+    assert all(f"({login}): " in window.text() for login in taken)
+    check_screen(window, "signup-failures")
+    window.press("Close")
+    window.reads("Waiting sign-up requests: 22")
+    window.press("Reject…")
+    window.press("Reject")
+    window.reads("No requests are waiting.")
+    window.wait("!document.querySelector('#banner [href=\"#signups\"]')")
+    assert signs_in(server, "ann", PASSWORD) and signs_in(server, "bob", PASSWORD)
+    sign_up(server, new_link(server, uses=5, approve=True), "carol")
+    window.press("Refresh")
+    window.reads("<b>carol</b>")
+    window.reads("Waiting sign-up requests: 1")
+    check_screen(window, "signup-list")
+
+
+@pytest.mark.long
+def test_a_signed_in_visitor_continues_or_signs_out_and_the_form_explains_refusals(server, window):
+    link = new_link(server, groups=[ask(server, "POST", "/v1/groups", {"name": "7b"})["uuid"]])
+    as_admin(window, server, "stream")
+    window.go(link)
+    window.reads("You are already signed in")
+    check_screen(window, "signup-signed-in")
+    window.press("Continue as mara")
+    in_room(window, "General")
+    window.go(link)
+    window.press("Sign out and create another account")
+    window.reads("Join Harbour School")
+    assert "signup" not in window.ask("GET", "/url")
+    window.reload()
+    submit(window, "root")
+    window.find("[name=login][aria-invalid]")
+    submit(window, "mara")
+    window.reads("This username is taken.")
+    check_screen(window, "signup-form")
+    sign_up(server, link, "quicker")
+    submit(window, "ann")
+    window.reads(USED_UP)
+    assert "earlier attempt" not in window.text()
+
+
+@pytest.mark.long
+def test_an_expired_ended_or_throttled_link_is_explained(server, window):
+    expired, admin = new_link(server, expires="1s"), user(server, ADMIN[0])["uuid"]
+    as_admin(window, server, "signups?new")
+    window.press("Create link")
+    ended = shown_link(window)
+    eventually(lambda: ask(server, "GET", "/v1/signups")["signups"][0]["state"] == "expired", "the link expires")
+    window.go(expired)
+    window.reads("This link has expired.")
+    assert "Continue as mara" in window.text() and "Sign out" not in window.text()
+    with Http(server) as http:
+        assert http.request("PATCH", f"/v1/identities/{admin}", {"password": PASSWORD}, user=ADMIN).status == 200
+        visit(window, ended)
+        window.reads("This link is no longer valid.")
+        eventually(lambda: http.post("/v1/signups/check", {"signup": "wrong"}).status == 429, "unknown links are throttled")
+    visit(window, ended[:-1])
+    window.reads("This link is not known.")
+
+
+@pytest.mark.long
+def test_a_lost_response_spends_one_use_and_the_visitor_learns_the_result(server, window):
+    with closing(UnreliableProxy(server.http_port)) as proxy:
+        def lose_response(path="/v1/identities", then="The server did not respond.", **fields):
+            login = new_name()
+            visit(window, f"{proxy.address}/#{new_link(server, **fields).split('#')[1]}")
+            proxy.rule = lambda request: "lose" if request == f"POST {path}" else "pass"
+            submit(window, login)
+            window.reads(then)
+            proxy.rule = lambda request: "pass"
+            return login
+
+        lose_response()
+        window.press("Create account")
+        in_room(window, "General")
+
+        lose_response(approve=True)
+        window.press("Request account")
+        window.reads("Your request awaits approval")
+
+        login = lose_response(uses=2)
+        window.reload()
+        submit(window, login)
+        in_room(window, "General")
+
+        login = lose_response(uses=2, approve=True)
+        window.reload()
+        submit(window, login)
+        window.reads(f"Your earlier attempt as {login} may have succeeded.")
+
+        login = lose_response()
+        window.reload()
+        window.reads(f"Your earlier attempt as {login} may have succeeded.")
+
+        assert signs_in(server, lose_response("/v1/sessions", "Your account has been created"), PASSWORD)
+    assert {link["used"] for link in ask(server, "GET", "/v1/signups")["signups"]} == {1}
