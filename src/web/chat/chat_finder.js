@@ -48,23 +48,32 @@ export class Finder {
     this.#state = state;
     this.#view = view;
     if (!view.dialog.open) return;
+    if (!this.#canStart) queueMicrotask(view.draw);
     // One search runs at a time, and the texts that were typed meanwhile are skipped.
     let searching = this.#search();
     view.field.addEventListener("input", () => {
       const text = this.#text;
       searching = searching.then(() => (text === this.#text && view.dialog.open ? this.#search() : undefined));
     });
-    if (view.usersOnly && state.direct !== "off") this.#offerSeveral();
+    if (view.usersOnly && this.#canStart) this.#offerSeveral();
   }
 
   get #text() {
     return this.#view.field.value.trim().replace(/^[@#]/, "");
   }
 
+  // If the directory is private, only admins can start a conversation.
+  get #canStart() {
+    const { direct, general, directory } = this.#state;
+    return direct !== "off" && (directory || !general);
+  }
+
   /** @param {ChatUser} user */
   hides({ uuid }) {
+    const conversation = this.#state.rooms.get(`with=${uuid}`);
+    if (!this.#canStart) return !conversation?.info;
     // The sidebar omits old conversations, so "Go to" remains the way to the history with a disabled user.
-    const hasHistory = !this.#view.usersOnly && this.#state.rooms.get(`with=${uuid}`)?.last;
+    const hasHistory = !this.#view.usersOnly && conversation?.last;
     return this.#selected?.has(uuid) || (this.#unavailable.has(uuid) && !hasHistory);
   }
 
@@ -96,7 +105,7 @@ export class Finder {
       before = look();
     const enabledUsers = state.directory && state.features.has("details") ? `${state.directory.path}/members` : undefined;
     const [pages, found] = await Promise.all([
-      state.direct === "off" ? [] : searchUsers(state, text, enabledUsers),
+      this.#canStart ? searchUsers(state, text, enabledUsers) : [],
       text && !this.#view.usersOnly ? this.#listRooms(`limit=${PAGE}&q=${encodeURIComponent(text)}`) : null,
     ]);
     for (const user of pages.flatMap(({ members }) => members)) {
@@ -106,7 +115,7 @@ export class Finder {
     for (const room of found?.rooms ?? []) if (!room.joined) this.#rooms.set(room.uuid, room);
     this.hasMore = [...pages, found].some((page) => page?.next);
     if (look() !== before) this.#view.draw();
-    if (state.direct !== "off") await this.#checkKnownUsers(text);
+    if (this.#canStart) await this.#checkKnownUsers(text);
   }
 
   // The page also knows disabled users, such as the authors of old messages.

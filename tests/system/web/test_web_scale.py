@@ -339,16 +339,15 @@ def test_a_stalled_search_neither_picks_a_user_nor_blocks_the_message(driver, te
 
 
 @pytest.mark.long
-def test_a_phone_finds_classmates_although_the_directory_is_private(start, chat):
+def test_with_a_private_directory_a_phone_names_classmates_but_offers_only_contacts(start, chat):
     chat.team = Team(start("--directory", "admin"))
     chat.look(360)
-    chat.visit("ann", "General").keys("Control+k", "kell")
-    chat.reads("Mara Keller")
-    chat.go(f"{chat.team.address}#stream?{chat.team.key('7b')}")
-    chat.reload()
-    chat.ready().wait("streamed > 0")
+    chat.team.post("root", "ann", "Welcome")
+    chat.visit("ann", "7b").wait("streamed > 0")
     chat.team.post("bob", "7b", "Hello")
     chat.wait(r"/Bob Stone\s+@bob/.test(document.querySelector('.message-heading').innerText)")
+    chat.keys("Control+k")
+    chat.wait("Array.from(document.querySelectorAll('.finder li .soft'), (one) => one.textContent).join() === '@root'")
 
 
 @pytest.mark.long
