@@ -32,7 +32,8 @@ class Link:
         return check.json["reason"]
 
     def listed(self) -> Any:
-        return next((link for link in self.site.manage("GET", "/v1/signups?limit=1000")["signups"] if link["id"] == self.id), None)
+        links = self.site.manage("GET", "/v1/signups?limit=1000")["signups"]
+        return next((link for link in links if link["id"] == self.id), None)
 
 
 def waiting(site: Provider) -> list[str]:

@@ -132,11 +132,6 @@ static enum step_result refuse_field(struct call *call, const char *detail, cons
 }
 
 bool signup_begin_use(struct call *call, const struct field *fields, size_t count, struct str secret) {
-    if (call->route->steps != create_identity_steps) {
-        call_problem(call, PROBLEM_FIELD, "an import cannot use a sign-up link; leave this field out",
-                     "signup");
-        return false;
-    }
     for (size_t i = 0; i < count; i++) {
         if (fields[i].value == NULL || text_has("signup login password name email", str_of(fields[i].name)))
             continue;

@@ -227,7 +227,8 @@ def test_the_command_manages_links_and_requests(site, home):
     assert link.refusal() == "deleted" and link.listed() is None
     assert "no sign-up link" in herald(site, home, "signup", "delete", link.id, status=REFUSED).stderr
 
-    assert f"{taken['id']}  {taken['login']}  Ann Lee  groups: {kept['name']}\n" in herald(site, home, "signup", "requests").stdout
+    rows = herald(site, home, "signup", "requests").stdout.splitlines()
+    assert f"{taken['id']}  {taken['login']}  Ann Lee  groups: {kept['name']}" in rows
     result = herald(site, home, "signup", "approve", taken["id"], approved["id"], status=REFUSED)
     assert result.stdout == f"approved {approved['id']}\n" and taken["id"] in result.stderr and "taken" in result.stderr
     assert json.loads(herald(site, home, "signup", "reject", rejected["id"], "--json").stdout) == {"rejected": rejected["id"]}
