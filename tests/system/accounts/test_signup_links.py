@@ -100,7 +100,7 @@ def test_only_admins_manage_links_and_creating_needs_a_recent_sign_in(site):
                  ("POST", request), ("DELETE", request)]:
         assert [site.request(*call, **who).status for who in ({}, as_user(user), {"token": scoped})] == [401, 403, 403]
     with Http(site.server) as http:
-        old, recent = (browser(http, site.server, as_user(site.chief)["user"], minutes) for minutes in (11, 0))
+        old, recent = (browser(http, site.server, as_user(site.add_admin())["user"], minutes) for minutes in (11, 0))
     assert site.request("POST", "/v1/signups", {}, headers=old).code == "credentials_missing"
     assert Link(site, {"headers": recent}).created["qr_code"][0].startswith("11111110")
     key = str(uuid4())
