@@ -67,7 +67,7 @@ def call(window, function, texts):
 def test_emoji_are_found_by_name_and_codes_are_replaced_only_in_prose(window, shared):
     window.go(f"http://127.0.0.1:{shared.http_port}/")
     names = {"thumbsup": "👍", "+1": "👍", ":-1:": "👎", "100": "💯", "tada": "🎉", "white_check_mark": "✅", "Thumbs Up": "👍",
-             "heart": "❤️", "dog": "🐶", "done": "✅", "thanks": "🙏", "cote d'iv": "🇨🇮", "thumbsup dark": "👍🏿", "no such name": None}
+             "heart": "❤️", "dog": "🐶", "done": "✅", "thanks": "🙏", "cote d'iv": "🇨🇮", "thumbsup dark": "👍🏿", "xyzzy": None}
     assert call(window, "(emoji, text) => emoji.findEmoji(text)[0]?.text", names) == names
     unchanged = ["12:30:45", "1:100:1", "root:x:0", "fe80::a:", "list[:-1:]", "`a :tada:`", "```\n:tada:\n```", ":our_logo:",
                  "https://example.org/a-:tada:", ":constructor:", r"\:tada:", ":A:", "`:x:`" + " " * 20_000]
@@ -83,8 +83,9 @@ def test_emoji_are_found_by_name_and_codes_are_replaced_only_in_prose(window, sh
 @pytest.mark.long
 def test_every_emoji_is_found_by_its_name_and_has_a_code(window, shared):
     window.go(f"http://127.0.0.1:{shared.http_port}/")
-    assert window.run("""return import('/web/chat_emoji.js').then(({ ALL_EMOJI, findEmoji, replaceCodes }) => ALL_EMOJI.filter(
-        (one) => !findEmoji(one.name).includes(one) || !one.codes.some((code) => replaceCodes(`:${code}:`) === one.text)))""") == []
+    assert not window.run("""return import('/web/chat_emoji.js').then(({ ALL_EMOJI, findEmoji, replaceCodes }) => ALL_EMOJI
+        .filter((one) => !findEmoji(one.name).includes(one)
+            || !one.codes.some((code) => replaceCodes(`:${code}:`) === one.text)))""")
 
 
 @pytest.mark.long
