@@ -7,6 +7,8 @@ import { make } from "../dom.js";
 
 // Longer text is shown without formatting. Together with the bounded repetitions below, this limits the time for one message.
 export const FORMATTED_MAX = 20_000;
+// A text with more lines has no lists, because thousands of items take long to lay out.
+const LIST_LINES_MAX = 300;
 
 // Only a Latin letter or a digit hides the start of a link or a mention, because other scripts attach them to the preceding word.
 export const WORD_START = /(?<![\p{sc=Latin}\p{N}])/u.source;
@@ -162,7 +164,7 @@ export const formatInline = (text, mention = () => null) => inline(text.trimEnd(
 
 // Returns the paragraphs, quotes, lists and code blocks of a text. Without `hasLists`, bullets and numbers remain text.
 /** @param {string} text @param {MentionRenderer} mention */
-export function format(text, mention, hasLists = true) {
+export function format(text, mention, hasLists = text.split("\n").length <= LIST_LINES_MAX) {
   if (text.length > FORMATTED_MAX) return [make("p", { dir: "auto" }, text)];
   /** @type {HTMLElement[]} */
   const blocks = [];
