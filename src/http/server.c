@@ -111,11 +111,12 @@ static int start(struct http_server *server, struct err *err) {
     server->mail_limits = mail_limits_open();
     server->webhook_posts = rate_table_open(INCOMING_POSTS_MAX, INCOMING_WINDOW_MS);
     server->avatar_changes = rate_table_open(AVATAR_CHANGES_MAX, AVATAR_CHANGES_WINDOW_MS);
-    server->signup_guesses = rate_table_open(SIGNUP_GUESSES_MAX, SIGNUP_GUESSES_WINDOW_MS);
+    server->signup_guesses = rate_table_open(SIGNUP_GUESSES_MAX, SIGNUP_WINDOW_MS);
+    server->signup_attempts = rate_table_open(SIGNUP_ATTEMPTS_MAX, SIGNUP_WINDOW_MS);
     server->account_writes = rate_table_open(WRITE_LIMIT, WRITE_LIMIT_WINDOW_MS);
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
         server->mail_limits == NULL || server->webhook_posts == NULL || server->avatar_changes == NULL ||
-        server->account_writes == NULL || server->signup_guesses == NULL ||
+        server->account_writes == NULL || server->signup_guesses == NULL || server->signup_attempts == NULL ||
         second_factors_init(&server->second_factors) != 0 || http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
@@ -292,6 +293,7 @@ void http_server_close(struct http_server *server) {
     rate_table_close(server->webhook_posts);
     rate_table_close(server->avatar_changes);
     rate_table_close(server->signup_guesses);
+    rate_table_close(server->signup_attempts);
     rate_table_close(server->account_writes);
     buf_free(&server->document);
     free(server->drain_mails);

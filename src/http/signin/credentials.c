@@ -14,6 +14,7 @@
 #include "http/server_private.h"
 #include "http/signin/cookie.h"
 #include "http/signin/token.h"
+#include "http/signup/signup_routes.h"
 #include "store/messages/rooms.h"
 #include "store/signin/grants.h"
 #include "store/signin/user_credentials.h"
@@ -511,7 +512,7 @@ bool permit_self_service(struct call *call) {
     // A private server restricts what applications rely on, and they never receive avatars.
     const struct http_settings *settings =
         change->kind == CHANGE_AVATAR_PUT ? &call->worker->configured : &call->worker->settings;
-    if (settings->self_service == SELF_SERVICE_ALL) return true;
+    if (settings->self_service == SELF_SERVICE_ALL) return signup_permit_rename(call);
     // Users who remove their password lock themselves out, so that is treated like deleting the account.
     bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
     bool edits_profile =

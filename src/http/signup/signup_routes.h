@@ -7,8 +7,10 @@
 #include "wire/json_writer.h"
 
 // The number of unknown secrets from one address after which further ones get 429, and no audit line.
-#define SIGNUP_GUESSES_MAX       20
-#define SIGNUP_GUESSES_WINDOW_MS 60000
+#define SIGNUP_GUESSES_MAX 20
+// The limit for the refused and unfinished sign-ups of one address with one active link.
+#define SIGNUP_ATTEMPTS_MAX 200
+#define SIGNUP_WINDOW_MS    60000
 
 extern const struct api_section signups_api;
 
@@ -21,6 +23,9 @@ extern const struct step create_identity_steps[]; // POST /v1/identities, with o
 bool signup_begin_use(struct call *call, const struct field *fields, size_t count, struct str secret);
 // Responds with the account that a SIGNUP_USE or a SIGNUP_APPROVE has created.
 void signup_respond_account(struct call *call);
+// Keeps the user of an account from a link from taking a login such as "admin" later. Returns false after it has sent an
+// error response.
+bool signup_permit_rename(struct call *call);
 const char *signup_state_name(enum signup_state state);
 // Writes the field `groups` with the groups that still exist.
 void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_groups *groups);

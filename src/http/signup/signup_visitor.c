@@ -8,13 +8,13 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "http/signup/signup_routes.h"
-
-#include <string.h>
+#include "store/directory/privacy.h"
 
 // Applications and hosts often have a privileged account with such a name, and other users would trust it.
 #define PRIVILEGED_LOGINS                                                                                    \
     "abuse admin administrator admins herald hostmaster moderator postmaster root security superuser "       \
     "support sysadmin system webmaster"
+#define LOGIN_IS_PRIVILEGED "only admins can assign this login; choose another login"
 
 static const struct {
     const char *name, *refusal;
@@ -64,11 +64,17 @@ static enum step_result fail(struct call *call, const struct err *err) {
     return STEP_OVER;
 }
 
-// Only unknown secrets are throttled, so that one client cannot lock out the others behind its address.
-static void refuse_guess(struct call *call) {
+// Combines a link's ID and the client's address into an ID for a rate table.
+static struct uuid rate_id(const struct call *call, struct uuid id) {
     struct address_key from = address_key(&call->conn->from);
-    struct uuid id = {{from.family}};
-    memcpy(id.bytes + 1, from.bytes, sizeof from.bytes);
+    id.bytes[0] ^= from.family;
+    for (size_t i = 0; i < sizeof from.bytes; i++) id.bytes[i + 1] ^= from.bytes[i];
+    return id;
+}
+
+// Guesses do not block a known link, so that one client cannot lock out the others behind its address.
+static void refuse_guess(struct call *call) {
+    struct uuid id = rate_id(call, (struct uuid){0});
     uint64_t wait_ms = rate_table_take(call->worker->server->signup_guesses, &id, clock_monotonic_ms());
     if (wait_ms > 0) {
         call_problem_wait(
@@ -159,6 +165,18 @@ static enum step_result step_name_link(struct call *call) {
     return STEP_DONE;
 }
 
+// Counts the sign-up until it has succeeded. Otherwise a single use could test any number of logins, and concurrent
+// requests for it could fill the queue of password hashes. Returns false after it has sent an error response.
+static bool count_attempt(struct call *call) {
+    struct uuid id = rate_id(call, call->target);
+    uint64_t wait_ms = rate_table_take(call->worker->server->signup_attempts, &id, clock_monotonic_ms());
+    if (wait_ms > 0)
+        call_problem_wait(call, PROBLEM_WAIT,
+                          "too many attempts with this sign-up link from your address; try again in a minute",
+                          wait_ms);
+    return wait_ms == 0;
+}
+
 // Jumps if the write would be refused. A link is exempt from registers_per_minute, so a request that spends no use
 // must not cost a password hash.
 static enum step_result step_check_use(struct call *call) {
@@ -167,12 +185,13 @@ static enum step_result step_check_use(struct call *call) {
     struct err err;
     if (!call->edit->hashes) return refuse_field(call, "a sign-up needs a password", "password");
     if (text_has(PRIVILEGED_LOGINS, str_of(login->fold)))
-        return refuse_field(call, "only admins can assign this login; choose another login", "login");
+        return refuse_field(call, LOGIN_IS_PRIVILEGED, "login");
     if (login_deceives(login)) return refuse_field(call, LOGIN_LOOKS_ALIKE, "login");
     proposal->change.at_ms = clock_wall_ms();
     enum outcome outcome =
         store_check_signup(worker_store(call->worker), &proposal->change, &proposal->answer, &err);
     if (outcome == OUTCOME_FAILED) return fail(call, &err);
+    if (outcome != OUTCOME_CREDENTIAL && !count_attempt(call)) return STEP_OVER;
     return outcome == OUTCOME_DONE ? STEP_DONE : STEP_JUMP;
 }
 
@@ -203,6 +222,8 @@ static enum step_result refuse_inactive(struct call *call) {
 
 static enum step_result step_respond(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
+    struct uuid id = rate_id(call, call->target);
+    if (answer->outcome == OUTCOME_DONE) rate_table_refund(call->worker->server->signup_attempts, &id);
     if (answer->outcome == OUTCOME_CREDENTIAL) return refuse_inactive(call);
     if (answer->outcome != OUTCOME_DONE && answer->outcome != OUTCOME_REPEATED)
         call_changed(call, answer);
@@ -238,3 +259,21 @@ const struct step create_identity_steps[] = {
     STEP_OR(step_has_link, use_steps),
     STEP_GOTO(prepared_write_steps),
 };
+
+// --- renaming ----------------------------------------------------------------------------------------------
+
+bool signup_permit_rename(struct call *call) {
+    const struct change *change = &call->edit->proposal.change;
+    if (change->kind != CHANGE_MODIFY || !text_has(PRIVILEGED_LOGINS, str_of(change->login.fold)))
+        return true;
+    struct store *store = worker_store(call->worker);
+    struct account owner;
+    enum creator creator;
+    if (store_creator(store, &change->uuid, &creator, NULL) == 1 && creator != CREATOR_LINK) return true;
+    // A user who got such a login from an admin may send it along with other fields.
+    if (store_find(store, change->login.fold, &owner, NULL, NULL) == 1 &&
+        uuid_equal(&owner.uuid, &change->uuid))
+        return true;
+    call_problem(call, PROBLEM_FIELD, LOGIN_IS_PRIVILEGED, "login");
+    return false;
+}

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import sqlite3
 from concurrent.futures import ThreadPoolExecutor
 from uuid import uuid4
 
@@ -118,6 +119,50 @@ def test_unknown_secrets_are_throttled_and_a_valid_link_still_works(start):
     assert link.use().status == 201
     site.server.wait_log(msg="account created")
     assert site.server.count_log("event=signup_refused") == 20
+
+
+def test_a_link_tests_a_limited_number_of_logins_and_successes_do_not_count(site):
+    link, login = Link(site, uses=2), new_name()
+    assert link.use(login).status == 201
+    with Http(site.server) as http:
+        body = {"login": login, "password": PASSWORD, "signup": link.secret}
+        assert {http.request("POST", "/v1/identities", body).status for _ in range(200)} == {409}
+    assert [link.use(login).status, link.use().status, Link(site).use().status] == [429, 429, 201]
+    site.manage("DELETE", f"/v1/signups/{link.id}")
+    assert link.refusal() == "deleted"
+
+
+@pytest.mark.long
+def test_thirty_users_sign_up_and_sign_in_at_once_with_real_hashes_and_the_default_limits(start):
+    site = Provider(start(real_hashing=True, registers_per_minute=1, login_failures=5, hash_queue=4096))
+    link = Link(site, uses=30)
+    with ThreadPoolExecutor(30) as pool:
+        assert all(pool.map(lambda _: site.is_signed_in(site.sign_in(User("", link.use().json["login"], PASSWORD))), range(30)))
+
+
+def test_a_rename_gives_no_login_that_the_link_refuses(start):
+    def rename(user, login):
+        return site.request("PATCH", f"/v1/identities/{user.uuid}", {"login": login}, **as_user(user)).status
+    site = Provider(start())
+    uuid = Link(site).use("ann").json["uuid"]
+    assert [rename(User(uuid, "ann", PASSWORD), login) for login in ("Admin", "\uff41dmin", "anna")] == [422, 422, 200]
+    site.manage("PATCH", f"/v1/identities/{uuid}", {"login": "support"})
+    user = User(uuid, "support", PASSWORD)
+    assert [rename(user, "support"), rename(user, "root"), rename(site.add_user(), "root")] == [200, 422, 200]
+    site.add_app()
+    assert rename(user, "bob") == 403
+
+
+def test_a_rejected_request_leaves_no_personal_data_in_the_database(site):
+    def is_stored():
+        with contextlib.closing(sqlite3.connect(f"file:{site.server.directory / 'state.db'}?mode=ro", uri=True)) as database:
+            tables = database.execute("SELECT name FROM sqlite_master WHERE type = 'table' AND rootpage > 0").fetchall()
+            return any(word in str(database.execute(f'SELECT * FROM "{table}"').fetchall()) for table, in tables)
+    word = new_name()
+    request = Link(site, approve=True).use(word, name=word, email=f"{word}@example.org").json
+    assert is_stored()
+    site.manage("DELETE", f"{REQUESTS}/{request['id']}")
+    assert not is_stored()
 
 
 def test_a_link_ends_with_its_admin_or_token_and_stays_ended(site):
