@@ -24,9 +24,16 @@ let emoji;
 // Returns a promise if a text may contain a code such as :tada:, and the names of emoji must be loaded first.
 /** @param {string} text */
 const loadEmoji = (text) =>
-  emoji === undefined && /(?<![a-z\d]):[\w+-]/i.test(text)
+  emoji === undefined && /(?<![a-z\d]):([+-]1|\w[\w:-])/i.test(text)
     ? import("./chat_emoji.js").catch(() => null).then((module) => (emoji = module))
     : null;
+
+// A waiting message stays in the field, so it must be sent before the user's next action changes the field or the room.
+const emojiDeadline = () =>
+  new Promise((resolve) => {
+    setTimeout(resolve, SEARCH_MS);
+    for (const type of ["keydown", "beforeinput", "click"]) addEventListener(type, resolve, { capture: true, once: true });
+  }).then(() => (emoji ??= null));
 
 /**
  * @typedef {object} Draft
@@ -374,7 +381,7 @@ export class Composer {
   /** @param {string} typed */
   #matches(typed) {
     const { herald, people } = this.#state,
-      exact = people.named(typed),
+      exact = people.named(typed.trim()),
       users = this.#mentions === null ? people.all : (this.#mentions?.candidates(typed) ?? [...this.#host.members.rows.values()]);
     const others = users.filter((user) => ![herald.me?.uuid, exact?.uuid].includes(user.uuid) && matchesUser(user, typed));
     // A user whose username would notify the whole room is not offered.
@@ -456,7 +463,9 @@ export class Composer {
     if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
     const inCodeBlock = field.value.slice(0, field.selectionStart).split("```").length % 2 === 0;
     const typed = this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command && this.#typedName;
-    if (typed && !inCodeBlock && !typed.endsWith(" ") && !this.#startsWithMention(typed) && !this.#state.people.named(typed)) {
+    // More than two words, or a word after a username, are probably a sentence, which must not wait.
+    const first = typed && /^(\S+)( \S+)?$/.exec(typed)?.[1];
+    if (typed && first && !inCodeBlock && !isEveryone(first) && !this.#state.people.named(first)) {
       this.#completing = this.#completeLater(event, typed);
       this.#suggest();
       return event.preventDefault();
@@ -504,8 +513,7 @@ export class Composer {
   /** @returns {void} */
   #send() {
     const loading = loadEmoji(this.#field.value),
-      unfinished =
-        this.#adding ?? this.#completing ?? (loading && Promise.race([loading, pause(SEARCH_MS).then(() => (emoji ??= null))]));
+      unfinished = this.#adding ?? this.#completing ?? (loading && Promise.race([loading, emojiDeadline()]));
     if (unfinished) return void unfinished.then(() => this.#send());
     // The indentation of the first line is kept, because the text may be code.
     const typed = this.#field.value.replace(/^\s*\n/, "").trimEnd(),

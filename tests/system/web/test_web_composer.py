@@ -103,11 +103,43 @@ def test_a_message_waits_briefly_for_the_names_of_emoji(team, chat, fault, sent)
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("action", ["type", "paste", "leave"])
+def test_a_message_stops_waiting_for_the_names_of_emoji_at_the_user_s_next_action(team, chat, action):
+    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+        team.address = proxy.address + "/"
+        proxy.rule = lambda request: "stall" if "emoji" in request else "pass"
+        chat.visit("ann", "7b").run(HOLD_TIMERS % 3000)
+        chat.write("Done :tada:")
+        chat.keys("Enter")
+        if action == "leave":
+            chat.enter("10a")
+            chat.enter("7b")
+        (chat.keys if action == "type" else chat.write)("next")
+        chat.keys("Enter")
+        chat.shows("Done :tada:", "next")
+
+
+@pytest.mark.long
+def test_enter_sends_emoticons_times_and_the_words_after_a_mention_without_waiting(team, chat):
+    texts = ["@bob thanks", "@Bob thanks", "@nobody knows this", ":)", ":-)", ":D", ":-D", "at 12:30"]
+    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+        team.address = proxy.address + "/"
+        proxy.rule = lambda request: "stall" if "emoji" in request or "user_search" in request else "pass"
+        chat.visit("ann", "7b").reads("Bob Stone")
+        chat.run(HOLD_TIMERS % 3000)
+        for text in texts:
+            chat.write(text)
+            chat.keys("Enter")
+            assert chat.draft() == ""
+        chat.shows("@Bob Stone thanks", "@Bob Stone thanks", *texts[2:])
+
+
+@pytest.mark.long
 def test_enter_keeps_the_words_after_a_username_unless_they_are_a_full_name(team, chat):
     team.change("bob", name="Mara Okafor")
-    team.import_users("login,name,groups\nhere,Here Tane,7b\n")
+    team.import_users("login,name,groups\nhere,Here Tane,7b\nmadams,Mara Adams,7b\n")
     chat.visit("ann", "7b").reads("Here Tane")
-    offers(chat, "@Mara ", "Mara Keller", "Mara Okafor")
+    offers(chat, "@Mara ", "Mara Keller", "Mara Adams", "Mara Okafor")
     for text in "@Mara Ok", "@mara okafor":
         offers(chat, text, "Mara Okafor")
         chat.keys("Enter")
