@@ -104,7 +104,9 @@ static int find_place(struct store *store, struct import *import, struct new_mes
 // Completes the row with its author and its age. An imported row is as old as its successor, so that age
 // still follows the order of the IDs and no wall clock can cause an expiry.
 static int complete(struct store *store, struct new_message *message, struct err *err) {
-    if (message_author_number(store, message->author_uuid, &message->author, err) != 0) return -1;
+    struct row author = row_begin(store, STATEMENT_USAGE_AUTHOR);
+    row_put_bytes(&author, message->author_uuid->bytes, sizeof message->author_uuid->bytes);
+    if (row_take_number(&author, &message->author, err) < 0) return -1;
     struct row age = row_begin(store, STATEMENT_MESSAGE_NEXT_AGE);
     row_put_natural(&age, message->id);
     return row_take_number(&age, &message->elapsed_ms, err) < 0 ? -1 : 0;

@@ -31,9 +31,10 @@
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
 // The index of rooms has the author, whereas the index of authors would need a read of each row for its room.
+// A UUID has several author numbers if its account was deleted and imported again.
 #define AUTHORED_SELECT                                                                                      \
-    "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 AND author = " \
-    "?4 "
+    "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 "              \
+    "AND author IN (SELECT author FROM usage WHERE uuid = ?4) "
 
 // Retention selects the rows to remove with these columns (retention.c).
 #define REMOVAL_SELECT "SELECT id, room, author, kind, elapsed_ms, length(body) FROM messages "
@@ -174,7 +175,7 @@
     X(USAGE_CHANGE, false, "UPDATE usage SET bytes = bytes + ?2 WHERE author = ?1")                          \
     X(USAGE_CHANGE_BY_MESSAGE, false,                                                                        \
       "UPDATE usage SET bytes = bytes + ?2 WHERE author = (SELECT author FROM messages WHERE id = ?1)")      \
-    X(USAGE_AUTHOR, true,                                                                                    \
+    X(USAGE_AUTHOR, false,                                                                                   \
       "SELECT coalesce((SELECT created FROM accounts WHERE uuid = ?1), "                                     \
       "(SELECT max(author) FROM usage WHERE uuid = ?1), min(coalesce((SELECT min(author) FROM usage), 0), "  \
       "0) - 1)")                                                                                             \

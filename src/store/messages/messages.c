@@ -125,12 +125,6 @@ int message_id_of(struct store *store, struct str origin, uint64_t number, uint6
     return found;
 }
 
-int message_author_number(struct store *store, const struct uuid *author, int64_t *number, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_USAGE_AUTHOR);
-    row_put_bytes(&row, author->bytes, sizeof author->bytes);
-    return row_take_number(&row, number, err) < 0 ? -1 : 0;
-}
-
 // --- filtering -----------------------------------------------------------------------------------------------
 
 struct filter {
@@ -268,10 +262,10 @@ enum cursor_source { SOURCE_ROWS, SOURCE_AUTHOR, SOURCE_PINS, SOURCE_UPDATE_NOTI
 struct room_cursor {
     enum cursor_source source;
     int64_t room;
-    int64_t author;        // only for SOURCE_AUTHOR
-    uint64_t floor, since; // See struct room_view.
-    uint64_t next;         // The room's next stop in the direction of the query, or 0 if there is none.
-    bool is_row;           // Otherwise a scan of the search index has paused at `next`.
+    const struct uuid *author; // only for SOURCE_AUTHOR
+    uint64_t floor, since;     // See struct room_view.
+    uint64_t next;             // The room's next stop in the direction of the query, or 0 if there is none.
+    bool is_row;               // Otherwise a scan of the search index has paused at `next`.
 };
 
 struct id_range {
@@ -293,7 +287,8 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
     row_put_number(&row, scan.room);
     row_put_natural(&row, scan.above);
     row_put_natural(&row, scan.below);
-    if (cursor->source == SOURCE_AUTHOR) row_put_number(&row, cursor->author);
+    if (cursor->source == SOURCE_AUTHOR)
+        row_put_bytes(&row, cursor->author->bytes, sizeof cursor->author->bytes);
     int found = row_take_number(&row, &next, err);
     cursor->next = (uint64_t)next;
     cursor->is_row = true;
@@ -377,17 +372,14 @@ static struct room_cursor cursor_of(const struct room_view *view, enum cursor_so
 int store_messages_in(struct store *store, const struct room_view *views, size_t count,
                       struct message_query *query, message_callback *each, void *context, struct err *err) {
     struct filter filter = {.kinds = query->kinds, .author = query->author, .each = each, .context = context};
-    enum cursor_source source = source_for(query);
-    int64_t author = 0;
     bool notices = (query->kinds & MESSAGE_UPDATE_NOTICE) != 0;
     size_t total = notices ? 2 * count : count;
     assert(!notices || !query->backward);
-    if (source == SOURCE_AUTHOR && message_author_number(store, query->author, &author, err) != 0) return -1;
     struct room_cursor *cursors = calloc(total + 1, sizeof *cursors);
     if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < count; i++) {
-        cursors[i] = cursor_of(&views[i], source);
-        cursors[i].author = author;
+        cursors[i] = cursor_of(&views[i], source_for(query));
+        cursors[i].author = query->author;
         if (notices) cursors[count + i] = cursor_of(&views[i], SOURCE_UPDATE_NOTICES);
     }
     int rc = merge_rooms(store, cursors, total, query, &filter, err);

@@ -86,8 +86,6 @@ int message_read(struct store *store, uint64_t id, bool *hidden, message_callbac
                  struct err *err);
 // Finds the ID that belongs to a name. For MESSAGE_ORIGIN or an empty origin, the row need not exist.
 int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err);
-// Gets the value of the column `author` for a UUID. An unknown UUID gets a number that no row has. Returns 0 or -1.
-int message_author_number(struct store *store, const struct uuid *author, int64_t *number, struct err *err);
 
 struct readable_message {
     uint64_t id;

@@ -1,5 +1,6 @@
 """The HTTP routes for stored room messages: history, search, read markers, room options, moderators and General."""
 
+import json
 import re
 from urllib.parse import parse_qsl, quote, urlencode
 
@@ -213,6 +214,10 @@ def test_the_history_can_be_limited_to_one_author(site, home):
     site.admin("DELETE", f"/v1/identities/{dan.uuid}")
     assert site.bob.history(f"by={dan.uuid}&{room}") == ["the agenda"]
     assert site.bob.request("GET", f"/v1/messages?by={dan.login}").json["code"] == "identity_absent"
+    past = "2020-01-01T00:00:00.000Z"
+    record = {"uuid": dan.uuid, "login": dan.login, "created_at": past, "modified_at": past, "created_from": ""}
+    site.admin("POST", "/v1/import?file=users.jsonl", json.dumps(record).encode(), 200)
+    assert site.bob.history(f"by={dan.login}&{room}") == ["the agenda"]
 
 
 def test_a_search_by_author_does_not_reveal_the_logins_of_a_private_directory(start):
