@@ -81,7 +81,7 @@ def test_searches_are_complete_during_and_after_the_build(start, home, tmp_path)
 
 def test_the_index_finds_every_kind_of_mention(start):
     school = School(start(), {}, "ann", "Zoë", "x")
-    texts = ["@ZOË", "＠Zoë", "@all", "@x", "nothing of interest"]
+    texts = ["@ZOË", "＠Zoë", "@all", "@channel", "@here", "@Everyone", "@x", "nothing of interest"]
     ids = [post(school.server, school["ann"].user, text) for text in texts]
     school.server.stop()
     run_sql(school.server, """

@@ -23,7 +23,10 @@ OBSERVE = """{
     const real = fetch, set = setTimeout, clear = clearTimeout, repeat = setInterval, random = Math.random;
     Object.assign(window, { requests: [], busy: new Set(), streamed: 0 });
     Math.random = () => random() / 100;
-    window.setInterval = (action, ms) => (ms === 30_000 ? void (window.poll = action) : repeat(action, ms));
+    window.setInterval = (action, ms) => {
+        if (ms === 30_000) window.poll = action;
+        else if (ms !== 10_000) return repeat(action, ms);
+    };
     window.setTimeout = (action, ms) => {
         if ([2000, 3000].includes(ms)) return 0;
         const timer = set(() => (busy.delete(timer), action()), ms);
@@ -366,7 +369,7 @@ def test_nothing_is_lost_between_the_history_and_the_subscription(team, chat):
     chat.shows("kept", "new")
     chat.reads("choir")
     chat.find(".sidebar .urgent")
-    assert len([one for one in traffic(chat)[0] if one.startswith("GET /messages") and "&q=" not in one]) == 1
+    assert len([one for one in traffic(chat)[0] if one.startswith("GET /messages") and "&mentions=" not in one]) == 1
     chat.enter("public")
     chat.receives("public")
 
