@@ -203,8 +203,9 @@ def test_the_history_can_be_limited_to_one_author(site, home):
     site.ann.post(room, "her agenda")
     dan.post(f"with={site.bob.login}", "ok")
     dan.post(f"with={site.eve.login}", "secret agenda")
-    for query, found in [("limit=9", ["ok", "the agenda"]), ("q=agenda", ["the agenda"]), ("q=ok", ["ok"]), (room, ["the agenda"]),
-                         ("after=0", ["the agenda", "ok"]), (f"after={first}", ["ok"]), ("pinned=true", [])]:
+    for query, found in [("limit=9", ["ok", "the agenda"]), ("q=agenda", ["the agenda"]), ("q=ok", ["ok"]),
+                         (room, ["the agenda"]), ("after=0", ["the agenda", "ok"]),
+                         (f"after={first}", ["ok"]), ("pinned=true", [])]:
         assert site.bob.history(f"by={dan.login.upper()}&{query}") == found, query
     (password := home / "password").touch(mode=0o600)
     password.write_text(site.bob.password)

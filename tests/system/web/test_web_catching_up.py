@@ -50,7 +50,8 @@ def test_a_search_understands_the_names_of_authors_and_of_mentioned_users(team, 
     team.post("mara", "10a", "Thanks @bob", "From: office")
     team.change("mara", disabled=True)
     chat.visit("ann", "General")
-    for text in "from:@mara agenda", "agenda FROM:mara", "from:weber agenda", 'from:"Daniel W" agenda', "from:@Daniel Weber agenda":
+    for text in ("from:@mara agenda", "agenda FROM:mara", "from:weber agenda", 'from:"Daniel W" agenda',
+                 "from:@Daniel Weber agenda"):
         assert search(chat, text) == ["agenda 4m"], text
     assert search(chat, "from:me") == ["agenda 3a"]
     assert search(chat, "from:Bob Stone") == ["agenda 3b"]
