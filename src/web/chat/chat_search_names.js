@@ -49,7 +49,7 @@ export async function splitAuthor(state, text) {
   const [whole, quoted, word = ""] = found,
     name = quoted ?? word.replace(/^@/, ""),
     before = text.slice(0, found.index),
-    after = text.slice(found.index + whole.length).trim(),
+    after = text.slice(before.length + whole.length).trim(),
     words = (before + after).trim();
   if (word.toLowerCase() === "me") return { words, by: state.herald.me?.uuid };
   const users = await usersLike(state, name),
@@ -69,7 +69,7 @@ export async function splitAuthor(state, text) {
 /** @param {ChatState} state @param {string} text @returns {Promise<OtherSearch[]>} */
 export async function searchesByName(state, text) {
   const words = wordsOf(text.replace(/^@/, ""));
-  if (words.length === 0 || !state.features.has("mentions")) return [];
+  if (!words[0] || !state.features.has("mentions")) return [];
   const { named, rest } = longestNames(await usersLike(state, words[0]), words);
   return named
     .slice(0, SUGGESTED_MAX)
