@@ -1,6 +1,7 @@
 // Draws a QR code from the field `qr_code` of a response.
 import { draw } from "./dom.js";
 
+// Scanners need dark modules on a light ground with a margin of four modules, also in the dark theme.
 /** @param {string[]} rows */
 export function qrCode(rows) {
   const size = rows.length + 8;

@@ -89,7 +89,6 @@ export function adminNotice({ page, credentials }) {
 
 // --- the authenticator app ------------------------------------------------------------------------------------
 
-// Scanners need dark modules on a light ground with a margin of four modules, also in the dark theme.
 /** @param {Page} page @param {string[]} codes */
 function showRecoveryCodes({ herald, about }, codes) {
   const text = `${codes.join("\n")}\n`;

@@ -5,8 +5,8 @@ const APPLICATION = "application sign-in";
 const DETOUR_MS = 3_600_000;
 
 /**
- * Returns the token of a password, verification or sign-up link, or an empty string. The token moves from the address bar, which
- * the browser's history records, to this tab's storage. It survives only a reload, because the next visitor may be somebody else.
+ * Returns the token of a password, verification or sign-up link, or an empty string. The token moves from the address bar
+ * to this tab's storage. It survives only a reload, because the next visitor may be somebody else.
  * @param {"link" | "verify" | "signup"} kind
  */
 export function pendingLink(kind) {

@@ -657,3 +657,21 @@ def test_the_dialogs_work_by_keyboard_fit_the_screen_and_pass_axe(team, ann, wid
     check("notifications-blocked")
     ann.keys("Escape")
     ann.find(".sidebar-footer:focus")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("keep", [False, True])
+def test_a_visitor_who_signs_up_on_a_phone_can_turn_on_push(team, ann, keep):
+    team.set("herald.private", "on")
+    ann.look(360, 740)
+    ann.go(f"{team.address}#{team.ask('POST', '/v1/signups', {})['url'].split('#')[1]}")
+    ann.type("[name=login]", "carol")
+    if keep:
+        ann.click("[name=keep]")
+    ann.type("[name=password]", "chalk and board\ue007")
+    ann.ready().look(1440)
+    ann.switch_on(PUSHES if keep else OFFER)
+    if not keep:
+        ann.type("dialog [name=password]", "chalk and board\ue007")
+    ann.reads(PUSHES)
+    assert ann.has_kept_cookie() and ann.is_subscribed() and ann.device.wait()

@@ -9,6 +9,7 @@ import pytest
 from herald_harness import eventually, new_name
 from herald_harness.admin_page import ADMIN, ask, check_screen, look, show, sign_in, signs_in, tick, user, with_admin
 from herald_harness.browser import Driver
+from herald_harness.chat_page import HOLD_TIMERS
 from herald_harness.http import Http
 from herald_harness.unreliable_proxy import UnreliableProxy
 
@@ -78,9 +79,24 @@ def test_a_visitor_joins_a_group_with_the_link_that_an_admin_has_created(server,
     as_admin(window, server, "signups?new")
     tick(window, "7b")
     window.keys("Enter")
-    visit(window, shown_link(window))
+    link = shown_link(window)
+    visit(window, link)
     submit(window, "ann")
     in_room(window, "7b")
+    traces = window.run("""return JSON.stringify([location.href, history.state, sessionStorage, localStorage,
+        document.documentElement.outerHTML, performance.getEntriesByType("resource")])""")
+    assert link.split("=")[1] not in traces + server.log_text()
+
+
+@pytest.mark.long
+def test_an_open_page_shows_a_new_request_without_a_reload(server, window):
+    window.tell("Page.addScriptToEvaluateOnNewDocument", source=HOLD_TIMERS % 3000)
+    as_admin(window, server, "stream")
+    sign_up(server, new_link(server, approve=True), "ann")
+    for _ in range(10):
+        window.wait("held.size")
+        window.run("expire()")
+    window.reads("Waiting sign-up requests: 1")
 
 
 @pytest.mark.long
