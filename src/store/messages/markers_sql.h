@@ -3,15 +3,16 @@
 
 // JOINED_AT returns the revision of joining, and whether somebody else has added the member.
 // MESSAGES_SINCE_JOINING returns NULL for a row whose revision says nothing about its position: a notice has the revision
-// of its message, and an imported message can have any revision.
+// of its message, and a merged message can have any revision. An import from the ring buffer has an origin, and has kept
+// its revision.
 #define MARKER_STATEMENTS(X)                                                                                 \
     X(JOINED_AT, true,                                                                                       \
       "SELECT joined, 1 FROM membership WHERE account = ?1 AND grp = ?2 UNION ALL "                          \
       "SELECT joined, EXISTS (SELECT 1 FROM room_joins WHERE revision = joined AND kind <> 1) "              \
       "FROM user_room_members WHERE account = ?1 AND room = ?2")                                             \
     X(MESSAGES_SINCE_JOINING, true,                                                                          \
-      "SELECT id, CASE WHEN clock >= ?4 THEN 1 WHEN kind = 1 AND NOT imported THEN 0 END "                   \
-      "FROM messages WHERE room = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")                                  \
+      "SELECT id, CASE WHEN clock >= ?4 THEN 1 WHEN kind = 1 AND (NOT imported OR origin NOTNULL) THEN 0 "   \
+      "END FROM messages WHERE room = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")                              \
     X(MARKER, true, "SELECT id FROM reads WHERE account = ?1 AND room = ?2")                                 \
     X(MARKERS_AFTER, true,                                                                                   \
       "SELECT uuid, coalesce(r.group_uuid, iif(a = uuid, b, a)), r.id < 0, reads.id, serial FROM reads "     \

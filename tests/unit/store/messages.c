@@ -324,6 +324,19 @@ static void an_added_member_has_read_all_earlier_messages_but_the_newest(void **
     assert_int_equal(unread_of(store, ANN).read, 0);
 }
 
+static void messages_from_the_ring_buffer_of_an_earlier_release_are_read_for_a_new_member(void **state) {
+    struct store *store = store_of(state);
+    set_options(store, CLASS, ROOM_SETS_PAST, (struct room_options){.past_all = true});
+    for (uint64_t number = 1; number <= 3; number++) {
+        struct change import = posting(BOB, ROOM, "old", "");
+        import.kind = CHANGE_IMPORT;
+        assert_true(message_change_set_name(&import, STR("earlier"), number));
+        done(store, import);
+    }
+    done(store, joining(ROOM, CEM));
+    assert_int_equal(unread_of(store, CEM).unread, 1);
+}
+
 static uint64_t steps_of(struct store *store, enum statement which) {
     assert_int_equal(statement_prepare(store, which), SQLITE_OK);
     return (uint64_t)sqlite3_stmt_status(store->statements[which], SQLITE_STMTSTATUS_VM_STEP, 1);
@@ -431,6 +444,7 @@ int main(void) {
         CHAT_TEST(a_query_merges_the_rooms_of_one_account),
         CHAT_TEST(markers_only_advance_and_unread_counts_skip_own_and_deleted_messages),
         CHAT_TEST(an_added_member_has_read_all_earlier_messages_but_the_newest),
+        CHAT_TEST(messages_from_the_ring_buffer_of_an_earlier_release_are_read_for_a_new_member),
         CHAT_TEST(the_work_for_a_page_and_an_unread_count_does_not_grow_with_the_history),
         CHAT_TEST(a_new_generation_remembers_the_last_id),
         CHAT_TEST(the_periodic_digest_covers_a_sample_that_moves_with_the_revision),
