@@ -7789,7 +7789,7 @@ components:
         rooms: {type: array, items: {$ref: '#/components/schemas/Room'}}
         next: {type: [string, 'null']}
         can_create: {type: boolean, description: Whether the client may create rooms.}
-        free_name: {type: string, description: An unused name for a room of the users in `members`.}
+        free_name: {type: string, description: A random name for a room of the users in `members`.}
     RoomNamePage:
       type: object
       required: [names, next]

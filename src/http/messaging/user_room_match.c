@@ -1,17 +1,16 @@
 // Finds rooms by their members. See user_room_match.h.
 #include "http/messaging/user_room_match.h"
 
+#include "base/secret.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/messaging/user_room_routes.h"
-#include "store/messages/rooms.h"
 #include "wire/user_room_change.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define STEM_MAX   48u // The logins fill at most this many bytes of a name.
-#define NUMBER_MAX 200u
+#define STEM_MAX 48u // The logins fill at most this many bytes of a name.
 
 static void add_user(struct room_match *match, const struct uuid *user) {
     for (unsigned i = 0; i < match->count; i++)
@@ -101,21 +100,11 @@ static int join_logins(struct store *store, const struct room_match *match, char
     return 0;
 }
 
-static int is_taken(struct store *store, const char *fold, struct err *err) {
-    if (strcmp(fold, GENERAL_ALIAS) == 0) return 1;
-    int found = store_group_named(store, fold, &(struct group){0}, err);
-    return found != 0 ? found : store_room_name_owner(store, fold, &(uint64_t){0}, err);
-}
-
 int room_match_free_name(struct store *store, const struct room_match *match, struct login *name,
                          struct err *err) {
     char stem[STEM_MAX + 1] = "", numbered[STEM_MAX + 16];
     if (join_logins(store, match, stem, err) != 0) return -1;
-    for (unsigned number = 1; number <= NUMBER_MAX; number++) {
-        (void)snprintf(numbered, sizeof numbered, "%s-%u", stem, number);
-        if (!user_room_name_parse(str_of(number == 1 ? stem : numbered), name)) return 0;
-        int taken = is_taken(store, name->fold, err);
-        if (taken != 1) return taken < 0 ? -1 : 1;
-    }
-    return 0;
+    (void)snprintf(numbered, sizeof numbered, "%s-%06u", stem[0] != '\0' ? stem : "room",
+                   (unsigned)(secret_random_u64() % 1000000));
+    return user_room_name_parse(str_of(numbered), name);
 }

@@ -17,6 +17,7 @@ bool room_match_read(struct call *call, struct room_match *match);
 // ignores `part` and `all`.
 int room_match_list(struct store *store, const struct room_match *match, const struct user_room_query *query,
                     user_room_callback *each, void *context, struct err *err);
-// Builds a name from the logins, such as "@ann-bob-cy-2". Returns 1 if it is free, 0 if no name was found, or -1.
+// Builds a name such as "@ann-bob-cy-402917". Any user can test whether a name is taken, so without the random number
+// the name would reveal who talks to whom. Returns 1, 0 if the name is invalid, or -1.
 int room_match_free_name(struct store *store, const struct room_match *match, struct login *name,
                          struct err *err);

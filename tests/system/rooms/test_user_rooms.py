@@ -1,5 +1,6 @@
 """Users create, find, join, leave and moderate rooms of their own."""
 
+import re
 import subprocess
 
 import pytest
@@ -370,13 +371,15 @@ def test_a_private_room_is_found_by_its_exact_members(school):
     def page(query, actor="ann", **more):
         return ask_as(school, actor, "GET", f"/v1/rooms?{query}", **more)
     trio = members_query(school, "bob", "cy")
-    assert page(trio).json["free_name"] == "ann-bob-cy" and "free_name" not in page("limit=1").json
+    names = {page(trio).json["free_name"] for _ in range(3)}
+    assert len(names) > 1 and all(re.fullmatch(r"ann-bob-cy-\d{6}", name) for name in names)
+    assert "free_name" not in page("limit=1").json
     UserRoom.create(school, "ann", "open", "bob", "cy")
     UserRoom.create(school, "ann", "larger", "bob", "cy", "dee", private=True)
     UserRoom.create(school, "ann", "other", "bob", "dee", private=True)
     UserRoom.create(school, "ann", "archived", "bob", "cy", private=True).change("ann", archived=True)
-    UserRoom.create(school, "dee", "ann-bob-cy", "bob", "cy", private=True).change("dee", name="Ann-Bob-Cy-2")
-    assert page(trio).json == {"rooms": [], "next": None, "can_create": True, "free_name": "ann-bob-cy-3"}
+    UserRoom.create(school, "dee", names.pop(), "bob", "cy", private=True)
+    assert page(trio).json.items() >= {"rooms": [], "next": None, "can_create": True}.items()
 
     for name in "first", "second":
         UserRoom.create(school, "bob", name, "ann", "cy", private=True)
@@ -390,7 +393,7 @@ def test_a_private_room_is_found_by_its_exact_members(school):
 
     for login in "b" * 60, "\u0431\u043e\u0431":  # The first is too long, and the second would mix scripts.
         school.change("bob", login=login)
-        assert page(trio).json["free_name"] == "ann-cy"
+        assert page(trio).json["free_name"][:-6] == "ann-cy-"
     school.set("herald.rooms", "admins")
     assert len(page(trio).json["rooms"]) == 2 and "free_name" not in page(trio).json
 

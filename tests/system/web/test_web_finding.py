@@ -99,7 +99,6 @@ def test_add_member_of_a_group_shows_that_more_users_follow(team, chat):
 
 def test_the_keyboard_alone_writes_to_several_users(team, chat):
     add_users(team, 10)
-    team.create("root", "ann-bob-mara", private=True)
     chat.visit("ann", "7b").find(".member")
     chat.reach("[title='New direct message']", "Shift+Tab")
     chat.keys("Enter")
@@ -111,7 +110,7 @@ def test_the_keyboard_alone_writes_to_several_users(team, chat):
     chat.find("dialog [name=name]:focus")
     check_dialog(chat, "private-room")
     chat.keys("Enter")
-    chat.find(f"{FIELD}[placeholder='Message @ann-bob-mara-2']:focus")
+    chat.find(f"{FIELD}[placeholder^='Message @ann-bob-mara-']:focus")
     chat.reads("3 members")
     chat.find(".chat-title [aria-label=Private]")
 

@@ -35,12 +35,14 @@ def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
 
     chat.select_users("bob", "mara")
     chat.reads("later members can read its whole history")
+    suggested = chat.run("return document.querySelector('dialog [name=name]').value")
+    assert suggested.startswith("ann-bob-mara-")
     chat.confirm()
-    chat.is_in("@ann-bob-mara")
+    chat.is_in(f"@{suggested}")
     chat.reads("3 members")
     chat.enter("7b")
     chat.select_users("mara", "bob")
-    chat.is_in("@ann-bob-mara")
+    chat.is_in(f"@{suggested}")
 
 
 @pytest.mark.long
