@@ -335,8 +335,9 @@ def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, brow
     ann.click("[aria-label='Close members']")  # An open list is loaded again after a reconnect.
     ann.hide()
     team.await_subscriptions(1)
-    team.post("bob", "7b", "connected")
-    ann.receives("connected")
+    # The first mention that arrives live makes the page load the blocked users, and then gets its badge.
+    team.post("bob", "7b", "connected, @ann")
+    ann.wait("document.querySelectorAll('.sidebar .urgent').length === 2")
     ann.counts(_10a=1, _7b=1)
     team.server.kill()
     ann.reads("Reconnecting…")

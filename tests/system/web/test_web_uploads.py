@@ -177,7 +177,7 @@ def test_a_photo_is_turned_and_loses_its_metadata_unless_the_user_chooses_the_or
 
 @pytest.mark.long
 def test_a_png_loses_its_metadata_and_the_tray_names_the_files_that_keep_theirs(team, chat):
-    clean = with_chunks(png(300, 200, (0, 0, 0), noisy_rows=20), tRNS=bytes(6))
+    clean = with_chunks(png(300, 200, (0, 0, 0), noisy_rows=20), gAMA=struct.pack(">I", 100_000), tRNS=bytes(6))
     located = with_chunks(clean, eXIf=exif(1), tEXt=b"Place\0" + PLACE, prVt=PLACE) + PLACE
     files = {"map.png": located, "kept.png": located, "turned.png": with_chunks(png(30, 20), eXIf=exif(6)),
              "cut.png": located[:70], "phone.heic": PLACE, "film.mov": PLACE, "notes.txt": PLACE}
@@ -350,14 +350,24 @@ def test_the_reason_for_a_refusal_comes_into_view_in_a_full_tray(team, chat):
 
 
 @pytest.mark.long
-def test_twenty_files_keep_their_previews_in_two_messages(team, chat):
+def test_twenty_files_keep_their_previews_in_two_messages_through_a_reload_and_a_refusal(team, chat):
     images = {"smaller.png": png(800, 80, noisy_rows=60), "larger.png": png(800, 80, noisy_rows=70)}
     files = images | {f"{number}.txt": b"x" for number in range(20)}
     chat.visit("ann", "7b").pick(files)
     chat.reads("A message can have at most 20 files. 18.txt and 1 more were not added.")
     chat.has_uploaded(*list(files)[:20])
     chat.check_screen("tray-full")
+    team.proxy.rule = lambda request: "502" if request.startswith(POST) else "pass"
     chat.send("All of them")
+    chat.wait("document.querySelectorAll('.pending').length === 2")
+    chat.reload()
+    team.put("ann", "7b", muted=True)
+    team.proxy.rule = lambda request: "pass"
+    chat.wait("document.querySelectorAll('.message-status.wrong').length === 2")
+    team.put("ann", "7b", muted=False)
+    for left in 1, 0:
+        chat.wait("!document.querySelector('.message-status.wrong button').click()")
+        chat.wait("document.querySelectorAll('.pending').length === a[0]", left)
     first, second = map(attachment, team.messages(2))
     assert [one["name"] for one in first + second] == list(files)[:20]
     assert len(first) == 18 and [one["name"] for one in first if "preview" in one] == list(images)
