@@ -7,8 +7,6 @@ import { make } from "../dom.js";
 
 // Longer text is shown without formatting. Together with the bounded repetitions below, this limits the time for one message.
 export const FORMATTED_MAX = 20_000;
-// A text with more lines has no lists, because thousands of items take long to lay out.
-const LIST_LINES_MAX = 300;
 
 // Only a Latin letter or a digit hides the start of a link or a mention, because other scripts attach them to the preceding word.
 export const WORD_START = /(?<![\p{sc=Latin}\p{N}])/u.source;
@@ -143,13 +141,13 @@ function inlineNode(groups, at, paragraph) {
 }
 
 /** @param {string} text @param {number} offset @param {Paragraph} paragraph @returns {(Node | string)[]} */
-function inline(text, offset, paragraph) {
+function inline(text, offset, paragraph, limit = Infinity) {
   const nodes = [];
   let from = 0;
   for (let position = 0; ;) {
     INLINE.lastIndex = position; // A nested call has moved it.
     const match = INLINE.exec(text);
-    if (!match) return [...nodes, text.slice(from)];
+    if (!match || match.index >= limit) return [...nodes, text.slice(from, limit)];
     const [node, rest] = inlineNode(match.groups ?? {}, offset + match.index, paragraph);
     position = match.index + match[0].length - rest.length;
     if (!node) continue;
@@ -160,16 +158,21 @@ function inline(text, offset, paragraph) {
 
 // Returns the content of one paragraph or of a room's topic.
 /** @param {string} text @param {MentionRenderer} mention */
-export const formatInline = (text, mention = () => null) => inline(text.trimEnd(), 0, { mention, escapes: escapesIn(text) });
+export const formatInline = (text, mention = () => null, limit = Infinity) =>
+  inline(text.trimEnd(), 0, { mention, escapes: escapesIn(text) }, limit);
 
 // Returns the paragraphs, quotes, lists and code blocks of a text. Without `hasLists`, bullets and numbers remain text.
+// The result ends after about `limit` characters, but never inside a link, and is formatted as the whole text would be.
 /** @param {string} text @param {MentionRenderer} mention */
-export function format(text, mention, hasLists = text.split("\n").length <= LIST_LINES_MAX) {
-  if (text.length > FORMATTED_MAX) return [make("p", { dir: "auto" }, text)];
+export function format(text, mention, limit = Infinity, hasLists = true) {
+  if (text.length > FORMATTED_MAX) return [make("p", { dir: "auto" }, text.slice(0, limit))];
   /** @type {HTMLElement[]} */
   const blocks = [];
+  let from = 0;
+  // The direction is set last, because Chromium would compute it again for each child.
   /** @param {"p" | "blockquote"} tag @param {string} part */
-  const add = (tag, part) => part.trim() && blocks.push(make(tag, { dir: "auto" }, ...formatInline(part, mention)));
+  const add = (tag, part) =>
+    part.trim() && blocks.push(Object.assign(make(tag, {}, ...formatInline(part, mention, limit - from)), { dir: "auto" }));
   /** @type {HTMLElement[]} The lists that the next item can continue. The index of a list is its indentation. */
   let lists = [];
   /** @param {string} indent @param {string | undefined} number @param {string} item */
@@ -182,18 +185,19 @@ export function format(text, mention, hasLists = text.split("\n").length <= LIST
       if (parent) parent.appendChild(lists[length]);
       else blocks.push(lists[length]);
     }
-    lists[length].append(make("li", { value: number }, ...formatInline(item, mention)));
+    lists[length].append(make("li", { value: number }, ...formatInline(item, mention, limit - from)));
   };
-  let from = 0;
   for (const match of text.matchAll(BLOCK)) {
     const { code, quote, indent, number, item } = match.groups ?? {},
       at = match.index ?? 0;
     if (item && !hasLists) continue;
     add("p", text.slice(from, at));
-    if (code) blocks.push(make("pre", { dir: "ltr" }, make("code", {}, code)));
+    if (at >= limit) return blocks;
+    if (code) blocks.push(make("pre", { dir: "ltr" }, make("code", {}, code.slice(0, limit - from))));
     else if (item) addItem(indent, number, item);
     else add("blockquote", quote.replace(/^> /gm, ""));
     from = at + match[0].length;
+    if (from >= limit) return blocks;
   }
   add("p", text.slice(from));
   return blocks;
@@ -211,7 +215,7 @@ export function mentionedLogins(text, exists) {
   const logins = new Set();
   /** @param {string} login */
   const note = (login) => (exists(login) ? (logins.add(login), new Text()) : null);
-  if (/[@＠]/.test(text)) format(text, (login) => note(login.toLowerCase()));
+  if (/[@＠]/.test(text)) format(text, (login) => note(login.toLowerCase()), Infinity, false);
   return logins;
 }
 
@@ -235,7 +239,7 @@ export function excerpt(text, people, length = 160) {
     return user ? new Text(`@${user.name || login}`) : null;
   };
   const letters = Array.from(
-    format(text.slice(0, length * 4), mention, false)
+    format(text.slice(0, length * 4), mention, Infinity, false)
       .map(({ textContent }) => textContent)
       .join(" ")
       .replace(/\s+/g, " ")

@@ -1,6 +1,6 @@
 // Renders one message, and the separators between messages.
 import { avatarOf, called } from "../avatar.js";
-import { format, FORMATTED_MAX, isEveryone, messageExcerpt } from "./chat_format.js";
+import { format, isEveryone, messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { day, explainImport, fill, hour, icon, make, name, toast } from "../dom.js";
@@ -8,6 +8,8 @@ import { day, explainImport, fill, hour, icon, make, name, toast } from "../dom.
 // A longer message is collapsed, so that it cannot push the rest of the room out of sight.
 const COLLAPSED_LINES = 14;
 const COLLAPSED_LENGTH = 1200;
+// This much text fills a collapsed message. Thousands of hidden elements would stall the page.
+const DRAWN_LENGTH = 2000;
 
 const yearFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "full" });
 const fullFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
@@ -86,8 +88,7 @@ function body(message, { state, room, actions, expanded }) {
   const draw = () => {
     const collapsed = isLong && !expanded.has(key);
     content.classList.toggle("collapsed", collapsed);
-    // Only a text that is too long to be formatted is cut, which saves the time for its layout.
-    const blocks = format(collapsed ? text.slice(0, FORMATTED_MAX + 1) : text, mention);
+    const blocks = format(text, mention, collapsed ? DRAWN_LENGTH : Infinity);
     const label = kind && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
     fill(content, label && !label.parentNode && label, ...blocks);

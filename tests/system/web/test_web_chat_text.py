@@ -141,8 +141,7 @@ UNCHANGED = ["@danny @ann.smith @bob_2 @иванов x@bob bob@bob.example", "rm
              "count(*), sum(*)", "x**2 + y**2", "(a+b)*(c+d)*(e)", 'use "*" or "*"',
              r"del C:\*.tmp \\host\_share a\b", r"¯\_(ツ)_/¯", r"grep '\<a\>'",
              r"src\_build\x", r"dir\*.txt", r"grep 'a\*b'", r"lib\@bob \~", "**/a/** **/*.c,**/*.h", '"**/a", "**/b"',
-             "(a)**2 + (b)**2", "(a)**n + (b)**n", "@田中一郎 @민수진", "npm i @all/core", "-5\n1.5 m\n2026. A year\n- \n--",
-             "- a\n" * 300 + "- b"]
+             "(a)**2 + (b)**2", "(a)**n + (b)**n", "@田中一郎 @민수진", "npm i @all/core", "-5\n1.5 m\n2026. A year\n- \n--"]
 
 
 def test_mentions_links_and_marks_end_in_the_right_place(window, shared):

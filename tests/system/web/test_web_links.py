@@ -7,6 +7,7 @@ from herald_harness import reserve_port
 from herald_harness.chat_files import FileChat, FileTeam, chat, team, window
 from herald_harness.chat_page import FIELD, ROW
 from herald_harness.proxies import HOST, SUB_PATH, Proxy
+from herald_harness.user_room_page import ADD_MENU
 
 __all__ = ["chat", "team", "window"]
 pytestmark = pytest.mark.long
@@ -89,6 +90,26 @@ def test_links_in_a_topic_and_in_a_collapsed_message_can_be_used(team, chat):
     chat.choose("Room details")
     chat.find(f"dialog a[href='{LINK}']")
     chat.check_screen("topic")
+
+
+def test_a_collapsed_message_draws_only_its_start_and_cuts_no_link(team, chat):
+    links = f"{LINK} " * 250
+    texts = ["```\n" + "code\n" * 1000 + "```", "*a*," * 2000, "- a\n" * 1500, f"- {links}", f"> {links}", f"{links}\n- last"]
+    team.post("ann", "7b", *texts)
+    chat.visit("ann", "7b").wait("document.querySelectorAll('.collapsed').length === a[0]", len(texts))
+    for length, elements in chat.run("""return Array.from(document.querySelectorAll('.collapsed'),
+            (one) => [one.textContent.length, one.querySelectorAll('*').length])"""):
+        assert length < 2100 and 1 < elements < 600
+    assert set(chat.run("return Array.from(document.querySelectorAll('.collapsed a'), (one) => one.href)")) == {LINK}
+    chat.run("[...document.querySelectorAll('.collapsed + button')].at(-1).click()")
+    assert chat.wait("document.querySelector('.message-text:not(.collapsed) li').textContent") == "last"
+
+
+def test_a_long_link_in_a_topic_takes_two_lines_in_the_list_of_rooms(team, chat):
+    team.create("bob", "plans", topic=f"Read {LINK}{'/more' * 40}")
+    chat.visit("ann", "7b").choose("Browse rooms", ADD_MENU)
+    assert chat.wait("document.querySelector('.choices p:has(.topic a)').offsetHeight") < 45
+    chat.check_screen("browse-topic")
 
 
 @pytest.mark.parametrize("locale, time, date", [("en-US", r"\d\d?:\d\d\s[AP]M", r"[A-Z][a-z]+ \d\d?, \d{4}"),
