@@ -57,7 +57,7 @@ class Visit {
     this.#showResult(
       "Your request awaits approval",
       `When an admin has approved it, you can sign in as ${login} with the password that you chose.`,
-      "You will not be notified, and this page will not change. Try to sign in later.",
+      "You will not be notified, so try to sign in later. Until the approval, the sign-in reports an incorrect username or password.",
     );
   }
 

@@ -318,7 +318,7 @@ async function group(page, uuid, on) {
       "section",
       "form",
       make("h3", {}, "Room"),
-      speakersChoice(entry, all, "Only members can read the room. Add yourself to see it in Chat."),
+      speakersChoice(entry, all, "Only members see the room in Chat, even among admins."),
       historyForm(entry, siteAge),
     ),
     make(
@@ -329,6 +329,33 @@ async function group(page, uuid, on) {
     ),
   );
   return whole;
+}
+
+// Opens the dialog for a new group.
+/** @param {Herald} herald @param {{name: string, past: string}} preset @param {(group: Group) => void} created */
+export function createGroup(herald, preset, created) {
+  const past = pastChoice(preset.past),
+    join = checkbox("Add me to the group", "Only members see its room in Chat.", { checked: true });
+  const dialog = box(
+    "New group",
+    form(
+      [{ name: "name", label: "Name", value: preset.name, hint: "For example, a team or a class" }, past.whole, join.whole],
+      "Create group",
+      async (values) => {
+        const group = await herald.request("POST", "/v1/groups", {
+          name: values.name,
+          ...(past.input.value === "all" && { past: "all" }),
+        });
+        if (join.input.checked)
+          await herald
+            .request("PUT", `/v1/groups/${group.uuid}/members/${herald.me?.uuid}`, {})
+            .catch((why) => toast(`The group was created, but you were not added: ${why.message}`));
+        dialog.close();
+        created(group);
+      },
+      closer("Cancel"),
+    ),
+  );
 }
 
 /** @type {Tab} */
@@ -366,31 +393,11 @@ export const open = (root, page) => {
     },
   );
   const find = search("Search groups", "Name…", body, groups.load);
-  const create = (/** @type {string} */ text) => {
-    const past = pastChoice("joined"),
-      join = checkbox("Add me to the group", "Only members see its room in Chat.", { checked: true });
-    const dialog = box(
-      "New group",
-      form(
-        [{ name: "name", label: "Name", value: text, hint: "For example, a team or a class" }, past.whole, join.whole],
-        "Create group",
-        async (values) => {
-          const { uuid } = await herald.request("POST", "/v1/groups", {
-            name: values.name,
-            ...(past.input.value === "all" && { past: "all" }),
-          });
-          if (join.input.checked)
-            await herald
-              .request("PUT", `/v1/groups/${uuid}/members/${herald.me?.uuid}`, {})
-              .catch((why) => toast(`The group was created, but you were not added: ${why.message}`));
-          dialog.close();
-          find.input.value = "";
-          location.hash = address("groups", { open: uuid });
-        },
-        closer("Cancel"),
-      ),
-    );
-  };
+  const create = (/** @type {string} */ text) =>
+    createGroup(herald, { name: text, past: "joined" }, ({ uuid }) => {
+      find.input.value = "";
+      location.hash = address("groups", { open: uuid });
+    });
   const userRooms = make("a", { href: "#rooms", hidden: true }, "User rooms");
   const look = columns(
     root,

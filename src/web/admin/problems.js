@@ -148,7 +148,8 @@ export class Banner {
     fill(
       this.#list,
       ...shown.map((one) => problemItem(one, one.severity === "notice" && this.#dismissButton(one))),
-      this.#requests && make("li", "reminder", make("a", { href: "#signups" }, `Waiting sign-up requests: ${this.#requests}`)),
+      this.#requests &&
+        make("li", "reminder", make("a", { href: "#signups?requests" }, `Waiting sign-up requests: ${this.#requests}`)),
       this.#inSetup &&
         make("li", "reminder", "The setup is not finished. ", make("a", { href: "#setup?start" }, "Continue the setup")),
     );

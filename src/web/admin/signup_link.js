@@ -2,6 +2,7 @@
 import { box, closer, form, inRow, make, name, siteName } from "../dom.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
+import { createGroup } from "./groups.js";
 import { addressWarning, paperOf } from "./handout.js";
 import { dropDown } from "./room_options.js";
 import { copyButton } from "./user.js";
@@ -17,7 +18,7 @@ const LIFETIMES = [
 ];
 /** @type {Choice[]} The values are JSON. */
 const APPROVALS = [
-  ["null", "If an application exists"],
+  ["null", "If single sign-on is in use"],
   ["true", "Always"],
   ["false", "Never"],
 ];
@@ -64,22 +65,45 @@ function showLink({ about }, link) {
   );
 }
 
+/** @param {Herald} herald @param {Group[]} groups */
+function groupChoice(herald, groups) {
+  /** @param {Group} group @param {boolean} checked */
+  const row = (group, checked) =>
+    checkbox(name(group.name), group.past === "all" ? "New members can read earlier messages." : "", {
+      name: "groups",
+      value: group.uuid,
+      checked,
+    }).whole;
+  const rows = make("div", { className: "picklist", hidden: groups.length === 0 }, ...groups.map((group) => row(group, false)));
+  // Users join over several days, and all of them should see the welcome message.
+  const onclick = () =>
+    createGroup(herald, { name: "", past: "all" }, (group) => {
+      rows.prepend(row(group, true));
+      rows.hidden = false;
+    });
+  const add = inRow(make("button", { type: "button", onclick }, "New group…"));
+  return {
+    whole: make("fieldset", {}, make("legend", {}, "Add them to these groups"), rows, add),
+    chosen: () => [...rows.querySelectorAll("input")].filter(({ checked }) => checked).map(({ value }) => value),
+  };
+}
+
 /** @param {Page} page @param {() => void} changed Also called after a failure, because only the response may have been lost. */
 export async function createLink(page, changed) {
   const { herald } = page;
-  const groups = (await allGroups(herald)).map((group) => checkbox(name(group.name), "", { name: "groups", value: group.uuid })),
+  const groups = groupChoice(herald, await allGroups(herald)),
     expires = dropDown("expires", "Expires after", LIFETIMES, "7d"),
     approve = dropDown(
       "approve",
       "Require an admin's approval",
       APPROVALS,
       "null",
-      "Applications identify users by username. Without approval, a visitor could choose the username of somebody's account there.",
+      "With single sign-on, a visitor could choose the username of somebody else's account in one of your applications.",
     );
   /** @param {Record<string, any>} values */
   const send = async ({ uses }) => {
     const wanted = {
-      groups: groups.filter(({ input }) => input.checked).map(({ input }) => input.value),
+      groups: groups.chosen(),
       uses: Number(uses),
       expires: expires.input.value,
       approve: JSON.parse(approve.input.value),
@@ -99,14 +123,7 @@ export async function createLink(page, changed) {
     form(
       [
         { name: "uses", label: "Maximum number of users", type: "number", min: 1, max: 10_000, value: 1 },
-        make(
-          "fieldset",
-          {},
-          make("legend", {}, "Add them to these groups"),
-          groups.length
-            ? make("div", "picklist", ...groups.map(({ whole }) => whole))
-            : make("p", "soft", "There are no groups yet."),
-        ),
+        groups.whole,
         expires.whole,
         approve.whole,
       ],

@@ -9,6 +9,7 @@ import { perhaps } from "./server_status.js";
 import { createLink, expiry, groupNames } from "./signup_link.js";
 
 const STATES = { active: "", used_up: "used up", expired: "expired", ended: "ended" };
+const HOW_TO_DECIDE = "Tick the requests that you want to approve or reject.";
 
 /** @param {Content} parts */
 const details = (...parts) => make("span", "soft small line", name(parts.filter(Boolean).join(" · ")));
@@ -72,7 +73,7 @@ function requestSection({ herald }, reload) {
         details(groupNames(request), request.email, date(request.created_at), request.created_from),
       ),
     );
-  const { foot, load } = list(body, ask, row, (count) => [!count && "No requests are waiting."], Infinity);
+  const { foot, load } = list(body, ask, row, (count) => [count ? HOW_TO_DECIDE : "No requests are waiting."], Infinity);
   const head = make("thead", {}, make("tr", {}, make("td", "pick", make("label", {}, selection.all)), make("th", {}, "User")));
   const whole = make(
     "section",
@@ -161,9 +162,10 @@ export const open = (root, page) => {
   return {
     shown: (query) => {
       reload();
-      if (!query.has("new") || root.hidden) return;
+      if (root.hidden) return;
+      // Without the parameters in the address, the link in the banner also reloads the open page.
       history.replaceState(null, "", "#signups");
-      create();
+      if (query.has("new")) create();
     },
   };
 };

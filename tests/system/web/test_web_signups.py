@@ -91,12 +91,31 @@ def test_a_visitor_joins_a_group_with_the_link_that_an_admin_has_created(server,
 @pytest.mark.long
 def test_an_open_page_shows_a_new_request_without_a_reload(server, window):
     window.tell("Page.addScriptToEvaluateOnNewDocument", source=HOLD_TIMERS % 3000)
-    as_admin(window, server, "stream")
+    as_admin(window, server, "signups")
+    window.reads("No requests are waiting.")
     sign_up(server, new_link(server, approve=True), "ann")
     for _ in range(10):
         window.wait("held.size")
         window.run("expire()")
-    window.reads("Waiting sign-up requests: 1")
+    window.press("Waiting sign-up requests: 1")
+    window.reads("<b>ann</b>")
+
+
+@pytest.mark.long
+def test_a_group_that_is_created_with_the_link_shows_its_welcome_message(server, window):
+    as_admin(window, server, "signups?new")
+    window.press("New group…")
+    window.type("dialog [name=name]", "Choir")
+    window.keys("Enter")
+    window.find("[name=groups]:checked")
+    check_screen(window, "signup-new-group")
+    window.press("Create link")
+    link = shown_link(window)
+    with Http(server) as http:
+        assert http.post("/v1/activities?to=Choir", {"content": "Welcome, everybody"}, user=ADMIN).status == 202
+    visit(window, link)
+    submit(window, "ann")
+    window.reads("Welcome, everybody")
 
 
 @pytest.mark.long
@@ -126,7 +145,7 @@ def test_the_setup_guide_leads_to_a_link_that_is_copied_printed_and_deleted(serv
     window.press("Create a sign-up link")
     window.find("[name=uses]:focus")
     check_screen(window, "signup-new")
-    window.keys("30", "Tab", "Space", "Tab", "Tab", "Down", "Tab", "Down", "Tab", "Enter")
+    window.keys("30", "Tab", "Space", "Tab", "Tab", "Tab", "Down", "Tab", "Down", "Tab", "Enter")
     window.press("Not now")
     window.reads("No link was created, because this needs a recent sign-in.")
     window.press("Create link")
