@@ -6940,7 +6940,7 @@ components:
         bot: {type: boolean, description: "Only admins can create a bot. The field cannot change."}
         signup:
           type: string
-          description: The secret of a sign-up link. It needs `password`, and allows `name` and `email`.
+          description: A sign-up link's secret. It needs `password`, and allows `name` and `email`.
         uuid:
           type: string
           description: "The UUID of an account migrated from another server. Setting `uuid`, `created_at`, `modified_at` or `created_from` requires an admin token."

@@ -81,8 +81,7 @@ const char *const core_schemas[] = {
     "        bot: {type: boolean, description: \"Only admins can create a bot. The field cannot change.\"}",
     "        signup:",
     "          type: string",
-    "          description: The secret of a sign-up link. It needs `password`, and allows `name` and "
-    "`email`.",
+    "          description: A sign-up link's secret. It needs `password`, and allows `name` and `email`.",
     "        uuid:",
     "          type: string",
     ("          description: \"The UUID of an account migrated from another server. Setting `uuid`, "

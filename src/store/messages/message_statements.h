@@ -30,8 +30,7 @@
     "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED " "                      \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
-// The index of rooms has the author, whereas the index of authors would need a read of each row for its room.
-// A UUID has several author numbers if its account was deleted and imported again.
+// Only the index of rooms has both columns. A UUID that was deleted and imported again has several numbers.
 #define AUTHORED_SELECT                                                                                      \
     "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 "              \
     "AND author IN (SELECT author FROM usage WHERE uuid = ?4) "

@@ -103,7 +103,7 @@ static void every_emoji_of_the_web_ui_stays_as_it_is(void **state) {
     FILE *file = fopen(EMOJI_DATA, "re");
     assert_non_null(file);
     unsigned count = 0;
-    for (char line[4096]; fgets(line, sizeof line, file) != NULL;) {
+    for (char line[4096]; file != NULL && fgets(line, sizeof line, file) != NULL;) {
         if (!str_starts_with(str_of(line), "  \"")) continue;
         char *rest = line + strlen("  \""), *row = strsep(&rest, "\"");
         assert_non_null(row);
