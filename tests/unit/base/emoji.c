@@ -114,7 +114,7 @@ static void every_emoji_of_the_web_ui_stays_as_it_is(void **state) {
             count++;
         }
     }
-    assert_int_equal(fclose(file), 0);
+    assert_true(file != NULL && fclose(file) == 0);
     assert_true(count >= 3773);
 }
 
