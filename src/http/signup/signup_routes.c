@@ -14,7 +14,7 @@ static const struct route routes[] = {
      .about = "Returns a link with which visitors create their own accounts, also on a private server. The "
               "link is not shown again. A session must be at most ten minutes old.",
      .body = "NewSignup", .gives = "201 Signup,404,409"},
-    {METHOD_POST, SIGNUPS "/check", WHO_ANYONE, TAKES_JSON, JSON_MAX, .steps = signup_check_steps,
+    {METHOD_POST, "/v1/signups/check", WHO_ANYONE, TAKES_JSON, JSON_MAX, .steps = signup_check_steps,
      .operation = "checkSignup", .tag = "identities", .summary = "Check a sign-up link",
      .about = "Returns what the link offers, or `signup_invalid` with a `reason`. The check spends no use.",
      .body = "SignupCheck", .gives = "200 SignupOffer,400,403,422,429,503"},
