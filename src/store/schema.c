@@ -362,6 +362,8 @@ static const struct {
     {20, "CREATE INDEX accounts_disabled ON accounts (disabled) WHERE disabled;"},
     // The tables behind batch level 17.
     {20, SIGNUP_MIGRATION},
+    // The tables behind batch level 18.
+    {21, ""},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

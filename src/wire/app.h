@@ -22,7 +22,8 @@ enum {
     APP_ALLOW_HTTP = 32,    // Its URIs may use plain HTTP on any host.
     APP_SECOND_FACTOR = 64, // It refuses sessions that were opened with only a password.
     APP_PASSWORDS = 128,    // Its protected site admits the app passwords that were created for it.
-    APP_FLAGS_ALL = 255,
+    APP_UNIX = 256,         // It may bind to the LDAP server, and read the Unix accounts that it admits.
+    APP_FLAGS_ALL = 511,
 };
 
 struct app_settings {

@@ -61,6 +61,8 @@ static bool uses_site_passwords(const struct change *change) {
 // Returns the level that introduced the newest optional field that the change uses.
 static uint8_t level_of_fields(const struct change *change) {
     static_assert(USER_ATTRIBUTE_COUNT == 2, "a list with the new user attribute needs a new batch level");
+    bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
+    if (has_app_settings && app_encoding_has_flags(change->value, APP_UNIX)) return BATCH_UNIX;
     if (change->kind == CHANGE_CREATE && change->creator == CREATOR_LINK) return BATCH_JOINING;
     if (change->moderation.enforced) return BATCH_MODERATION;
     if (uses_site_passwords(change)) return BATCH_SITE_PASSWORDS;
@@ -68,7 +70,6 @@ static uint8_t level_of_fields(const struct change *change) {
     if (change->message.files.count > 0) return BATCH_FILES;
     if (change->kind == CHANGE_CREATE && change->is_bot) return BATCH_COLLABORATION;
     if (change->attributes.len > 0) return BATCH_INTEGRATIONS;
-    bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
     if (has_app_settings && app_encoding_is_extended(change->value)) return BATCH_INTEGRATIONS;
     if (change->kind == CHANGE_CREDENTIAL_ADD && change->signin.credential_kind == CREDENTIAL_APP_PASSWORD &&
         change->value.len > 0)

@@ -22,6 +22,7 @@ static const struct {
                 {"erasure", BATCH_MODERATION},
                 {"mentions", BATCH_JOINING},
                 {"signups", BATCH_JOINING},
+                {"unix", BATCH_UNIX},
                 {"own_avatar", BATCH_JOINING}};
 
 bool features_has_uploads(struct http_worker *worker) {
@@ -84,6 +85,7 @@ static const struct route routes[] = {
               "`erasure` stands for erasing users. "
               "`mentions` stands for the parameters `mentions` and `by` of the history. "
               "`signups` stands for sign-up links. "
+              "`unix` stands for Unix accounts, applications with `unix`, and SSH keys. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -104,7 +106,8 @@ static const char *const schemas[] = {
     "        features:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, own_avatar]}"),
+     "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
+     "own_avatar]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",
