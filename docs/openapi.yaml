@@ -7492,6 +7492,7 @@ components:
         second_factor: {type: boolean, description: "Refuses password-only sessions."}
         forward: {type: [string, 'null'], description: "The origin of the site that forward authentication protects."}
         app_passwords: {type: boolean, description: "The site admits its own app passwords."}
+        unix: {type: boolean, description: "May read Unix accounts over LDAP."}
         allow_origin: {type: array, items: {type: string}, description: "Other origins that may send unsafe requests to the site."}
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
@@ -7540,6 +7541,7 @@ components:
         second_factor: {type: boolean, description: "Refuses password-only sessions."}
         forward: {type: [string, 'null'], description: "The origin of the site that forward authentication protects."}
         app_passwords: {type: boolean, description: "The site admits its own app passwords."}
+        unix: {type: boolean, description: "May read Unix accounts over LDAP."}
         allow_origin: {type: array, items: {type: string}, description: "Other origins that may send unsafe requests to the site."}
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
@@ -7548,9 +7550,9 @@ components:
         client_id: {type: string, description: "The same as name."}
         client_secret: {type: string, description: "Present only when it was just generated."}
         issuer: {type: string}
-        bind_dn: {type: string, description: "Present with directory."}
-        ldap_base: {type: string, description: "Present with directory."}
-        ldap_url: {type: string, description: "Present with directory if LDAP is on."}
+        bind_dn: {type: string, description: "Present with directory or unix."}
+        ldap_base: {type: string, description: "Present with directory or unix."}
+        ldap_url: {type: string, description: "Present with bind_dn if LDAP is on."}
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
         warnings: {type: array, items: {type: string}, description: "Problems of the setup. Lists omit unverified addresses."}

@@ -210,6 +210,7 @@ static void audit_app(enum audit_event event, const struct change *change, const
         // A long line is cut, so the fields that decide where sign-ins go come first.
         if (settings.forward[0] != '\0') add_detail(&what, L_STR("forward", settings.forward));
         if (settings.flags & APP_PASSWORDS) add_detail(&what, flag_field("app_passwords", true));
+        if (settings.flags & APP_UNIX) add_detail(&what, flag_field("unix", true));
         add_lines(&what, "redirect_uris", settings.redirects);
         add_lines(&what, "allow_origin", settings.allowed_origins);
         add_lines(&what, "claims", claims);

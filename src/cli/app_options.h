@@ -25,6 +25,7 @@
       "a browser or mobile client without a secret")                                                         \
     X(stream, "--stream", NULL, NULL, NONE, CLI_IN(app), "let its access tokens use the messaging API")      \
     X(directory, "--directory", NULL, NULL, NONE, CLI_IN(app), "let it bind to the LDAP server")             \
+    X(app_unix, "--unix", NULL, NULL, NONE, CLI_IN(app), "let Linux hosts read the Unix accounts")           \
     X(require_pkce, "--require-pkce", NULL, NULL, NONE, CLI_IN(app),                                         \
       "require PKCE although it has a secret")                                                               \
     X(allow_http, "--allow-http", NULL, NULL, NONE, CLI_IN(app), "allow http URIs beyond loopback")          \

@@ -113,9 +113,11 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_app_account] = "The user must not be an admin.",
     [CLI_OPTION_public_client] = "It must use PKCE.",
     [CLI_OPTION_directory] = "The application binds with its secret.",
+    [CLI_OPTION_app_unix] =
+        "The hosts bind to the LDAP server with its secret. It does not imply --directory.",
     [CLI_OPTION_second_factor] =
         "Until a user has a second factor, anyone who knows or can reset the "
-        "password can set one up. It cannot be combined with --directory or --app-passwords.",
+        "password can set one up. It cannot be combined with --directory, --unix or --app-passwords.",
     [CLI_OPTION_app_passwords] =
         "The site admits only the passwords from `herald credential add --app`, in HTTP Basic.",
     [CLI_OPTION_client_secret_file] = "The secret must be random, and have 32 to 512 printable ASCII "

@@ -66,7 +66,7 @@ static int add_credentials(struct buf *out, const struct value *app, bool as_jso
 // Such an application has no use for a client ID or a secret.
 static bool is_only_a_site(const struct value *app) {
     return value_member(app, "forward") != NULL && value_count(value_member(app, "redirect_uris")) == 0 &&
-           value_member_text(app, "account").len == 0 && !value_is_true(value_member(app, "directory"));
+           value_member_text(app, "account").len == 0 && value_member(app, "bind_dn") == NULL;
 }
 
 static bool admits_nobody(const struct value *app) {
@@ -178,7 +178,7 @@ static bool show_modified(struct result *result) {
     const struct value *app = result->value;
     bool shown = show_app(result);
     bool uses_secret = args_listed(args, CLI_OPTION_redirect) || args_listed(args, CLI_OPTION_directory) ||
-                       args_listed(args, CLI_OPTION_app_account);
+                       args_listed(args, CLI_OPTION_app_unix) || args_listed(args, CLI_OPTION_app_account);
     if (!args->json && uses_secret && value_member(app, "forward") &&
         !value_is_true(value_member(app, "public")))
         say("if the application has no client secret yet, create one with: herald app secret %s",
@@ -481,7 +481,8 @@ static enum exits app_run(struct args *args) {
 #define CHANGES_APP "Run it on the server's machine (--data), or with an admin's --user."
 #define APP_OPTIONS                                                                                          \
     "--redirect --after-logout --group --everyone --account --public --stream --directory --require-pkce "   \
-    "--allow-http --second-factor --forward --app-passwords --allow-origin --display-name --url --scope"
+    "--allow-http --second-factor --forward --app-passwords --allow-origin --display-name --url --scope "    \
+    "--unix"
 
 static const struct cli_row subcommands[] = {
     {"add", "NAME", 1, 1, "register an application or a protected site",

@@ -25,6 +25,7 @@ static const struct app_field {
     {CLI_OPTION_public_client, FIELD_FLAG, "public"},
     {CLI_OPTION_stream, FIELD_FLAG, "stream"},
     {CLI_OPTION_directory, FIELD_FLAG, "directory"},
+    {CLI_OPTION_app_unix, FIELD_FLAG, "unix"},
     {CLI_OPTION_require_pkce, FIELD_FLAG, "require_pkce"},
     {CLI_OPTION_allow_http, FIELD_FLAG, "allow_http"},
     {CLI_OPTION_second_factor, FIELD_FLAG, "second_factor"},

@@ -17,6 +17,7 @@ static const struct {
     {"allow_http", APP_ALLOW_HTTP},
     {"second_factor", APP_SECOND_FACTOR},
     {"app_passwords", APP_PASSWORDS, true},
+    {"unix", APP_UNIX, true},
 };
 
 static const struct {

@@ -237,6 +237,13 @@ static bool check_settings(const struct app_reading *reading) {
         return app_refuse(
             refusal, PROBLEM_FIELD, "second_factor",
             "LDAP cannot ask for a second factor; use --second-factor only without --directory");
+    if (flags & APP_UNIX && flags & APP_SECOND_FACTOR)
+        return app_refuse(refusal, PROBLEM_FIELD, "second_factor",
+                          "a Linux login cannot ask for a second factor; use only one of --second-factor and "
+                          "--unix, and turn the other off with --unset");
+    if (flags & APP_UNIX && flags & APP_PUBLIC)
+        return app_refuse(refusal, PROBLEM_FIELD, "public",
+                          "--unix needs a client secret, which a public client lacks; leave out --public");
     if (flags & APP_PUBLIC && (flags & APP_DIRECTORY || has_account))
         return app_refuse(
             refusal, PROBLEM_FIELD, "public",
@@ -347,7 +354,10 @@ bool app_explain(const struct answer *answer, struct app_refusal *refusal) {
 void app_explain_version(const struct change *change, struct err *err) {
     struct err cause = *err;
     if (err->code != ERR_VERSION || change_family(change->kind) != FAMILY_APP) return;
-    if (app_encoding_has_flags(change->value, APP_PASSWORDS))
+    if (app_encoding_has_flags(change->value, APP_UNIX))
+        (void)err_set(err, ERR_VERSION, "--unix needs a newer Herald than 0.2.0 on every node; %s",
+                      cause.text);
+    else if (app_encoding_has_flags(change->value, APP_PASSWORDS))
         (void)err_set(err, ERR_VERSION, "--app-passwords needs a newer Herald than 0.2.0 on every node; %s",
                       cause.text);
     else if (app_encoding_is_extended(change->value))

@@ -132,8 +132,11 @@ static void warn_of_server(struct json_writer *json, const struct app_server *se
         "registration is open, so anybody can create an account, claim any unused name and get into this "
         "application; let only a group sign in, or make the server private under Settings in the web UI or "
         "with herald admin private on");
-    warn_if(json, flags & APP_DIRECTORY && settings->ldap_port == 0,
+    warn_if(json, flags & (APP_DIRECTORY | APP_UNIX) && settings->ldap_port == 0,
             "this server does not listen for LDAP; set the option ldap, such as 0.0.0.0:636");
+    warn_if(json, flags & APP_UNIX && settings->tls == NULL,
+            "Linux hosts need LDAPS, but this server has no certificate; set tls = file, tls_certificate and "
+            "tls_key");
 }
 
 static void warn_of_users(struct json_writer *json, int count, bool is_exact, const char *what) {
@@ -226,15 +229,15 @@ static void warn_of_overridden_rule(struct json_writer *json, struct store *stor
 static void warn_of_settings(struct json_writer *json, const struct app_settings *settings, bool admits_any,
                              bool has_rules) {
     bool gets_tokens = settings->redirects[0] != '\0' || !uuid_is_nil(&settings->account);
-    bool has_site = settings->forward[0] != '\0';
+    bool has_other_use = settings->forward[0] != '\0' || settings->flags & (APP_DIRECTORY | APP_UNIX);
     bool directory = (settings->flags & APP_DIRECTORY) != 0, everyone = (settings->flags & APP_EVERYONE) != 0;
     warn_if(
         json, directory && !everyone,
         "the groups restrict this application only if it searches for the user before it binds; if it binds "
         "directly, it also accepts the users of other LDAP applications");
-    warn_if(json, !gets_tokens && !directory && !has_site,
+    warn_if(json, !gets_tokens && !has_other_use,
             "nobody can sign in yet, because the application has no redirect URI");
-    warn_if(json, !gets_tokens && (directory || has_site) && (has_rules || settings->scopes != 0),
+    warn_if(json, !gets_tokens && has_other_use && (has_rules || settings->scopes != 0),
             "claim rules and scopes apply only to OpenID Connect; remove them, or add a redirect URI");
     warn_if(json, strchr(settings->redirects, '*') != NULL || strchr(settings->after_logout, '*') != NULL,
             "* is not a wildcard, because redirect and after-logout URIs must match exactly; register each "
@@ -279,7 +282,7 @@ static void put_app(struct json_writer *json, const struct app_server *server, c
     json_put_text(json, "client_id", app->name);
     if (secret[0] != '\0') json_put_text(json, "client_secret", secret);
     json_put_text(json, "issuer", server->issuer);
-    if (settings->flags & APP_DIRECTORY) put_directory(json, server, app);
+    if (settings->flags & (APP_DIRECTORY | APP_UNIX)) put_directory(json, server, app);
     put_uris(json, "redirect_uris", settings->redirects);
     put_uris(json, "after_logout_uris", settings->after_logout);
     bool admits_any = put_admitted(json, server->store, settings);

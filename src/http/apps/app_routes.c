@@ -334,6 +334,7 @@ static const struct openapi_parameter parameters[] = {
         "        second_factor: {type: boolean, description: \"Refuses password-only sessions.\"}",          \
         "        forward: " TEXT "\"The origin of the site that forward authentication protects.\"}",        \
         "        app_passwords: {type: boolean, description: \"The site admits its own app passwords.\"}",   \
+        "        unix: {type: boolean, description: \"May read Unix accounts over LDAP.\"}",                 \
         "        allow_origin: " STRINGS "\"Other origins that may send unsafe requests to the site.\"}",    \
         "        display_name: " TEXT "\"What users see instead of the name.\"}",                            \
         "        url: " TEXT "\"Where users open the application. The default is forward.\"}",               \
@@ -381,9 +382,9 @@ static const char *const schemas[] = {
     "        client_id: {type: string, description: \"The same as name.\"}",
     "        client_secret: {type: string, description: \"Present only when it was just generated.\"}",
     "        issuer: {type: string}",
-    "        bind_dn: {type: string, description: \"Present with directory.\"}",
-    "        ldap_base: {type: string, description: \"Present with directory.\"}",
-    "        ldap_url: {type: string, description: \"Present with directory if LDAP is on.\"}",
+    "        bind_dn: {type: string, description: \"Present with directory or unix.\"}",
+    "        ldap_base: {type: string, description: \"Present with directory or unix.\"}",
+    "        ldap_url: {type: string, description: \"Present with bind_dn if LDAP is on.\"}",
     "        created_at: {$ref: '#/components/schemas/Time'}",
     "        modified_at: {$ref: '#/components/schemas/Time'}",
     "        warnings: " STRINGS "\"Problems of the setup. Lists omit unverified addresses.\"}",

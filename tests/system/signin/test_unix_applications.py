@@ -1,0 +1,36 @@
+"""Applications with --unix."""
+
+import pytest
+from herald_harness import Server, control, new_name
+from herald_harness.command import herald_run
+from herald_harness.openid import Provider
+
+
+@pytest.fixture(scope="module")
+def provider(tmp_path_factory):
+    server = Server(tmp_path_factory.mktemp("unix") / "data", http="127.0.0.1:0", private="yes")
+    yield Provider(server)
+    server.finish()
+
+
+def test_the_command_sets_and_clears_the_flag(provider, home):
+    name, group, data = new_name(), provider.add_group(provider.add_user()), ("--data", provider.server.directory)
+    done = herald_run(home, "app", "add", name, "--unix", "--group", group["name"], *data)
+    assert f"cn={name},ou=apps,dc=herald" in done.stdout and "client_secret" in done.stdout
+    assert "unix           yes" in herald_run(home, "app", "show", name, *data).stdout
+    app = provider.manage("GET", f"/v1/apps/{name}")
+    assert app["unix"] and not app["directory"]
+    no_ldap, no_tls = app["warnings"]
+    assert "set the option ldap" in no_ldap and "tls = file" in no_tls
+    provider.server.wait_log(f"event=app_made .* app={name} unix=yes")
+    herald_run(home, "app", "modify", name, "--unset", "unix", *data)
+    assert not {"unix", "bind_dn"} & set(provider.manage("GET", f"/v1/apps/{name}"))
+
+
+@pytest.mark.parametrize("first, second", [("unix", "second_factor"), ("second_factor", "unix"), ("public", "unix")])
+def test_a_second_factor_and_a_public_client_are_refused(provider, first, second):
+    both = {"name": new_name(), "everyone": True, first: True, second: True}
+    assert "--unix" in control(provider.server, command="app_add", body=both)["error"]
+    app = provider.add_app(**{first: True})
+    assert "--unix" in control(provider.server, command="app_modify", name=app.name, body={second: True})["error"]
+    assert not provider.control("app_show", name=app.name).get(second)
