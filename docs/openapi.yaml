@@ -3253,7 +3253,7 @@ paths:
     get:
       operationId: listCredentials
       tags: [sessions]
-      summary: List second factors and app passwords
+      summary: List second factors, app passwords and SSH keys
       description: >-
         Returns the user's credentials, oldest first and without their secrets.
       security: [{account: []}, {session: []}, {admin: []}]
@@ -3293,7 +3293,7 @@ paths:
     post:
       operationId: addCredential
       tags: [sessions]
-      summary: Add a second factor or an app password
+      summary: Add a second factor, an app password or an SSH key
       description: >-
         Only the account itself can add a credential, within ten minutes of signing in, and with a second factor if it has one. Adding `totp` ends the user's other sessions and all connections.
       security: [{account: []}, {session: []}, {admin: []}]
@@ -3359,7 +3359,7 @@ paths:
       tags: [sessions]
       summary: Reset second factors
       description: >-
-        Removes the user's authenticator app, recovery codes and passkeys, as if each were removed singly. App passwords stay.
+        Removes the user's authenticator app, recovery codes and passkeys, as if each were removed singly. App passwords and SSH keys stay.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -7018,6 +7018,9 @@ components:
         password:
           type: [string, 'null']
           description: Null removes the password.
+        remove_ssh_keys:
+          const: true
+          description: Without it, users who change their own password keep their SSH keys.
         password_hash: {$ref: '#/components/schemas/PasswordHash'}
         email: {type: [string, 'null']}
         email_verified: {type: boolean, description: "Setting this to true requires `email` in the same request."}
@@ -7611,24 +7614,27 @@ components:
       additionalProperties: false
       required: [kind]
       properties:
-        kind: {enum: [totp, passkey, recovery_codes, app_password]}
+        kind: {enum: [totp, passkey, recovery_codes, app_password, ssh_key]}
         label: {type: string, description: "At most 128 bytes. An app password requires it."}
         challenge: {type: string, description: "For `totp`, the challenge that came with the seed."}
         code: {type: string, description: "For `totp`, the app's current code."}
         passkey: {$ref: '#/components/schemas/Passkey'}
         short: {type: boolean, description: An app password of 16 characters that is easy to type.}
-        app: {type: string, description: "Limits an app password to this protected site, which needs `app_passwords`."}
+        app: {type: string, description: "Limits an app password to this application, which needs `app_passwords` or `unix`."}
+        key: {type: string, description: "For `ssh_key`, one OpenSSH public key without options. Its comment is dropped."}
     Credential:
       type: object
       required: [kind, created_at]
       properties:
         id: {$ref: '#/components/schemas/Uuid'}
-        kind: {enum: [totp, passkey, recovery_codes, app_password]}
+        kind: {enum: [totp, passkey, recovery_codes, app_password, ssh_key]}
         label: {type: string}
         created_at: {$ref: '#/components/schemas/Time'}
         suspended: {const: true, description: "A password reset has suspended this passkey."}
         app: {type: string, description: "The only application at which this app password works."}
         display_name: {type: string, description: "In a list, the name under which users know that application."}
+        key: {type: string, description: "An SSH key, as `TYPE BASE64`."}
+        fingerprint: {type: string, description: "The SSH key's fingerprint, as `ssh-keygen -l` prints it."}
         password: {type: string, description: "A new app password. It is never shown again."}
         recovery_codes: {type: array, items: {type: string}, description: "They replace all earlier codes, and are never shown again."}
     Credentials:

@@ -5,6 +5,7 @@
 #include "wire/change_cases.h"
 #include "wire/known_settings.h"
 #include "wire/signup_change.h"
+#include "wire/ssh_key.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
 
@@ -242,12 +243,15 @@ static void audit_webhook(enum audit_event event, const struct change *change, c
 }
 
 static void audit_credential(const struct change *change, const struct answer *answer, struct audit what) {
-    char text[UUID_TEXT_SIZE];
+    char text[UUID_TEXT_SIZE], fingerprint[SSH_FINGERPRINT_SIZE];
     struct uuid id = change->uuid;
     bool adds = change->kind == CHANGE_CREDENTIAL_ADD;
     if (adds) add_detail(&what, L_STR("kind", credential_kind_name(change->signin.credential_kind)));
     if (adds && change->label[0] != '\0') add_detail(&what, L_STR("label", change->label));
     if (adds && answer->app[0] != '\0') add_detail(&what, L_STR("app", answer->app));
+    if (adds && change->signin.credential_kind == CREDENTIAL_SSH_KEY &&
+        ssh_key_fingerprint(change->value, fingerprint) == 0)
+        add_detail(&what, L_STR("fingerprint", fingerprint));
     if (!adds && change->value.len == sizeof id) memcpy(&id, change->value.ptr, sizeof id);
     add_detail(&what, uuid_field("id", &id, text));
     audit_account(adds ? AUDIT_credential_added : AUDIT_credential_removed, change, answer, what);

@@ -175,6 +175,9 @@ const char *const core_schemas[] = {
     USER_ATTRIBUTES(WRITTEN_ATTRIBUTE) "        password:",
     "          type: [string, 'null']",
     "          description: Null removes the password.",
+    "        remove_ssh_keys:",
+    "          const: true",
+    "          description: Without it, users who change their own password keep their SSH keys.",
     "        password_hash: {$ref: '#/components/schemas/PasswordHash'}",
     "        email: {type: [string, 'null']}",
     ("        email_verified: {type: boolean, description: \"Setting this to true requires `email` in the "

@@ -10,6 +10,7 @@ const char *credential_kind_name(int kind) {
     case CREDENTIAL_TOTP: return "totp";
     case CREDENTIAL_PASSKEY: return "passkey";
     case CREDENTIAL_RECOVERY_CODE: return "recovery_codes";
+    case CREDENTIAL_SSH_KEY: return "ssh_key";
     default: return "app_password";
     }
 }
@@ -34,7 +35,7 @@ bool change_has_signin_fields(const struct change *change) {
     bool proves = signin->factors != 0 || !uuid_is_nil(&signin->once);
     switch (change->kind) {
     case CHANGE_SESSION_ADD: return proves || signin->mailed || !uuid_is_nil(&signin->session);
-    case CHANGE_MODIFY: return proves || signin->spares;
+    case CHANGE_MODIFY: return proves || signin->spares || signin->removes_ssh_keys;
     case CHANGE_TOKEN_ADD: return acts_for_users(signin);
     default: return false;
     }
@@ -123,7 +124,7 @@ static void code_credential_add(struct coder *coder, struct change *change) {
     code_uuid(coder, &change->uuid);
     code_uuid(coder, &signin->session);
     code_uuid(coder, &signin->once);
-    code_small(coder, &signin->credential_kind, CREDENTIAL_APP_PASSWORD);
+    code_small(coder, &signin->credential_kind, CREDENTIAL_SSH_KEY);
     code_small(coder, &signin->recovery_codes, RECOVERY_CODES);
     CODE_TEXT(coder, change->label, 0);
     code_bytes(coder, change->token.bytes, sizeof change->token.bytes);
@@ -168,6 +169,17 @@ void signin_code_scopes(struct coder *coder, struct change *change) {
     coder_require(coder, coder->status != 0 || signin_scopes_are_valid(&change->signin));
 }
 
+static void code_password_effects(struct coder *coder, struct change *change) {
+    enum { SPARES = 1, REMOVES_SSH_KEYS = 2 };
+    struct signin_fields *signin = &change->signin;
+    uint8_t effects =
+        (uint8_t)((signin->spares ? SPARES : 0) | (signin->removes_ssh_keys ? REMOVES_SSH_KEYS : 0));
+    code_small(coder, &effects, SPARES | REMOVES_SSH_KEYS);
+    signin->spares = effects & SPARES;
+    signin->removes_ssh_keys = effects & REMOVES_SSH_KEYS;
+    if (signin->spares) code_credential_ids(coder, change);
+}
+
 void signin_code_fields(struct coder *coder, struct change *change) {
     struct signin_fields *signin = &change->signin;
     if (change->kind == CHANGE_TOKEN_ADD) {
@@ -176,10 +188,7 @@ void signin_code_fields(struct coder *coder, struct change *change) {
         code_small(coder, &signin->factors, FACTORS_ALL);
         code_uuid(coder, &signin->once);
     }
-    if (change->kind == CHANGE_MODIFY) {
-        code_switch(coder, &signin->spares);
-        if (signin->spares) code_credential_ids(coder, change);
-    }
+    if (change->kind == CHANGE_MODIFY) code_password_effects(coder, change);
     if (change->kind == CHANGE_SESSION_ADD) {
         code_uuid(coder, &signin->session);
         code_switch(coder, &signin->mailed);

@@ -32,6 +32,7 @@
 //               level 14, because older nodes would accept it everywhere. FORBIDDEN: the application is gone.
 //               Any other app password has a `value`, of one byte, only if it is short. It then needs batch
 //               level 10, because older nodes would store it but could not verify it.
+//               The `value` of an SSH key is its stored form (ssh_key.h). It needs batch level 18.
 //   CREDENTIAL_REMOVE  value (one or more credential IDs of 16 bytes each). Removing TOTP also removes the
 //               recovery codes. Using a recovery code is this change with `credential` set: the second use is
 //               ABSENT. FORBIDDEN: an admin token may not remove an admin's credentials.
@@ -61,6 +62,7 @@
 //               takes .once. A link from the control socket removes TOTP instead. A mailed link verifies the
 //               address. With a SESSION_VERIFY `link`, the account may set its own address as verified.
 //               .spares: `value` lists the IDs of credentials that survive the new password (for a merge).
+//               .removes_ssh_keys: even the user's own new password removes the SSH keys (batch level 18).
 //   TOKEN_ADD   .act_for, .act_for_everyone.
 //
 // With `revised`, these rules apply too. .passkey, .with_password and .suspends travel only with that flag.
@@ -107,9 +109,10 @@ enum credential_kind {
     CREDENTIAL_PASSKEY = 2,
     CREDENTIAL_RECOVERY_CODE = 3,
     CREDENTIAL_APP_PASSWORD = 4,
+    CREDENTIAL_SSH_KEY = 5,
 };
 
-#define CREDENTIAL_DATA_MAX 2304 // bytes: a TOTP seed, or a passkey's ID and public key
+#define CREDENTIAL_DATA_MAX 2304 // bytes: a TOTP seed, an SSH key, or a passkey's ID and public key
 #define APP_PASSWORD_PREFIX "herald_app_"
 #define RECOVERY_CODES      10
 #define KEY_BYTES_MAX       2048 // bytes of a private signing key in DER
@@ -132,7 +135,7 @@ struct signin_fields {
     uint8_t credential_kind; // enum credential_kind
     uint8_t recovery_codes;  // at most RECOVERY_CODES
     bool act_for_everyone, unless_present, encryption, rotates, mailed, spares, with_password, suspends;
-    bool lifetimes, kept, only_lowers;
+    bool lifetimes, kept, only_lowers, removes_ssh_keys;
 };
 
 struct change;

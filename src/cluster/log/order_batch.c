@@ -58,11 +58,17 @@ static bool uses_site_passwords(const struct change *change) {
            credential_is_for_app(change->signin.credential_kind, change->value, &app);
 }
 
+static bool uses_ssh_keys(const struct change *change) {
+    if (change->kind == CHANGE_MODIFY) return change->signin.removes_ssh_keys;
+    return change->kind == CHANGE_CREDENTIAL_ADD && change->signin.credential_kind == CREDENTIAL_SSH_KEY;
+}
+
 // Returns the level that introduced the newest optional field that the change uses.
 static uint8_t level_of_fields(const struct change *change) {
     static_assert(USER_ATTRIBUTE_COUNT == 2, "a list with the new user attribute needs a new batch level");
     bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
     if (has_app_settings && app_encoding_has_flags(change->value, APP_UNIX)) return BATCH_UNIX;
+    if (uses_ssh_keys(change)) return BATCH_UNIX;
     if (change->kind == CHANGE_CREATE && change->creator == CREATOR_LINK) return BATCH_JOINING;
     if (change->moderation.enforced) return BATCH_MODERATION;
     if (uses_site_passwords(change)) return BATCH_SITE_PASSWORDS;

@@ -89,6 +89,7 @@ void edit_fingerprint(struct call *call, unsigned has) {
     if (change_is_later(change)) rc |= put_later(&text, change);
     rc |= buf_append_str(&text, change->attributes);
     if (change_is_of_user_room(change->kind)) rc |= buf_append_str(&text, change->value);
+    if (change->signin.removes_ssh_keys) rc |= buf_append_text(&text, "remove_ssh_keys");
     if (change->is_bot) rc |= buf_append_text(&text, "bot");
     if (change->room.sets != 0) rc |= buf_append_u64(&text, change->room.options.max_age_ms);
     if (rc != 0) change->request.key[0] = '\0'; // Without memory, a repeat will not be recognized.

@@ -229,6 +229,7 @@ enum {
     FIELD_SIGNUP,
     FIELDS
 };
+enum { FIELD_REMOVE_SSH_KEYS = FIELDS_OF_CHANGE, FIELDS_OF_PATCH };
 
 #define FIELD_OF_ATTRIBUTE(field, ...) [FIELD_ATTRIBUTES + USER_##field] = {.name = #field, .nullable = true},
 #define FIELDS_OWN                                                                                           \
@@ -356,6 +357,17 @@ static bool take_past(struct call *call, const struct field fields[FIELDS]) {
     return fault == NULL;
 }
 
+// Only `true` is accepted, because `false` could not keep the keys when an admin sets the password.
+static bool take_key_removal(struct call *call, const struct field *field, unsigned sets) {
+    if (field->value == NULL) return true;
+    call->edit->proposal.change.signin.removes_ssh_keys = true;
+    if (value_is_true(field->value) && sets & CHANGE_SETS_SECRET) return true;
+    call_problem(call, PROBLEM_FIELD,
+                 "remove_ssh_keys must be true and needs a new password; otherwise leave it out",
+                 field->name);
+    return false;
+}
+
 static bool take_fields(struct call *call, struct field *fields, size_t count, unsigned *sets) {
     struct change *change = &call->edit->proposal.change;
     *sets = 0;
@@ -385,6 +397,8 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
         *sets |= CHANGE_SETS_SECRET;
         if (!take_hash(call, fields[FIELD_HASH].value)) return false;
     }
+    if (count == FIELDS_OF_PATCH && !take_key_removal(call, &fields[FIELD_REMOVE_SSH_KEYS], *sets))
+        return false;
     if (!take_attributes(call, fields + FIELD_ATTRIBUTES, sets)) return false;
     if (!take_own(call, fields, sets) || (count == FIELDS && !take_past(call, fields))) return false;
     change->is_bot = count == FIELDS && value_is_true(fields[FIELD_BOT].value);
@@ -421,13 +435,15 @@ bool identities_create(struct call *call) {
 }
 
 bool identities_modify(struct call *call) {
-    struct field fields[FIELDS_OF_CHANGE] = {[FIELD_LOGIN] = {.name = "login"},
-                                             [FIELD_NAME] = {.name = "name", .nullable = true},
-                                             [FIELD_PASSWORD] = {.name = "password", .nullable = true},
-                                             [FIELD_HASH] = {.name = "password_hash"},
-                                             FIELDS_OWN};
+    struct field fields[FIELDS_OF_PATCH] = {
+        [FIELD_LOGIN] = {.name = "login"},
+        [FIELD_NAME] = {.name = "name", .nullable = true},
+        [FIELD_PASSWORD] = {.name = "password", .nullable = true},
+        [FIELD_HASH] = {.name = "password_hash"},
+        FIELDS_OWN,
+        [FIELD_REMOVE_SSH_KEYS] = {.name = "remove_ssh_keys", .is_bool = true}};
     unsigned sets;
-    if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_CHANGE, &sets)) return false;
+    if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_PATCH, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
     if (sets == 0) {
         call_problem(call, PROBLEM_FIELD,

@@ -8,6 +8,7 @@
 #include "store/signin/apps.h"
 #include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
+#include "wire/ssh_key.h"
 
 // --- listing ----------------------------------------------------------------------------------------------
 
@@ -25,6 +26,13 @@ static void put_app(struct credential_listing *listing, const struct uuid *uuid)
     json_put_text(&listing->json, "display_name", app_title(&app));
 }
 
+void credentials_put_ssh_key(struct json_writer *json, struct str key) {
+    char fingerprint[SSH_FINGERPRINT_SIZE] = "";
+    json->failed |= ssh_key_fingerprint(key, fingerprint) != 0;
+    json_put_str(json, "key", key);
+    json_put_text(json, "fingerprint", fingerprint);
+}
+
 static bool put_credential(const struct stored_credential *credential, void *context) {
     struct credential_listing *listing = context;
     struct json_writer *json = &listing->json;
@@ -38,6 +46,8 @@ static bool put_credential(const struct stored_credential *credential, void *con
     json_put_text(json, "label", credential->label);
     json_put_time(json, "created_at", credential->created_ms);
     if (!uuid_is_nil(&credential->app)) put_app(listing, &credential->app);
+    if (credential->kind == CREDENTIAL_SSH_KEY)
+        credentials_put_ssh_key(json, (struct str){(const char *)credential->data, credential->data_len});
     if (credential->suspended) json_put_bool(json, "suspended", true);
     json_end_object(json);
     return true;
@@ -124,12 +134,13 @@ static const struct route routes[] = {
          "an authenticator app. A challenge works once, for five minutes (`totp`: ten).",
      .body = "NewChallenge", .gives = "201 Challenge,401,403,409,422"},
     {METHOD_GET, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = list_credentials,
-     .operation = "listCredentials", .tag = "sessions", .summary = "List second factors and app passwords",
+     .operation = "listCredentials", .tag = "sessions",
+     .summary = "List second factors, app passwords and SSH keys",
      .about = "Returns the user's credentials, oldest first and without their secrets.",
      .gives = "200 Credentials,404"},
     {METHOD_POST, CREDENTIALS, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = enrolment_prepare,
      .steps = change_steps, .operation = "addCredential", .tag = "sessions",
-     .summary = "Add a second factor or an app password",
+     .summary = "Add a second factor, an app password or an SSH key",
      .about =
          "Only the account itself can add a credential, within ten minutes of signing in, and with a second "
          "factor if it has one. Adding `totp` ends the user's other sessions and all connections.",
@@ -138,7 +149,7 @@ static const struct route routes[] = {
      .steps = change_steps, .operation = "resetSecondFactors", .tag = "sessions",
      .summary = "Reset second factors",
      .about = "Removes the user's authenticator app, recovery codes and passkeys, as if each were removed "
-              "singly. App passwords stay.",
+              "singly. App passwords and SSH keys stay.",
      .gives = "204,404"},
     {METHOD_DELETE, CREDENTIALS "/{credential}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
      .prepare = remove_credential, .steps = change_steps, .operation = "removeCredential", .tag = "sessions",
@@ -156,7 +167,7 @@ static const struct openapi_parameter parameters[] = {
 
 #define TEXT    "{type: string, description: "
 #define STRINGS "{type: array, items: {type: string}, description: "
-#define KIND    "        kind: {enum: [totp, passkey, recovery_codes, app_password]}"
+#define KIND    "        kind: {enum: [totp, passkey, recovery_codes, app_password, ssh_key]}"
 
 static const char *const schemas[] = {
     "    NewChallenge:",
@@ -204,7 +215,10 @@ static const char *const schemas[] = {
     ("        code: " TEXT "\"For `totp`, the app's current code.\"}"),
     "        passkey: {$ref: '#/components/schemas/Passkey'}",
     "        short: {type: boolean, description: An app password of 16 characters that is easy to type.}",
-    ("        app: " TEXT "\"Limits an app password to this protected site, which needs `app_passwords`.\"}"),
+    ("        app: " TEXT
+     "\"Limits an app password to this application, which needs `app_passwords` or `unix`.\"}"),
+    ("        key: " TEXT
+     "\"For `ssh_key`, one OpenSSH public key without options. Its comment is dropped.\"}"),
     "    Credential:",
     "      type: object",
     "      required: [kind, created_at]",
@@ -216,6 +230,8 @@ static const char *const schemas[] = {
     ("        suspended: {const: true, description: \"A password reset has suspended this passkey.\"}"),
     ("        app: " TEXT "\"The only application at which this app password works.\"}"),
     ("        display_name: " TEXT "\"In a list, the name under which users know that application.\"}"),
+    ("        key: " TEXT "\"An SSH key, as `TYPE BASE64`.\"}"),
+    ("        fingerprint: " TEXT "\"The SSH key's fingerprint, as `ssh-keygen -l` prints it.\"}"),
     ("        password: " TEXT "\"A new app password. It is never shown again.\"}"),
     ("        recovery_codes: " STRINGS "\"They replace all earlier codes, and are never shown again.\"}"),
     "    Credentials:",

@@ -1,4 +1,4 @@
-// Adds an authenticator app, a passkey, new recovery codes or an app password to the user's own account.
+// Adds an authenticator app, a passkey, new recovery codes, an app password or an SSH key to the user's own account.
 #include "auth/app_password.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
@@ -9,14 +9,26 @@
 #include "http/signin/credentials.h"
 #include "store/signin/apps.h"
 #include "wire/json_writer.h"
+#include "wire/ssh_key.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 static_assert(2 + WEBAUTHN_ID_MAX + WEBAUTHN_KEY_MAX <= CREDENTIAL_DATA_MAX, "a passkey must fit its row");
+static_assert(SSH_KEY_MAX <= CREDENTIAL_DATA_MAX, "an SSH key must fit its row");
 static_assert(CHANGE_LABEL_MAX == 128, "the refusal names the limit");
 
-enum { FIELD_KIND, FIELD_LABEL, FIELD_CHALLENGE, FIELD_CODE, FIELD_PASSKEY, FIELD_SHORT, FIELD_APP, FIELDS };
+enum {
+    FIELD_KIND,
+    FIELD_LABEL,
+    FIELD_CHALLENGE,
+    FIELD_CODE,
+    FIELD_PASSKEY,
+    FIELD_SHORT,
+    FIELD_APP,
+    FIELD_KEY,
+    FIELDS
+};
 
 struct enrolment {
     struct buf value; // The write borrows it.
@@ -98,7 +110,9 @@ static bool limit_to_app(struct call *call, struct enrolment *enrolment, struct 
     struct err err;
     int usable = store_app_named(store, name, &app, &err);
     if (usable == 1)
-        usable = app.settings.flags & APP_PASSWORDS ? store_app_admits(store, &app, &call->account, &err) : 0;
+        usable = app.settings.flags & (APP_PASSWORDS | APP_UNIX)
+                     ? store_app_admits(store, &app, &call->account, &err)
+                     : 0;
     if (usable == 0)
         return refuse(call,
                       "no site of this name admits you with an app password; check the application's name, "
@@ -120,14 +134,32 @@ static bool add_app_password(struct call *call, struct enrolment *enrolment, boo
            has_memory(call, buf_append_text(&enrolment->value, "s") == 0); // This marks it as short.
 }
 
+// The digest covers the account, so that users can neither block nor detect each other's keys. The ID derives from
+// the digest, so that a merge recognizes a key that was added on both sides of a split.
+static bool add_ssh_key(struct call *call, struct enrolment *enrolment, struct str text) {
+    struct change *change = &call->edit->proposal.change;
+    struct secret_key account = {0};
+    struct err err;
+    if (ssh_key_parse(text, &enrolment->value, &err) != 0) {
+        parser_forget(call->worker->parser); // The text may be a private key.
+        return has_memory(call, err.code != ERR_MEMORY) && refuse(call, err.text, "key");
+    }
+    memcpy(account.bytes, call->target.bytes, sizeof call->target.bytes);
+    secret_digest(&account, buf_str(&enrolment->value), &change->token);
+    memcpy(change->uuid.bytes, change->token.bytes, sizeof change->uuid.bytes);
+    change->uuid.bytes[6] = (change->uuid.bytes[6] & 0x0f) | 0x80; // the version of custom UUIDs
+    change->uuid.bytes[8] = (change->uuid.bytes[8] & 0x3f) | 0x80; // the standard variant
+    return true;
+}
+
 // --- the request ------------------------------------------------------------------------------------------
 
 static bool read_kind(struct call *call, struct str name) {
-    for (int kind = CREDENTIAL_TOTP; kind <= CREDENTIAL_APP_PASSWORD; kind++) {
+    for (int kind = CREDENTIAL_TOTP; kind <= CREDENTIAL_SSH_KEY; kind++) {
         call->edit->proposal.change.signin.credential_kind = (uint8_t)kind;
         if (str_equal_text(name, credential_kind_name(kind))) return true;
     }
-    return refuse(call, "kind must be totp, passkey, recovery_codes or app_password", "kind");
+    return refuse(call, "kind must be totp, passkey, recovery_codes, app_password or ssh_key", "kind");
 }
 
 static bool read_label(struct call *call, struct str label) {
@@ -146,10 +178,13 @@ static bool add_credential(struct call *call, struct enrolment *enrolment, const
         return refuse(call, "only an app password can be short; leave out the field short", "short");
     if (fields[FIELD_APP].value != NULL && change->signin.credential_kind != CREDENTIAL_APP_PASSWORD)
         return refuse(call, "only an app password can be limited to a site; leave out the field app", "app");
+    if (fields[FIELD_KEY].value != NULL && change->signin.credential_kind != CREDENTIAL_SSH_KEY)
+        return refuse(call, "only the kind ssh_key takes a key; leave out the field key", "key");
     switch (change->signin.credential_kind) {
     case CREDENTIAL_TOTP: return add_totp(call, enrolment, fields);
     case CREDENTIAL_PASSKEY: return add_passkey(call, enrolment, fields[FIELD_PASSKEY].value);
     case CREDENTIAL_RECOVERY_CODE: return add_recovery_codes(call, enrolment);
+    case CREDENTIAL_SSH_KEY: return add_ssh_key(call, enrolment, value_text(fields[FIELD_KEY].value));
     default: return add_app_password(call, enrolment, is_short, fields[FIELD_APP].value);
     }
 }
@@ -161,7 +196,8 @@ bool enrolment_prepare(struct call *call) {
                                    [FIELD_CODE] = {.name = "code"},
                                    [FIELD_PASSKEY] = {.name = "passkey", .any_kind = true},
                                    [FIELD_SHORT] = {.name = "short", .is_bool = true},
-                                   [FIELD_APP] = {.name = "app"}};
+                                   [FIELD_APP] = {.name = "app"},
+                                   [FIELD_KEY] = {.name = "key"}};
     if (call->asker != ASKER_ACCOUNT || !uuid_equal(&call->account.uuid, &call->target)) {
         call_problem(call, PROBLEM_FORBIDDEN,
                      "only the account itself can add credentials; sign in as that user", "Authorization");
@@ -197,6 +233,7 @@ void enrolment_respond(struct call *call, const struct answer *answer) {
     json_put_time(&json, "created_at", change->at_ms);
     if (answer->app[0] != '\0') json_put_text(&json, "app", answer->app);
     if (kind == CREDENTIAL_APP_PASSWORD) json_put_text(&json, "password", enrolment->app_password);
+    if (kind == CREDENTIAL_SSH_KEY) credentials_put_ssh_key(&json, buf_str(&enrolment->value));
     if (change->signin.recovery_codes > 0) {
         json_begin_array(&json, "recovery_codes");
         for (size_t i = 0; i < RECOVERY_CODES; i++) json_put_text(&json, NULL, enrolment->recovery_codes[i]);

@@ -41,11 +41,13 @@ static const char *describe_credential(const struct change *change, const struct
     static const char *const added[] = {[CREDENTIAL_TOTP] = "An authenticator app was added.",
                                         [CREDENTIAL_PASSKEY] = "A passkey was added.",
                                         [CREDENTIAL_RECOVERY_CODE] = "The recovery codes were replaced.",
-                                        [CREDENTIAL_APP_PASSWORD] = "An app password was added."};
+                                        [CREDENTIAL_APP_PASSWORD] = "An app password was added.",
+                                        [CREDENTIAL_SSH_KEY] = "An SSH key was added."};
     static const char *const removed[] = {[CREDENTIAL_TOTP] = "The authenticator app was removed.",
                                           [CREDENTIAL_PASSKEY] = "A passkey was removed.",
                                           [CREDENTIAL_RECOVERY_CODE] = "A recovery code was removed.",
-                                          [CREDENTIAL_APP_PASSWORD] = "An app password was removed."};
+                                          [CREDENTIAL_APP_PASSWORD] = "An app password was removed.",
+                                          [CREDENTIAL_SSH_KEY] = "An SSH key was removed."};
     if (change->kind == CHANGE_CREDENTIAL_ADD) return added[change->signin.credential_kind];
     if (change->kind == CHANGE_CREDENTIAL_REMOVE) return removed[answer->before.removed_kind];
     if (change->kind == CHANGE_CREDENTIAL_RESET)

@@ -54,6 +54,8 @@ static const char *const queries[] = {
     (RECORD("credential") "'kind', CASE kind WHEN 1 THEN 'authenticator app' WHEN 2 THEN 'passkey' "
      "ELSE 'app password' END, 'label', label, 'added_at', " TIME("added_ms") ") "
      "FROM credentials WHERE account = " OWNER " AND kind IN (1, 2, 4) ORDER BY number"),
+    (RECORD("credential") "'kind', 'SSH key', 'label', label, 'key', CAST(data AS TEXT), 'added_at', " TIME("added_ms") ") "
+     "FROM credentials WHERE account = " OWNER " AND kind = 5 ORDER BY number"),
     (RECORD("block") "'login', " LOGIN("blocked") ") FROM blocks WHERE account = ?1"),
     (RECORD("notification_level") "iif(direct, 'with', 'room'), iif(direct, " LOGIN("room") ", " ROOM("room") "), "
      "'level', CASE level WHEN 1 THEN 'all' WHEN 2 THEN 'mentions' ELSE 'none' END) "

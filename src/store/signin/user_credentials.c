@@ -1,4 +1,4 @@
-// TOTP, passkeys, recovery codes and app passwords. See user_credentials.h.
+// TOTP, passkeys, recovery codes, app passwords and SSH keys. See user_credentials.h.
 #include "store/signin/user_credentials.h"
 
 #include "store/signin/apps.h"
@@ -11,7 +11,7 @@
 #define KIND(name)   (1u << CREDENTIAL_##name)
 #define KINDS_TOTP   (KIND(TOTP) | KIND(RECOVERY_CODE))
 #define KINDS_FACTOR (KINDS_TOTP | KIND(PASSKEY))
-#define KINDS_ALL    (KINDS_FACTOR | KIND(APP_PASSWORD))
+#define KINDS_ALL    (KINDS_FACTOR | KIND(APP_PASSWORD) | KIND(SSH_KEY))
 
 // --- lookups -----------------------------------------------------------------------------------------------
 
@@ -81,7 +81,7 @@ int store_credentials(struct store *store, const struct uuid *account,
 }
 
 struct credential_counts {
-    unsigned all, of[CREDENTIAL_APP_PASSWORD + 1];
+    unsigned all, of[CREDENTIAL_SSH_KEY + 1];
 };
 
 static int count_credentials(struct store *store, const struct uuid *account,
@@ -93,7 +93,7 @@ static int count_credentials(struct store *store, const struct uuid *account,
     while ((more = row_next(&row, err)) == 1) {
         uint64_t kind = row_natural(&row, 0);
         unsigned count = (unsigned)row_natural(&row, 1);
-        if (kind <= CREDENTIAL_APP_PASSWORD) counts->of[kind] = count;
+        if (kind <= CREDENTIAL_SSH_KEY) counts->of[kind] = count;
         counts->all += count;
     }
     row_end(&row);
@@ -177,6 +177,7 @@ int credentials_follow_password(struct store *store, const struct change *change
     bool signed_in = change_is_own(change) && uuid_is_nil(&change->link);
     unsigned kinds = KIND(APP_PASSWORD) | (signed_in || link->suspends_passkeys ? 0u : KIND(PASSKEY)) |
                      (link->removes_totp ? KINDS_TOTP : 0u);
+    if (!signed_in || change->signin.removes_ssh_keys) kinds |= KIND(SSH_KEY);
     if (drop_kinds(store, account, kinds, change->signin.spares ? change->value : STR(""), err) != 0)
         return -1;
     return link->suspends_passkeys || merges_suspension(change) ? suspend_passkeys(store, account, err) : 0;
@@ -238,7 +239,7 @@ enum outcome apply_credential_remove(struct store *store, const struct change *c
     }
     if (count_credentials(store, &change->member, &after, err) != 0) return OUTCOME_FAILED;
     if (after.all == before.all && !merges_suspension(change)) return OUTCOME_ABSENT;
-    for (uint8_t kind = CREDENTIAL_APP_PASSWORD; kind >= CREDENTIAL_TOTP; kind--)
+    for (uint8_t kind = CREDENTIAL_SSH_KEY; kind >= CREDENTIAL_TOTP; kind--)
         if (after.of[kind] < before.of[kind]) answer->before.removed_kind = kind;
     // Connections do not record which app password opened them.
     if (after.of[CREDENTIAL_APP_PASSWORD] < before.of[CREDENTIAL_APP_PASSWORD]) end_connections(answer);
@@ -390,7 +391,10 @@ enum outcome apply_credential_add(struct store *store, const struct change *chan
     if (credential.kind != CREDENTIAL_RECOVERY_CODE) {
         if (insert(store, change, account, &credential, err) != 0) return OUTCOME_FAILED;
         if (sqlite3_changes(store->db) == 0)
-            return refuse_with(answer, OUTCOME_TAKEN, "this credential is already registered");
+            return refuse_with(answer, OUTCOME_TAKEN,
+                               credential.kind == CREDENTIAL_SSH_KEY
+                                   ? "your account already has this key; to rename it, remove it first"
+                                   : "this credential is already registered");
     }
     struct str codes = {codes_len > 0 ? change->value.ptr + credential.data.len : "", codes_len};
     if (((1u << credential.kind) & KINDS_TOTP &&

@@ -1,9 +1,10 @@
-// Queries for the credentials that an account has besides its password: TOTP, passkeys, recovery codes and app
-// passwords. wire/signin_change.h describes the changes. Each change advances the database revision.
+// Queries for the credentials that an account has besides its password: TOTP, passkeys, recovery codes, SSH keys
+// and app passwords. wire/signin_change.h describes the changes. Each change advances the database revision.
 //
 // A new password removes the account's app passwords. If an admin or an admin's link sets it, it also removes the
 // passkeys. A "forgot password" link only suspends them: removing them would let a mailbox replace the second
 // factor, and leaving them active would let an intruder's passkey outlive the reset.
+// SSH keys survive only a new password that the signed-in user sets.
 //
 // Lookups return 1 if found, 0 if not, and -1 on error.
 #pragma once
@@ -17,8 +18,8 @@ struct stored_credential { // Wipe it after use, because `data` may be a TOTP se
     struct uuid app; // the only application at which an app password works, or nil
     enum credential_kind kind;
     char label[CHANGE_LABEL_MAX + 1];
-    // The digest of an app password, a recovery code or a passkey's credential ID. It is unique among the
-    // credentials of one kind.
+    // The digest of an app password, a recovery code, a passkey's credential ID, or an account with its SSH key.
+    // It is unique among the credentials of one kind.
     struct secret_digest lookup;
     uint64_t created; // database revision
     int64_t created_ms;

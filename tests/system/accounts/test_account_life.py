@@ -17,17 +17,22 @@ from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.push import PushService
 from herald_harness.server import ROOT, Server
+from herald_harness.ssh_keys import new_key
+
+
+def capitalize(text):
+    return text[0].upper() + text[1:]
 
 
 def read_table():
     """Returns {event: {item: "kept", "lost" or "suspended"}}. The page names every item in bold below the table."""
     table, _, legend = (ROOT / "docs/reference/account-lifecycle.md").read_text().partition("\n## Items\n")
-    items = [item.capitalize() for item in re.findall(r"\*\*(.+?)\*\*", legend)]
+    items = [capitalize(item) for item in re.findall(r"\*\*(.+?)\*\*", legend)]
     expected = {}
     for event, losses in re.findall(r"(?m)^\| (.+) \| (.+) \|$", table)[1:]:
         expected[event] = dict.fromkeys(items, "kept")
         for loss in {"Nothing": [], "Everything": items}.get(losses, losses.split(", ")):
-            item, suspended, _ = loss.capitalize().partition(" (suspended)")
+            item, suspended, _ = capitalize(loss).partition(" (suspended)")
             expected[event][item] = "suspended" if suspended else "lost"
     return expected
 
@@ -70,6 +75,7 @@ def held(site):
     post(site, user, f"with={friend.login}&files={file}", "with a file")
     authenticator = site.enrol(user)
     cookie, link = authenticator.cookie, site.link(user)
+    site.add(user, cookie, "ssh_key", key=new_key())
     phone = site.push.device()
     phone.server, phone.cookie = site.server, cookie_of(site.session(user, keep=True, code=authenticator.recovery_codes.pop()))
     assert reset(site, user.login)[1] == "queued"  # This request leaves the admin's link valid.
@@ -130,9 +136,9 @@ def create_again(site, held):
     site.manage("PUT", membership(held, site.add_user(held.user.login).uuid), {})
 
 
-def change_password(site, held):
+def change_password(site, held, **fields):
     other = cookie_of(site.session(held.user, code=held.codes.pop()))
-    assert site.send(other, "PATCH", held.user.path, {"password": new_secret()}).status == 200
+    assert site.send(other, "PATCH", held.user.path, {"password": new_secret()} | fields).status == 200
 
 
 def import_password(site, held):
@@ -165,6 +171,7 @@ EVENTS = {
     "Delete, then create the login again": delete_and_create,
     "Erase, then create the login again": erase_and_create,
     "The user changes the password": change_password,
+    "The user changes the password and removes the keys": lambda site, held: change_password(site, held, remove_ssh_keys=True),
     "An admin sets the password": lambda site, held: site.change_user(held.user, password=new_secret()),
     "An import lists another password, which is ignored": import_password,
     "Reset with a link from an admin": lambda site, held: use_link(site, held, held.link),
@@ -297,6 +304,7 @@ HOLDINGS = {
     "Unused links": probe_links,
     "Passkeys": probe_passkey,
     "App passwords": probe_app_password,
+    "SSH keys": lambda site, held: kept_if(has_credential(site, held, "ssh_key")),
     "Verified address": probe_address,
     "Incoming webhooks": probe_webhook,
     "First and last name": lambda site, held: kept_if({"first_name", "last_name"} <= owner(site, held).keys()),

@@ -93,12 +93,12 @@ static inline struct change change_removing(struct uuid credential, unsigned acc
 }
 
 static inline bool add_kind_letter(const struct stored_credential *credential, void *letters) {
-    ((char *)letters)[strlen(letters)] = (credential->suspended ? " TSRA" : " TPRA")[credential->kind];
+    ((char *)letters)[strlen(letters)] = (credential->suspended ? " TSRAK" : " TPRAK")[credential->kind];
     return true;
 }
 
-// Returns one letter for each credential of the account: TOTP, Passkey, Suspended passkey, Recovery code or App
-// password.
+// Returns one letter for each credential of the account: TOTP, Passkey, Suspended passkey, Recovery code, App
+// password or SSH Key.
 static inline const char *credentials_of(struct store *store, unsigned account) {
     static char letters[ACCOUNT_CREDENTIALS_MOST + 1];
     struct uuid id = id_of(account);
