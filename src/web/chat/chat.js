@@ -101,11 +101,13 @@ class ChatView {
     onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()),
   });
   #membersButton = iconButton("people", "Members", () => this.#toggleMembers());
+  #mentionsCount = make("span", { className: "badge urgent", hidden: true });
   #mentionsButton = make(
     "button",
     { className: "bare sidebar-mentions", hidden: true, onclick: () => this.#startSearch("") },
     icon("at"),
     MENTIONS_TITLE,
+    this.#mentionsCount,
   );
   #offline = make(
     "p",
@@ -593,6 +595,13 @@ class ChatView {
     showCountInIcon(count, urgent);
     Object.assign(this.#menuCount, { hidden: !count, textContent: label, className: urgent ? "badge urgent" : "badge" });
     this.#menu.ariaLabel = count ? `Conversations, ${label} unread` : "Conversations";
+    // Direct conversations are left out, because the page does not search them for earlier mentions.
+    const mentions = [...this.#state.rooms.values()].reduce(
+      (sum, room) => sum + (room.info && !room.isDirect ? room.unreadMentions : 0),
+      0,
+    );
+    this.#mentionsCount.hidden = !mentions;
+    fill(this.#mentionsCount, ...(mentions ? [countLabel(mentions), make("span", "unseen", " unread")] : []));
     this.#notifier.render();
   }
 }

@@ -2,7 +2,8 @@
 import { avatarOf } from "../avatar.js";
 import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
-import { displayName, fold, matchesUser } from "./chat_people.js";
+import { displayName, matchesUser } from "./chat_people.js";
+import { importEmoji } from "./chat_reactions.js";
 import { fill, icon, isComposing, make, name, pause, shortcutLetter, toast } from "../dom.js";
 import { note } from "../herald.js";
 import { tabStorage } from "../session.js";
@@ -10,30 +11,33 @@ import { tabStorage } from "../session.js";
 const SUGGESTIONS_MAX = 8;
 // The bytes that the server adds to an activity, at most, before it checks max_message.
 const ENVELOPE_BYTES = 300;
-// A key that completes a mention waits this long for the search, and a message waits this long for the names of emoji.
+// A key that completes a mention waits this long for the search, and a message waits this long for the names of emoji and members.
 const SEARCH_MS = 3000;
 const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]((?:[^\\s@＠]+(?<![,:]) (?!:)){0,4}[^\\s@＠]*)$`, "u");
+const LIKELY_FULL_NAME = /[@＠]\p{Lu}.{0,60} \p{Lu}/u;
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
 
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
 export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
 
-/** @type {typeof import("./chat_emoji.js") | null | undefined} It is null if loading is slow or has failed. Codes then stay text. */
+/** @type {typeof import("./chat_emoji.js") | null | undefined} It is null after a failure, until the next message. */
 let emoji;
 
 // Returns a promise if a text may contain a code such as :tada:, and the names of emoji must be loaded first.
 /** @param {string} text */
 const loadEmoji = (text) =>
   emoji === undefined && /(?<![a-z\d]):([+-]1|\w[\w:-])/i.test(text)
-    ? import("./chat_emoji.js").catch(() => null).then((module) => (emoji = module))
+    ? importEmoji()
+        .catch(() => null)
+        .then((module) => (emoji = module))
     : null;
 
 // A waiting message stays in the field, so it must be sent before the user's next action changes the field or the room.
-const emojiDeadline = () =>
+const sendDeadline = () =>
   new Promise((resolve) => {
     setTimeout(resolve, SEARCH_MS);
     for (const type of ["keydown", "beforeinput", "click"]) addEventListener(type, resolve, { capture: true, once: true });
-  }).then(() => (emoji ??= null));
+  });
 
 /**
  * @typedef {object} Draft
@@ -144,6 +148,8 @@ export class Composer {
   #saving = false;
   // Counts the changes of the field and the presses of Save. Each of them ends the retries of an earlier edit.
   #version = 0;
+  // Counts the sent messages and edits. The notice about mentions belongs to the latest.
+  #sentCount = 0;
   /** @type {Promise<unknown> | null} It is set while added files wait for the code that uploads them. */
   #adding = null;
   /** @type {Promise<unknown> | null} It is set while the suggestions wait for the server. */
@@ -298,6 +304,7 @@ export class Composer {
     const { reply } = this.#draft,
       editing = this.#editing !== null;
     this.#field.value = text;
+    emoji ??= undefined;
     this.#banner.hidden = !editing && !reply;
     fill(
       this.#banner,
@@ -331,6 +338,7 @@ export class Composer {
     this.#draft.edit = this.#editing ? { message: this.#editing, text: this.#field.value } : undefined;
     this.#storage.set(this.#draft.text || this.#draft.reply || this.#draft.edit ? this.#draft : null);
     this.#problem.textContent = "";
+    if (this.#mentions === undefined && /[@＠]/.test(this.#field.value)) this.#loadMentions();
     this.#resize();
     this.#suggest();
   }
@@ -415,8 +423,11 @@ export class Composer {
       choices.splice(isEveryone(typed) ? 0 : this.#visibleChoices - 1 || 1, 0, everyone);
     }
     // Enter must not turn the start of another name into a notification for everyone, or the "ok" of "@maria ok" into a surname.
-    const mayBeText = typed.includes(" ") && this.#startsWithMention(typed);
-    this.#offer(choices, isEveryone(typed) || (users.length > 0 && (!mayBeText || fold(users[0].name) === fold(typed))));
+    const [first, ...others] = typed.split(" "),
+      mayBeText =
+        others.length > 0 &&
+        (this.#startsWithMention(typed) || (this.#state.people.named(first) && / \p{Ll}\S* ?$/u.test(typed)));
+    this.#offer(choices, isEveryone(typed) || (users.length > 0 && !mayBeText));
   }
 
   // The number of suggestions that fit above the field, together with the line that says that there are more.
@@ -502,22 +513,34 @@ export class Composer {
   // Tells the sender which mentions have notified nobody.
   /** @param {string} text */
   async #reportUnreached(text) {
+    const count = ++this.#sentCount;
     this.#unreached.textContent = "";
     if (!/[@＠]/.test(text)) return;
     const original = this.#editing?.caption,
       module = await import("./chat_unreached.js").catch(() => null);
-    this.#unreached.textContent =
-      module && (await module.describeUnreached(this.#state, this.#room, this.#host.members, text, original));
+    const notice = module && (await module.describeUnreached(this.#state, this.#room, this.#host.members, text, original));
+    if (count === this.#sentCount) this.#unreached.textContent = notice;
   }
 
   /** @returns {void} */
   #send() {
-    const loading = loadEmoji(this.#field.value),
-      unfinished = this.#adding ?? this.#completing ?? (loading && Promise.race([loading, emojiDeadline()]));
+    const unfinished = this.#adding ?? this.#completing;
     if (unfinished) return void unfinished.then(() => this.#send());
     // The indentation of the first line is kept, because the text may be code.
-    const typed = this.#field.value.replace(/^\s*\n/, "").trimEnd(),
-      text = emoji?.replaceCodes(typed) ?? typed,
+    let text = this.#field.value.replace(/^\s*\n/, "").trimEnd();
+    emoji ??= undefined;
+    const version = this.#version,
+      loading = loadEmoji(text),
+      convert = () => this.#mentions?.replaceFullNames(text) ?? text,
+      converted = this.#mentions === undefined && LIKELY_FULL_NAME.test(text) ? this.#loadMentions().then(convert) : convert();
+    if (!loading && typeof converted === "string") return this.#post(converted);
+    const ready = Promise.all([loading, Promise.resolve(converted).then((result) => (text = result))]);
+    Promise.race([ready, sendDeadline()]).then(() => version === this.#version && this.#post(text));
+  }
+
+  /** @param {string} typed */
+  #post(typed) {
+    const text = emoji?.replaceCodes(typed) ?? typed,
       { herald, outbox, marks, attachments } = this.#state;
     const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#room.key))?.length;
     if (!text && !fileCount) {

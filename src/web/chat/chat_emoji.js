@@ -1,9 +1,12 @@
 // Finds emoji by their English names, for the reaction picker and the message field.
-import { EMOJI_ROWS } from "./chat_emoji_data.js";
 import { format, FORMATTED_MAX } from "./chat_format.js";
 import { fold } from "./chat_people.js";
 import { QUICK_EMOJI } from "./chat_reactions.js";
 import { make } from "../dom.js";
+
+// After a retry, this module's address has a fragment, which makes the browser request the data again too.
+/** @type {typeof import("./chat_emoji_data.js")} */
+const { EMOJI_ROWS } = await import("./chat_emoji_data.js" + new URL(import.meta.url).hash);
 
 // The most common reactions precede the others, which are in Unicode's order.
 const COMMON = [...QUICK_EMOJI, "❤️", "😂", "🎉", "🙏", "👎"];

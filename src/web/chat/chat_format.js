@@ -56,7 +56,7 @@ const BLOCK = new RegExp(
 
 // A username can end before punctuation, unless that joins two words as in ann.lee or all/core. It can also end before an
 // honorific and where the script changes, but not within one script, because the longer name may belong to an unknown user.
-const LOGIN_END = new RegExp(
+export const LOGIN_END = new RegExp(
   [
     /$|(?!(?:[._@+-]+|\/)[\p{L}\p{N}])[^\p{L}\p{N}\p{M}]|さん|様|님|씨/u.source,
     /(?<=[\p{sc=Latin}\p{N}])(?!\p{sc=Latin})\p{L}/u.source,

@@ -1,7 +1,6 @@
 // The dialog that adds a reaction. It also lists who has reacted, because a touch screen shows no tooltips.
 // Moderators remove reactions in that list.
 import { hasTouchKeyboard } from "./chat_composer.js";
-import { findEmoji } from "./chat_emoji.js";
 import { popup } from "./chat_popup.js";
 import { toggleReaction, whoReacted } from "./chat_reactions.js";
 import { button, closer, fill, isComposing, make } from "../dom.js";
@@ -44,8 +43,11 @@ function listOfReactions(state, reactions, remove) {
   return list;
 }
 
-/** @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click */
-export function pickReaction(state, room, message, click) {
+/**
+ * @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click
+ * @param {typeof import("./chat_emoji.js")} emoji
+ */
+export function pickReaction(state, room, message, click, { findEmoji }) {
   // The user may have clicked again while this module was loading.
   if (document.querySelector("dialog[open]")) return;
   const reactions = state.marks.reactions(message.id);

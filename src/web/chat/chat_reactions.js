@@ -40,10 +40,12 @@ export function toggleReaction(state, message, emoji) {
 
 /** @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click */
 export const openPicker = (state, room, message, click) =>
-  import("./chat_picker.js").catch(explainImport).then(
-    ({ pickReaction }) => pickReaction(state, room, message, click),
-    (why) => toast(why.message),
-  );
+  Promise.all([import("./chat_picker.js"), importEmoji()])
+    .catch(explainImport)
+    .then(
+      ([{ pickReaction }, emoji]) => pickReaction(state, room, message, click, emoji),
+      (why) => toast(why.message),
+    );
 
 // Returns a list such as "You, Bob Stone and 3 others". With `lookUp`, it requests the names that the page lacks.
 /** @param {ChatState} state @param {Reaction} reaction */
@@ -92,3 +94,13 @@ export function drawReactions(row, message, { state, room }) {
     chip.remove();
   }
 }
+
+// A browser remembers that an address has failed to load, so the next attempt has a new fragment.
+let emojiFragment = "";
+
+/** @returns {Promise<typeof import("./chat_emoji.js")>} */
+export const importEmoji = () =>
+  import("./chat_emoji.js" + emojiFragment).catch((why) => {
+    emojiFragment = `#${Date.now()}`;
+    throw why;
+  });

@@ -1,4 +1,5 @@
 // Finding, creating, joining and leaving user rooms.
+import { draftOf } from "./chat_composer.js";
 import { formatTopic, memberCount } from "./chat_header.js";
 import { displayName } from "./chat_people.js";
 import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
@@ -58,12 +59,14 @@ function createWith(state, users, suggested) {
     const { uuid } = await herald.createRoom(cleanName(values.name), { topic: values.topic.trim(), private: true });
     for (const user of users)
       await herald.addRoomMember(uuid, user.uuid).catch((why) => toast(`${listNames([user])} was not added: ${why.message}`));
+    draftOf(herald, state.room(`room=${uuid}`)).set({ text: "@all " });
     await enter(state, uuid, dialog);
   };
   const dialog = box(
     "Create a private room",
     make("p", "names", `You will talk to ${listNames(users)} in a private room.`),
     make("p", "soft", "Admins can join it. They and any later members can read its whole history."),
+    make("p", "soft", "By default, a room notifies its members only of mentions. Write @all to notify everyone."),
     form([nameField(suggested), topicField("")], "Create room", send, closer("Cancel")),
   );
   dialog.querySelector("input")?.select();

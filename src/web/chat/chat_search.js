@@ -2,7 +2,7 @@
 // the user's mentions and replies.
 import { dayLabel } from "./chat_message.js";
 import { displayName, fold } from "./chat_people.js";
-import { messageExcerpt } from "./chat_format.js";
+import { isEveryone, mentionedLogins, messageExcerpt } from "./chat_format.js";
 import { searchesByName, splitAuthor } from "./chat_search_names.js";
 import { fill, hour, make, name } from "../dom.js";
 
@@ -12,7 +12,8 @@ const RESULTS_MAX = 100;
 // A result shows this many characters, starting a little before the first match.
 const SNIPPET_LENGTH = 220;
 const SNIPPET_LEAD = 50;
-const NO_RESULTS = "No messages match. Try fewer or shorter words. Search covers only your own rooms and direct messages.";
+const NO_RESULTS =
+  "No messages match. Try fewer or shorter words, or from:name for the messages of one user. Search covers only your own rooms and direct messages.";
 const NO_MENTIONS = "Messages that mention you or reply to you appear here.";
 const NO_AUTHOR = "No user has the name after “from:”. Check its spelling.";
 const SEVERAL_AUTHORS = "Several users have this name. Choose one, or type more of the name.";
@@ -62,12 +63,14 @@ export class Search {
   #run = 0;
   /** @type {HTMLElement | null} The link of the result that the user opened last. */
   #opened = null;
-  /** @type {Map<string, {room: Room, id: number, item: HTMLElement, badge: HTMLElement}>} The results by message key. */
+  /** @type {Map<string, {room: Room, message: ChatMessage, item: HTMLElement, badge: HTMLElement}>} The results by message key. */
   #listed = new Map();
   /** @type {string[]} The terms that the results highlight. */
   #terms = [];
   // Whether the list starts with the newest result, so that a new mention belongs at its top.
   #isNewest = false;
+  // The version of the users' names that the results show.
+  #namesVersion = 0;
   #state;
   #field;
   #only = make("input", { type: "checkbox", onchange: () => this.#restart() });
@@ -136,7 +139,16 @@ export class Search {
   edit(message) {
     const listed = this.#listed.get(message.key);
     if (this.showsMentions && !this.#state.mentionsMe(message)) this.delete(message.key);
-    else listed?.item.querySelector(".search-text")?.replaceWith(this.#excerpt(message));
+    else if (listed) this.#redraw(Object.assign(listed, { message }));
+  }
+
+  // Updates a result's author and text. Its link stays, because it may have the focus.
+  /** @param {{message: ChatMessage, item: HTMLElement}} result */
+  #redraw({ message, item }) {
+    /** @param {Node | null | undefined} shown @param {Node} current */
+    const update = (shown, current) => shown?.isEqualNode(current) || shown?.parentNode?.replaceChild(current, shown);
+    update(item.querySelector("b")?.firstChild, name(displayName(this.#state.people.authorOf(message))));
+    update(item.querySelector(".search-text"), this.#excerpt(message));
   }
 
   // Lists a new message if it is a mention.
@@ -152,9 +164,14 @@ export class Search {
     this.render();
   }
 
-  // Marks the mentions that are still unread.
+  // Marks the mentions that are still unread, and shows the names that the page has learned since.
   render() {
-    for (const { room, id, badge } of this.#listed.values()) badge.hidden = !this.showsMentions || id <= room.read;
+    const { version } = this.#state.people;
+    for (const result of this.#listed.values()) {
+      result.badge.hidden = !this.showsMentions || result.message.id <= result.room.read;
+      if (version !== this.#namesVersion) this.#redraw(result);
+    }
+    this.#namesVersion = version;
   }
 
   async #restart() {
@@ -228,7 +245,9 @@ export class Search {
   /** @param {ChatMessage} message */
   #excerpt(message) {
     const { people, herald } = this.#state,
-      terms = this.showsMentions ? [`@${herald.me?.login}`] : this.#terms;
+      terms = this.showsMentions
+        ? [herald.me?.login, ...mentionedLogins(message.text, isEveryone)].map((login) => `@${login}`)
+        : this.#terms;
     // A mention is displayed with the user's full name.
     const names = terms.flatMap((term) => (term[0] === "@" && people.named(term.slice(1))) || []);
     const marked = [...terms, ...names.map((user) => `@${displayName(user)}`)].map(fold);
@@ -258,7 +277,7 @@ export class Search {
         this.#excerpt(message),
       ),
     );
-    this.#listed.set(message.key, { room, id: message.id, item, badge });
+    this.#listed.set(message.key, { room, message, item, badge });
     return item;
   }
 }

@@ -1,4 +1,5 @@
 // Searches the server for the users whom the user can write to or mention.
+import { replaceFullNames } from "./chat_full_names.js";
 import { beginsQuery, byDisplayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
@@ -80,6 +81,11 @@ export class Mentions {
       this.#searched.set(text, complete);
       this.#searching = null;
     }));
+  }
+
+  /** @param {string} text */
+  replaceFullNames(text) {
+    return replaceFullNames(this.#state, this.#room, this.#members, text);
   }
 
   // Forgets the results, because no event keeps them current.

@@ -24,7 +24,7 @@ def search(chat, text):
 
 def test_mentions_and_replies_from_all_rooms_are_listed_and_stay_current(team, chat):
     team.post("bob", "10a", "Agenda for @ann", "Not for her")
-    chat.visit("ann", "7b").press("Mentions and replies")
+    chat.visit("ann", "7b").click(".sidebar-mentions")
     lists(chat, "Agenda for @Ann Lee")
     chat.wait(f"{UNREAD} === 1")
     reply = {"type": "Note", "content": "Yes", "tag": [{"type": "Mention", "name": "@ann"}]}
@@ -39,6 +39,31 @@ def test_mentions_and_replies_from_all_rooms_are_listed_and_stay_current(team, c
     chat.wait(f"{UNREAD} === 0")
     team.post("mara", "10a", "Another agenda")
     assert search(chat, "from:@bob agenda") == ["Agenda for @Ann Lee"]
+
+
+@pytest.mark.long
+def test_the_sidebar_counts_unread_mentions(team, chat):
+    count = "document.querySelector('.sidebar-mentions .badge:not([hidden])')?.textContent"
+    team.post("bob", "10a", "Agenda for @ann", "Not for her")
+    chat.visit("ann", "7b").wait(f"{count} === '1 unread'")
+    team.post("bob", "General", "@channel Hello")
+    chat.wait(f"{count} === '2 unread'")
+    chat.enter("10a")
+    chat.wait(f"{count} === '1 unread'")
+    chat.enter("General")
+    chat.wait(f"{count} === undefined")
+
+
+@pytest.mark.long
+def test_the_mentions_show_names_that_are_learned_later_and_highlight_a_mention_of_everyone(team, chat):
+    team.import_users("login,name\nzoe,Zoë Müller\n")
+    team.post("bob", "10a", "@channel Welcome @zoe")
+    chat.visit("ann", "7b").click(".sidebar-mentions")
+    lists(chat, "@channel Welcome @Zoë Müller")
+    assert chat.run("return document.querySelector('.search-text mark').textContent") == "@channel"
+    chat.reach(".search-results a")
+    team.change("bob", name="Robert Stone")
+    chat.wait("document.querySelector('.search-results a:focus b').textContent.includes('Robert Stone')")
 
 
 @pytest.mark.long
@@ -63,7 +88,9 @@ def test_a_search_understands_the_names_of_authors_and_of_mentioned_users(team, 
     chat.check_screen("search-authors")
     chat.press("From Daniel <b>Roth</b> (@root)")
     lists(chat, "agenda 4r")
-    assert "No messages match" in search(chat, "Daniel agenda")
+    advice = search(chat, "Daniel agenda")
+    assert "No messages match" in advice and "from:name" in advice
+    chat.check_screen("search-advice")
     chat.reach(".search-others button")
     chat.keys("Enter")
     lists(chat, "agenda 4m")
@@ -90,7 +117,7 @@ def test_the_mentions_work_by_keyboard_and_on_a_phone(team, chat):
 
     chat.look(360)
     chat.click(".chat-menu")
-    chat.press("Mentions and replies")
+    chat.click(".sidebar-mentions")
     chat.press("Show more results")
     chat.wait(f"{TEXTS}.length === 25")
     chat.keys("Enter")

@@ -3,6 +3,7 @@
 from contextlib import closing
 
 import pytest
+from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, HOLD_TIMERS, Chat, Team
@@ -56,6 +57,72 @@ def test_the_field_completes_names_and_emoji_and_reports_a_mention_of_nobody(tea
     chat.send("and @Marla, look :tada:")
     notice(chat, f"@Marla notified nobody. {CHOOSE}")
     chat.receives("@Maria de Souza ✅ and @Marla, look 🎉")
+
+
+def sends(team, chat, typed, stored):
+    chat.send(typed)
+    chat.wait("document.querySelector(a[0]).value === ''", FIELD)
+    eventually(lambda: ("root", stored) in team.history("root", "7b"), f"{typed!r} is stored as {stored!r}")
+
+
+# A phone does not show the list of members, so it has to look the names up.
+@pytest.mark.parametrize("width", [pytest.param(1440, marks=pytest.mark.long), 360])
+def test_a_typed_full_name_mentions_its_owner_and_captures_no_other_mention(team, chat, width):
+    names = {"asmith": "Ann Smith", "zoe": "Zoë Müller-Lee", "yamada": "山田太郎", "kim1": "Kim Park", "kim2": "Kim Park",
+             "here": "Tane Moana", "x1": "All Hands", "x2": "Bob Thanks", "x3": "Ann Smith please", "x4": "Bob", "x5": "Bob I",
+             "x6": "Ann Lee"} | {f"p{number}": f"Ann Pupil{number}" for number in range(45)}
+    team.import_users("login,name,groups\nout,Otto Side,10a\n" + "".join(f"{login},{name},7b\n" for login, name in names.items()))
+    chat.look(width)
+    chat.visit("root", "7b")
+    sends(team, chat, "@Ann Smith please ask @Ann Lee, **@Zoë Müller-Lee** and @山田太郎さん.",
+          "@asmith please ask @ann, **@zoe** and @yamadaさん.")
+    for text in ("@all hands @All Hands @bob thanks @Bob thanks @bob Thanks @Bob, @Bob I see.",
+                 "@Kim Park, @Otto Side, @Tane Moana, @Ann Smithson, @Ann Smith-Jones.",
+                 "`@Ann Smith` https://example.org/@Ann Smith \\@Ann Smith me@Ann Smith\n```\n@Ann Smith\n```"):
+        sends(team, chat, text, text)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault", ["502", "stall"])
+def test_a_full_name_is_sent_as_typed_if_its_lookup_fails(team, chat, fault):
+    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+        team.address = proxy.address + "/"
+        proxy.rule = lambda request: fault if "/members" in request else "pass"
+        chat.visit("root", "7b")
+        sends(team, chat, "@Kim Park, hello", "@Kim Park, hello")
+
+
+@pytest.mark.long
+def test_a_slow_lookup_does_not_replace_a_newer_notice(team, chat):
+    chat.visit("ann", "7b").reads("Bob Stone")
+    chat.run("""const real = fetch;
+        window.fetch = (address, how) => address.includes("login=slow")
+            ? new Promise((resolve) => (window.respond = resolve)) : real(address, how);""")
+    chat.send("Ask @slow.")
+    chat.wait("'respond' in window")
+    chat.send("Ask @fast.")
+    notice(chat, f"@fast notified nobody. {CHOOSE}")
+    chat.run("respond(Response.json({code: 'identity_absent'}, {status: 404}))")
+    team.post("bob", "7b", "Later")
+    chat.receives("Later")
+    notice(chat, f"@fast notified nobody. {CHOOSE}")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("file", ["chat_emoji.", "chat_emoji_data."])
+def test_the_names_of_emoji_are_loaded_again_after_a_failure(team, chat, file):
+    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+        team.address = proxy.address + "/"
+        proxy.rule = lambda request: "502" if file in request else "pass"
+        chat.visit("ann", "7b").run(HOLD_TIMERS % 3000)
+        chat.send("One :tada:")
+        chat.shows("One :tada:")
+        proxy.rule = lambda request: "pass"
+        chat.send("Two :tada:")
+        chat.shows("One :tada:", "Two 🎉")
+        chat.run("document.querySelector('.message:last-child').focus()")
+        chat.click(".message:last-child [title='Add reaction']")
+        chat.find(".emoji-grid button")
 
 
 def call(window, function, texts):
@@ -140,13 +207,17 @@ def test_enter_keeps_the_words_after_a_username_unless_they_are_a_full_name(team
     team.import_users("login,name,groups\nhere,Here Tane,7b\nmadams,Mara Adams,7b\n")
     chat.visit("ann", "7b").reads("Here Tane")
     offers(chat, "@Mara ", "Mara Keller", "Mara Adams", "Mara Okafor")
-    for text in "@Mara Ok", "@mara okafor":
+    for text in "@Mara Ok", "@Mara Okafor":
         offers(chat, text, "Mara Okafor")
         chat.keys("Enter")
         chat.wait(f"document.querySelector(a[0]).value === '@bob ' && {OFFERED}.length === 0", FIELD)
     offers(chat, "@mara ok", "Mara Okafor")
     chat.keys("Enter")
     chat.receives("@Mara Keller ok")
+    for text in "@mara okafor", "@Mara adams":
+        offers(chat, text, text[1:].title())
+        chat.keys("Enter")
+        chat.receives(f"@Mara Keller {text.split()[1]}")
     # Choosing the user `here` would notify the whole room.
     offers(chat, "@her", "@here")
     chat.keys("Tab", "Enter")

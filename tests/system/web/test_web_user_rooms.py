@@ -35,14 +35,18 @@ def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
 
     chat.select_users("bob", "mara")
     chat.reads("later members can read its whole history")
+    chat.reads("notifies its members only of mentions")
     suggested = chat.run("return document.querySelector('dialog [name=name]').value")
     assert suggested.startswith("ann-bob-mara-")
     chat.confirm()
     chat.is_in(f"@{suggested}")
     chat.reads("3 members")
+    chat.send("Lunch?")
+    chat.shows("@all Lunch?")
     chat.enter("7b")
     chat.select_users("mara", "bob")
     chat.is_in(f"@{suggested}")
+    assert chat.draft() == ""
 
 
 @pytest.mark.long
