@@ -6843,6 +6843,320 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/unix:
+    get:
+      operationId: listUnixEntries
+      tags: [identities]
+      summary: List Unix accounts and groups
+      description: >-
+        Returns a page of entries in the order of their IDs, or only the entry of one user or group.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: user
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of a user."
+        - name: group
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UnixEntries'}
+              example: {entries: [{uuid: 0198c5a2-7b1e-7c3d-9f40-5a6b7c8d9e0f, login: bob, name: bob, id: 20001, home: /home/bob, shell: /bin/bash}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: addUnixEntry
+      tags: [identities]
+      summary: Add a Unix account or group
+      description: >-
+        Gives one user or group a Unix name and ID. Admin tokens cannot change entries, and a session must be at most ten minutes old.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewUnixEntry'}
+            example: {user: bob}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UnixEntry'}
+              example: {uuid: 0198c5a2-7b1e-7c3d-9f40-5a6b7c8d9e0f, login: bob, name: bob, id: 20001, home: /home/bob, shell: /bin/bash}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/unix-candidates:
+    get:
+      operationId: listUnixCandidates
+      tags: [identities]
+      summary: List members without a Unix account
+      description: >-
+        Returns a page of the members of `group` who have no Unix account.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: group
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UnixCandidates'}
+              example: {users: [{uuid: 0198c5a2-7b1e-7c3d-9f40-5a6b7c8d9e0f, login: bob}], next: null, admitted: true}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/unix/{uuid}:
+    get:
+      operationId: getUnixEntry
+      tags: [identities]
+      summary: Get a Unix account or group
+      description: >-
+        Returns the entry of the user or group with this UUID.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UnixEntry'}
+              example: {uuid: 0198c5a2-7b1e-7c3d-9f40-5a6b7c8d9e0f, login: bob, name: bob, id: 20001, home: /home/bob, shell: /bin/bash}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    patch:
+      operationId: modifyUnixEntry
+      tags: [identities]
+      summary: Update a Unix account or group
+      description: >-
+        Updates the fields that the body contains. The previous name, ID and home stay reserved.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/UnixChange'}
+            example: {shell: /bin/bash}
+          application/merge-patch+json:
+            schema: {$ref: '#/components/schemas/UnixChange'}
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UnixEntry'}
+              example: {uuid: 0198c5a2-7b1e-7c3d-9f40-5a6b7c8d9e0f, login: bob, name: bob, id: 20001, home: /home/bob, shell: /bin/bash}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteUnixEntry
+      tags: [identities]
+      summary: Delete a Unix account or group
+      description: >-
+        Removes the entry from the hosts. Its name, ID and home stay reserved for the same user or group.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8298,6 +8612,55 @@ components:
       properties:
         requests: {type: array, items: {$ref: '#/components/schemas/SignupRequest'}}
         next: {type: [string, 'null']}
+    NewUnixEntry:
+      description: "It needs either user or group. The other fields have defaults."
+      type: object
+      additionalProperties: false
+      properties:
+        user: {type: string, description: "A login or UUID."}
+        group: {type: string, description: "A group's name or UUID."}
+        name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}
+        id: {type: integer, minimum: 1000, description: "The UID and GID."}
+        home: {type: string, description: "Only for a user."}
+        shell: {type: string, description: "Only for a user."}
+    UnixChange:
+      type: object
+      additionalProperties: false
+      properties:
+        name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}
+        id: {type: integer, minimum: 1000, description: "The UID and GID."}
+        home: {type: string, description: "Only for a user."}
+        shell: {type: string, description: "Only for a user."}
+    UnixEntry:
+      type: object
+      required: [uuid, name, id]
+      properties:
+        uuid: {type: string, format: uuid, description: "That of the user or group."}
+        login: {type: string, description: "Only for a user."}
+        group: {type: string, description: "Only for a group: its name in Herald."}
+        name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}
+        id: {type: integer, minimum: 1000, description: "The UID and GID."}
+        home: {type: string, description: "Only for a user."}
+        shell: {type: string, description: "Only for a user."}
+        warning: {type: string, description: "Present if the ID is below 20000."}
+    UnixEntries:
+      type: object
+      required: [entries, next]
+      properties:
+        entries: {type: array, items: {$ref: '#/components/schemas/UnixEntry'}}
+        next: {type: [string, 'null']}
+    UnixCandidates:
+      type: object
+      required: [users, next, admitted]
+      properties:
+        users:
+          type: array
+          items:
+            type: object
+            required: [uuid, login]
+            properties: {uuid: {type: string, format: uuid}, login: {type: string}}
+        next: {type: [string, 'null']}
+        admitted: {type: boolean, description: "An application with unix names this group."}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
@@ -8340,6 +8703,7 @@ components:
             - webhook_absent
             - signup_absent
             - signup_request_absent
+            - unix_absent
             - avatar_absent
             - claim_absent
             - credential_absent
@@ -8354,6 +8718,7 @@ components:
             - group_taken
             - room_taken
             - app_taken
+            - unix_taken
             - webhook_taken
             - credential_taken
             - passkeys_unavailable

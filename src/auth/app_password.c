@@ -1,6 +1,7 @@
 // Creates and looks up app passwords. See app_password.h.
 #include "auth/app_password.h"
 
+#include "store/signin/apps.h"
 #include "store/signin/user_credentials.h"
 #include "wire/short_password.h"
 
@@ -48,18 +49,35 @@ bool app_password_is_recognizable(struct str text) {
             text.ptr[14] == '-' && short_password_is_well_formed(text));
 }
 
-int app_password_find(struct store *store, const struct uuid *account, const struct uuid *app,
-                      struct str text, struct uuid *id, struct err *err) {
-    struct stored_credential credential;
+static int find_any(struct store *store, const struct uuid *account, struct str text,
+                    struct stored_credential *credential, struct err *err) {
     struct secret_digest digest;
     if (is_long(text))
         token_digest(text, &digest);
     else if (!digest_short(account, text, &digest))
         return 0;
-    int found = store_find_credential(store, CREDENTIAL_APP_PASSWORD, &digest, &credential, err);
+    int found = store_find_credential(store, CREDENTIAL_APP_PASSWORD, &digest, credential, err);
+    return found == 1 ? uuid_equal(&credential->account, account) : found;
+}
+
+int app_password_find(struct store *store, const struct uuid *account, const struct uuid *app,
+                      struct str text, struct uuid *id, struct err *err) {
+    struct stored_credential credential;
+    int found = find_any(store, account, text, &credential, err);
     if (found != 1) return found;
-    if (!uuid_equal(&credential.account, account)) return 0;
     if (app != NULL ? !uuid_equal(&credential.app, app) : !uuid_is_nil(&credential.app)) return 0;
     *id = credential.id;
     return 1;
+}
+
+int app_password_find_for_hosts(struct store *store, const struct account *account, struct str text,
+                                struct uuid *id, struct err *err) {
+    struct stored_credential credential;
+    struct app app;
+    int found = find_any(store, &account->uuid, text, &credential, err);
+    if (found == 1) found = store_app(store, &credential.app, &app, err);
+    if (found == 1)
+        found = (app.settings.flags & APP_UNIX) != 0 ? store_app_admits(store, &app, account, err) : 0;
+    if (found == 1) *id = credential.id;
+    return found;
 }

@@ -22,3 +22,6 @@ bool app_password_is_recognizable(struct str text);
 // `app` is the application for which it must have been created, or NULL for an ordinary app password.
 int app_password_find(struct store *store, const struct uuid *account, const struct uuid *app,
                       struct str text, struct uuid *id, struct err *err);
+// The same for any application with APP_UNIX that admits the account, because a user's bind does not name its host.
+int app_password_find_for_hosts(struct store *store, const struct account *account, struct str text,
+                                struct uuid *id, struct err *err);

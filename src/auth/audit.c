@@ -6,6 +6,7 @@
 #include "wire/known_settings.h"
 #include "wire/signup_change.h"
 #include "wire/ssh_key.h"
+#include "wire/unix_change.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
 
@@ -135,6 +136,19 @@ static void audit_signup_use(const struct change *change, const struct answer *a
     add_detail(&what, uuid_field("signup", &id, link));
     audit_account(answer->account.created > 0 ? AUDIT_account_made : AUDIT_signup_requested, change, answer,
                   what);
+}
+
+static void audit_unix(enum audit_event event, const struct change *change, const struct answer *answer,
+                       struct audit what) {
+    struct unix_fields fields;
+    bool has_fields = unix_fields_decode(change->value, &fields);
+    what.uuid = &change->member;
+    add_detail(&what, L_STR("owner", answer->account.login));
+    add_detail(&what, L_STR("name", answer->account.name));
+    add_detail(&what, L_INT("id", answer->unix_number));
+    if (has_fields && fields.chosen & UNIX_HOME) add_detail(&what, L_STR("home", fields.home));
+    if (has_fields && fields.chosen & UNIX_SHELL) add_detail(&what, L_STR("shell", fields.shell));
+    audit(event, &what);
 }
 
 // For changes of groups, answer->account holds the group's name and the member's login.
@@ -384,6 +398,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     if (change_is_silent(change->kind)) audit_silent_change(change, answer, what);
     switch (change->kind) {
         SKIP_KINDS_WITHOUT_EVENT;
+    case CHANGE_UNIX_ADD: audit_unix(AUDIT_unix_added, change, answer, what); break;
+    case CHANGE_UNIX_MODIFY: audit_unix(AUDIT_unix_changed, change, answer, what); break;
+    case CHANGE_UNIX_DELETE: audit_unix(AUDIT_unix_deleted, change, answer, what); break;
     case CHANGE_SIGNUP_ADD:
     case CHANGE_SIGNUP_DELETE: audit_signup_link(change, what); break;
     case CHANGE_SIGNUP_USE: audit_signup_use(change, answer, what); break;
@@ -433,6 +450,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_RENEW:
     case CHANGE_EPOCH:
+    case CHANGE_UNIX_RETIRE:
     case CHANGE_SIGNUPS_END:
     case CHANGE_KEYS_WITHDRAW: break;
     }

@@ -29,6 +29,9 @@
     X(signup_refused, "unknown sign-up link refused")                                                        \
     X(signup_requested, "sign-up awaits approval")                                                           \
     X(signup_rejected, "sign-up rejected")                                                                   \
+    X(unix_added, "Unix name added")                                                                         \
+    X(unix_changed, "Unix name changed")                                                                     \
+    X(unix_deleted, "Unix name deleted")                                                                     \
     X(reset_requested, "password reset requested")                                                           \
     X(mail_queued, "e-mail queued")                                                                          \
     X(email_verified, "e-mail address verified")                                                             \

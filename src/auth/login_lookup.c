@@ -10,18 +10,27 @@
 
 #include <string.h>
 
+// Returns 1 if the account may bind to the LDAP server, 0 if not, and -1 on error.
+static int check_bind(struct store *store, struct request *request, struct err *err) {
+    request->obstacle = request->on_host ? "no --unix application admits the user"
+                                         : "no --directory application admits the user";
+    if (request->on_host && !uuid_equal(&request->unix_owner, &request->account.uuid)) return 0;
+    return store_any_app_admits(store, request->on_host ? APP_UNIX : APP_DIRECTORY, &request->account, err);
+}
+
 // Sets request->barred and request->app_password for the account that was found. Returns -1 on error.
 static int check_access(struct store *store, struct request *request, struct err *err) {
     const struct account *account = &request->account;
-    request->obstacle =
-        account->disabled ? "the user is disabled" : "no --directory application admits the user";
+    request->obstacle = "the user is disabled";
     if (account->disabled) return 0;
-    int admitted = request->directory ? store_directory_admits(store, account, err) : 1;
+    int admitted = request->directory ? check_bind(store, request, err) : 1;
     if (admitted != 1) return admitted;
     int needs_code = 0;
     if (!request->opens_session) {
-        int found = app_password_find(store, &account->uuid, NULL, buf_str(&request->secret),
-                                      &request->app_password, err);
+        struct str secret = buf_str(&request->secret);
+        int found = request->on_host
+                        ? app_password_find_for_hosts(store, account, secret, &request->app_password, err)
+                        : app_password_find(store, &account->uuid, NULL, secret, &request->app_password, err);
         if (found < 0) return -1;
         if (found == 0) needs_code = store_totp(store, &account->uuid, NULL, err);
     }

@@ -34,6 +34,10 @@ struct request {
     // VERIFY of an LDAP bind: the username is never an e-mail address, and an account that no directory
     // application admits fails exactly like a disabled one.
     bool directory;
+    // With `directory`: the bind names a Unix account, which belongs to `unix_owner`. Applications with APP_UNIX decide
+    // the admission, and only their app passwords work.
+    bool on_host;
+    struct uuid unix_owner;
     bool shared_address; // VERIFY: many users share `from`, so failures count only per login
     // VERIFY: the caller asks for the second factor afterwards, and accepts no app password. In all other
     // requests, the password of an account with TOTP fails exactly like a wrong one.

@@ -47,7 +47,7 @@ struct cli_row {
 // `herald user` that also works without the word "user". `course` is herald without a command, and must be last.
 // clang-format off
 #define CLI_COMMANDS(ROW, USER)                                                                              \
-    ROW(user) ROW(group) ROW(signup) ROW(credential) ROW(app) ROW(admin) ROW(settings) ROW(mail)             \
+    ROW(user) ROW(group) ROW(signup) ROW(credential) ROW(app) ROW(unix) ROW(admin) ROW(settings) ROW(mail)   \
     ROW(webhook) ROW(status) ROW(top) ROW(cluster) ROW(backup) ROW(restore) ROW(shrink) ROW(mirror)          \
     ROW(chat) ROW(post) ROW(follow) ROW(rooms) ROW(room) ROW(history) ROW(message) ROW(file)                 \
     ROW(register) ROW(login) ROW(logout)                                                                     \
@@ -75,7 +75,7 @@ CLI_COMMANDS(CLI_COMMAND_DECLARE, CLI_COMMAND_SKIP)
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
      CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history) |         \
      CLI_IN(room) | CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook) | \
-     CLI_IN(file) | CLI_IN(signup))
+     CLI_IN(file) | CLI_IN(signup) | CLI_IN(unix))
 #define CLI_IN_OFFLINE (CLI_IN(restore) | CLI_IN(shrink))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)

@@ -100,7 +100,7 @@ void cli_help_overview(struct buf *out) {
                        same ? row->name : row->does);
         }
     }
-    buf_append_text(out, "\nFor details, run herald help COMMAND [SUBCOMMAND]. For --server and --password: "
+    buf_append_text(out, "For details, run herald help COMMAND [SUBCOMMAND]. For --server and --password: "
                          "herald help options\n");
 }
 

@@ -57,7 +57,8 @@
       "read the new password from FILE, which must have mode 0600")                                          \
     X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN(post) | CLI_IN(follow),            \
       "read an admin or access token from FILE, which must have mode 0600")                                  \
-    X(data, "--data", NULL, "DIR", ONE, CLI_IN(admin) | CLI_IN_OFFLINE | CLI_IN(app) | CLI_IN(status),       \
+    X(data, "--data", NULL, "DIR", ONE,                                                                      \
+      CLI_IN(admin) | CLI_IN_OFFLINE | CLI_IN(app) | CLI_IN(unix) | CLI_IN(status),                          \
       "the server's data directory")                                                                         \
     X(node_data, "--data", NULL, "DIR", ONE, CLI_IN(cluster), "the node's data directory")                   \
     X(yes, "--yes", NULL, NULL, NONE, CLI_IN_CONFIRMING, "proceed without asking for confirmation")          \
@@ -156,6 +157,11 @@
       "the link's lifetime, at most 365d (7d)")                                                              \
     X(signup_approve, "--approve", NULL, "yes|no", ONE, CLI_IN(signup),                                      \
       "an admin approves each user (yes while an application exists)")                                       \
+    X(unix_group, "--group", NULL, "NAME", ONE, CLI_IN(unix), "act on this group instead of a user")         \
+    X(unix_name, "--name", NULL, "NAME", ONE, CLI_IN(unix), "the Unix name (the login, or herald-GROUP)")    \
+    X(unix_id, "--id", NULL, "N", ONE, CLI_IN(unix), "the UID and GID (the next from 20000)")                \
+    X(unix_home, "--home", NULL, "DIR", ONE, CLI_IN(unix), "the home directory (/home/NAME)")                \
+    X(unix_shell, "--shell", NULL, "PATH", ONE, CLI_IN(unix), "the login shell (/bin/bash)")                 \
     X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")

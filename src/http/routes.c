@@ -22,6 +22,7 @@
 #include "http/ops/status.h"
 #include "http/signin/link_check.h"
 #include "http/signup/signup_routes.h"
+#include "http/unix/unix_routes.h"
 #include "http/webhooks/incoming.h"
 #include "http/webhooks/webhook_routes.h"
 
@@ -295,11 +296,11 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,        &backup_api,   &oauth_api,     &apps_api,       &link_check_api,
-    &credentials_api, &mail_api,     &history_api,   &user_rooms_api, &read_markers_api,
-    &preferences_api, &features_api, &reactions_api, &typing_api,     &status_api,
-    &privacy_api,     &forward_api,  &webhooks_api,  &incoming_api,   &push_api,
-    &files_api,       &download_api, &avatars_api,   &erasure_api,    &signups_api,
+    &core_api,      &backup_api,  &oauth_api,      &apps_api,         &link_check_api,  &credentials_api,
+    &mail_api,      &history_api, &user_rooms_api, &read_markers_api, &preferences_api, &features_api,
+    &reactions_api, &typing_api,  &status_api,     &privacy_api,      &forward_api,     &webhooks_api,
+    &incoming_api,  &push_api,    &files_api,      &download_api,     &avatars_api,     &erasure_api,
+    &signups_api,   &unix_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

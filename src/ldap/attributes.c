@@ -6,12 +6,16 @@
 #include "ldap/dn.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <time.h>
 
 #define ATTRIBUTE_INDEX(name, ...) INDEX_##name,
-enum { ATTRIBUTES(ATTRIBUTE_INDEX) FIRST_VALUELESS };
+enum {
+    ATTRIBUTES(ATTRIBUTE_INDEX) UNIX_ATTRIBUTES(ATTRIBUTE_INDEX) FIRST_VALUELESS,
+    FIRST_UNIX = INDEX_uidNumber
+};
 #undef ATTRIBUTE_INDEX
-static_assert(FIRST_VALUELESS <= 32, "a set of attributes fits into 32 bits");
+static_assert(FIRST_VALUELESS <= 64, "a set of attributes fits into 64 bits");
 
 static const struct {
     const char *name, *alias, *oid;
@@ -19,7 +23,7 @@ static const struct {
     enum attribute_usage usage;
 } attributes[ATTRIBUTE_UNKNOWN] = {
 #define ATTRIBUTE_ROW(name, alias, oid, syntax, usage) {#name, alias, oid, SYNTAX_##syntax, USAGE_##usage},
-    ATTRIBUTES(ATTRIBUTE_ROW) VALUELESS_ATTRIBUTES(ATTRIBUTE_ROW)
+    ATTRIBUTES(ATTRIBUTE_ROW) UNIX_ATTRIBUTES(ATTRIBUTE_ROW) VALUELESS_ATTRIBUTES(ATTRIBUTE_ROW)
 #undef ATTRIBUTE_ROW
 };
 
@@ -40,6 +44,8 @@ static const struct {
     [SYNTAX_UUID] = {MATCH_EQUALITY | MATCH_ORDERING,
                      "EQUALITY uuidMatch ORDERING uuidOrderingMatch SYNTAX 1.3.6.1.1.16.1"},
     [SYNTAX_INTEGER] = {MATCH_EQUALITY, "EQUALITY integerMatch " STANDARD_SYNTAX "27"},
+    [SYNTAX_ID] = {MATCH_EQUALITY | MATCH_ORDERING,
+                   "EQUALITY integerMatch ORDERING integerOrderingMatch " STANDARD_SYNTAX "27"},
     [SYNTAX_OCTETS] = {MATCH_EQUALITY, "EQUALITY octetStringMatch " STANDARD_SYNTAX "40"},
     [SYNTAX_ATTRIBUTE_TYPE] = {0, STANDARD_SYNTAX "3"},
     [SYNTAX_OBJECT_CLASS] = {0, STANDARD_SYNTAX "37"},
@@ -74,7 +80,7 @@ static const struct {
     {"0.9.2342.19200300.100.4.13", "domain", "SUP top STRUCTURAL MUST dc"},
     {"2.5.17.0", "subentry", "SUP top STRUCTURAL MUST cn"},
     {"2.5.20.1", "subschema", "AUXILIARY MAY ( attributeTypes $ objectClasses )"},
-    // No entry has the remaining classes of RFC 4519 and RFC 2307.
+    // Outside ou=unix, no entry has the remaining classes of RFC 4519 and RFC 2307.
     {"2.5.6.2", "country", "SUP top STRUCTURAL MUST c MAY ( searchGuide $ description )"},
     {"2.5.6.3", "locality",
      "SUP top STRUCTURAL MAY ( street $ seeAlso $ searchGuide $ st $ l $ description )"},
@@ -109,7 +115,10 @@ static const struct {
      "SUP top STRUCTURAL MUST ( cn $ nisMapEntry $ nisMapName ) MAY description"},
     {"1.3.6.1.1.1.2.11", "ieee802Device", "SUP top AUXILIARY MAY macAddress"},
     {"1.3.6.1.1.1.2.12", "bootableDevice", "SUP top AUXILIARY MAY ( bootFile $ bootParameter )"},
+    {"0.9.2342.19200300.100.4.5", "account", "SUP top STRUCTURAL MUST uid"},
+    {"1.3.6.1.4.1.24552.500.1.1.2.0", "ldapPublicKey", "SUP top AUXILIARY MAY ( sshPublicKey $ uid )"},
 };
+#define UNIX_CLASSES 2u // Only the clients of ou=unix see the last rows.
 
 // --- lookups and definitions ------------------------------------------------------------------------------
 
@@ -119,16 +128,21 @@ static bool is_named(struct str text, const char *name) {
     return str_equal_caseless(text, str_of(name));
 }
 
-enum attribute attribute_find(struct str description) {
-    enum attribute each = 0;
+static enum attribute find_from(enum attribute each, struct str description) {
     while (each < ATTRIBUTE_UNKNOWN && !is_named(description, attributes[each].name) &&
            !is_named(description, attributes[each].alias) && !is_named(description, attributes[each].oid))
         each++;
     return each;
 }
 
-uint32_t attribute_bit(enum attribute attribute) {
-    return (unsigned)attribute < FIRST_VALUELESS ? UINT32_C(1) << attribute : 0;
+enum attribute attribute_find(struct str description, bool in_unix) {
+    unsigned found = find_from(0, description);
+    return !in_unix && found >= FIRST_UNIX && found < FIRST_VALUELESS ? find_from(found + 1, description)
+                                                                      : found;
+}
+
+uint64_t attribute_bit(enum attribute attribute) {
+    return (unsigned)attribute < FIRST_VALUELESS ? UINT64_C(1) << attribute : 0;
 }
 
 bool attribute_is_valueless(enum attribute attribute) {
@@ -156,10 +170,10 @@ enum syntax attribute_syntax(enum attribute attribute) {
     return attributes[attribute].syntax;
 }
 
-uint32_t attribute_selection(struct str item) {
+uint64_t attribute_selection(struct str item, bool in_unix) {
     bool user = str_equal_text(item, "*");
-    uint32_t selected = 0;
-    if (!user && !str_equal_text(item, "+")) return attribute_bit(attribute_find(item));
+    uint64_t selected = 0;
+    if (!user && !str_equal_text(item, "+")) return attribute_bit(attribute_find(item, in_unix));
     // The attributes of the root DSE also count as "*", because many clients do not ask for them by name.
     for (enum attribute each = 0; attribute_bit(each) != 0; each++)
         if (attributes[each].usage != (user ? USAGE_ENTRY : USAGE_USER)) selected |= attribute_bit(each);
@@ -187,8 +201,8 @@ int attribute_describe(enum attribute attribute, struct buf *out) {
                            usages[attributes[attribute].usage]);
 }
 
-unsigned object_class_count(void) {
-    return sizeof classes / sizeof *classes;
+unsigned object_class_count(bool with_unix) {
+    return (unsigned)(sizeof classes / sizeof *classes) - (with_unix ? 0 : UNIX_CLASSES);
 }
 
 int object_class_describe(unsigned index, struct buf *out) {
@@ -295,15 +309,20 @@ enum normalized string_normalize(struct str text, unsigned trim, struct buf *out
 
 enum normalized attribute_normalize(enum attribute attribute, struct str value, struct buf *out) {
     struct uuid uuid;
+    uint64_t number;
     if (attribute_is_valueless(attribute)) return NORMALIZED; // There is nothing to compare the value with.
     switch (attributes[attribute].syntax) {
     case SYNTAX_DN: return dn_normalize(value, out);
     case SYNTAX_TIME: return timestamp_normalize(value, out);
+    case SYNTAX_OCTETS: return buf_append_str(out, value) == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
+    case SYNTAX_ID:
+        if (!text_parse_u64(value, &number)) return NORMALIZED_INVALID;
+        return buf_printf(out, "%020" PRIu64, number) == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
     case SYNTAX_UUID:
         if (!uuid_parse(value, &uuid)) return NORMALIZED_INVALID;
         break;
     case SYNTAX_OID:
-        for (unsigned i = 0; i < object_class_count(); i++)
+        for (unsigned i = 0; i < object_class_count(true); i++)
             if (str_equal_text(value, classes[i].oid)) value = str_of(classes[i].name);
         break;
     default: break;

@@ -12,6 +12,7 @@ enum syntax {
     SYNTAX_TIME,
     SYNTAX_UUID,
     SYNTAX_INTEGER,
+    SYNTAX_ID, // a UID or GID
     SYNTAX_OCTETS,
     SYNTAX_ATTRIBUTE_TYPE,
     SYNTAX_OBJECT_CLASS,
@@ -48,25 +49,38 @@ enum attribute_usage { USAGE_USER, USAGE_ENTRY, USAGE_SERVER };
     X(supportedExtension, NULL, "1.3.6.1.4.1.1466.101.120.7", OID, SERVER)                                   \
     X(supportedFeatures, NULL, "1.3.6.1.4.1.4203.1.3.5", OID, SERVER)
 
+// Only the entries below ou=unix have these attributes. Elsewhere the same names are valueless or unknown.
+#define UNIX_ATTRIBUTES(X)                                                                                   \
+    X(uidNumber, NULL, "1.3.6.1.1.1.1.0", ID, USER)                                                          \
+    X(gidNumber, NULL, "1.3.6.1.1.1.1.1", ID, USER)                                                          \
+    X(gecos, NULL, "1.3.6.1.1.1.1.2", STRING, USER)                                                          \
+    X(homeDirectory, NULL, "1.3.6.1.1.1.1.3", STRING, USER)                                                  \
+    X(loginShell, NULL, "1.3.6.1.1.1.1.4", STRING, USER)                                                     \
+    X(memberUid, NULL, "1.3.6.1.1.1.1.12", STRING, USER)                                                     \
+    X(sshPublicKey, NULL, "1.3.6.1.4.1.24552.500.1.1.1.13", OCTETS, USER)
+
 enum attribute {
 #define ATTRIBUTE_ENUM(name, ...) ATTRIBUTE_##name,
-    ATTRIBUTES(ATTRIBUTE_ENUM) VALUELESS_ATTRIBUTES(ATTRIBUTE_ENUM)
+#define UNIX_ENUM(name, ...)      ATTRIBUTE_unix_##name,
+    ATTRIBUTES(ATTRIBUTE_ENUM) UNIX_ATTRIBUTES(UNIX_ENUM) VALUELESS_ATTRIBUTES(ATTRIBUTE_ENUM)
+#undef UNIX_ENUM
 #undef ATTRIBUTE_ENUM
         ATTRIBUTE_UNKNOWN // also the number of attributes
 };
 
-#define ATTRIBUTE_BIT(name) (UINT32_C(1) << ATTRIBUTE_##name) // A set of attributes is a uint32_t.
-uint32_t attribute_bit(enum attribute attribute);             // 0 for a valueless or unknown attribute
+#define ATTRIBUTE_BIT(name) (UINT64_C(1) << ATTRIBUTE_##name) // A set of attributes is a uint64_t.
+uint64_t attribute_bit(enum attribute attribute);             // 0 for a valueless or unknown attribute
 bool attribute_is_valueless(enum attribute attribute);
 // Returns whether terms with the attribute are Undefined: it is unknown, or it is valueless although other servers
 // would have a value for the same user or group. A FALSE term would let every entry pass its negation.
 bool attribute_is_undefined(enum attribute attribute);
 
-enum attribute attribute_find(struct str description); // by name or alias in any case, or by OID
+// Finds an attribute by name or alias in any case, or by OID. `in_unix` includes UNIX_ATTRIBUTES.
+enum attribute attribute_find(struct str description, bool in_unix);
 struct str attribute_name(enum attribute attribute);
 enum syntax attribute_syntax(enum attribute attribute);
 // Returns the attributes that one item of a search's attribute list selects: a name, "*" or "+".
-uint32_t attribute_selection(struct str item);
+uint64_t attribute_selection(struct str item, bool in_unix);
 
 enum match_kind { MATCH_EQUALITY = 1, MATCH_ORDERING = 2, MATCH_SUBSTRINGS = 4 };
 bool attribute_supports(enum attribute attribute, enum match_kind kind); // false if attribute_is_undefined
@@ -74,7 +88,7 @@ bool attribute_supports(enum attribute attribute, enum match_kind kind); // fals
 // Append definitions in the format of RFC 4512. They return -1 when out of memory.
 int attribute_describe(enum attribute attribute, struct buf *out);
 int object_class_describe(unsigned index, struct buf *out);
-unsigned object_class_count(void);
+unsigned object_class_count(bool with_unix);
 
 // The result of normalizing. After a failure, the output buffer may have grown.
 enum normalized { NORMALIZED, NORMALIZED_INVALID, NORMALIZED_NO_MEMORY };

@@ -10,6 +10,7 @@
 #include "cluster/log/propose.h"
 #include "cluster/members/member.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define WRONG               "unknown DN or wrong password"
@@ -30,7 +31,7 @@ struct pending_bind {
     struct proposal catch_up; // has no change; it is answered once this node has applied the replicated log
     struct ldap_conn *conn;
     int id;
-    enum dn_kind kind; // DN_USER or DN_APP
+    enum dn_kind kind; // DN_USER, DN_UNIX_USER or DN_APP
     struct buf name;   // case-folded and terminated
     struct buf password;
     bool caught_up;
@@ -76,7 +77,7 @@ static bool is_app_address(const struct ldap_conn *conn) {
 // --- revocation -------------------------------------------------------------------------------------------
 
 static bool may_use_directory(const struct app *app) {
-    return (app->settings.flags & (APP_DIRECTORY | APP_PUBLIC)) == APP_DIRECTORY;
+    return (app->settings.flags & (APP_DIRECTORY | APP_UNIX)) != 0 && (app->settings.flags & APP_PUBLIC) == 0;
 }
 
 // The application is read again only after the database has changed.
@@ -96,7 +97,10 @@ static bool check_user(struct ldap_conn *conn, struct view *view) {
     struct account *account = &conn->worker->user;
     return view_found(
                view, principal_check(&conn->user, view->store, NULL, clock_wall_ms(), account, &view->err)) &&
-           view_found(view, store_directory_admits(view->store, account, &view->err));
+           view_found(view, store_any_app_admits(view->store, conn->user_in_unix ? APP_UNIX : APP_DIRECTORY,
+                                                 account, &view->err)) &&
+           (!conn->user_in_unix || view_found(view, store_unix_of(view->store, &account->uuid,
+                                                                  &(struct unix_entry){0}, &view->err)));
 }
 
 bool bind_is_present(const struct ldap_conn *conn) {
@@ -109,6 +113,9 @@ void bind_check(struct ldap_conn *conn) {
     view->app = conn->app != NULL && check_app(conn, view) ? &conn->app->app : NULL;
     view->user =
         conn->user.method != PRINCIPAL_ANONYMOUS && check_user(conn, view) ? &conn->worker->user : NULL;
+    unsigned flags = view->app != NULL ? view->app->settings.flags : 0;
+    view->sees_people = view->user != NULL ? !conn->user_in_unix : (flags & APP_DIRECTORY) != 0;
+    view->sees_unix = view->user != NULL ? conn->user_in_unix : (flags & APP_UNIX) != 0;
     conn->bind_commits = conn->worker->commits;
     if (!view->failed) conn->revoked = bind_is_present(conn) && view_is_anonymous(view);
 }
@@ -155,7 +162,8 @@ void bind_log_refusal(struct ldap_conn *conn, const char *key, struct str name, 
 }
 
 static void log_refusal(const struct pending_bind *bind, const char *why) {
-    bind_log_refusal(bind->conn, bind->kind == DN_APP ? "app" : "login", str_of(bind->name.data), why);
+    const char *of_user = bind->kind == DN_UNIX_USER ? "unix_name" : "login";
+    bind_log_refusal(bind->conn, bind->kind == DN_APP ? "app" : of_user, str_of(bind->name.data), why);
 }
 
 // Refuses a request for a reason that the client may know.
@@ -186,6 +194,7 @@ static void on_verdict(struct request *request) {
     switch (request->verdict) {
     case VERDICT_OK:
         conn->user = principal_of_login(request);
+        conn->user_in_unix = bind->kind == DN_UNIX_USER;
         finish(bind, CODE_SUCCESS, NULL);
         break;
     case VERDICT_WRONG:
@@ -205,15 +214,34 @@ static void on_verdict(struct request *request) {
     ldap_conn_settle(conn);
 }
 
+static struct request *request_for_login(struct pending_bind *bind, struct store *store) {
+    struct account account;
+    // Case folding can make a login longer than a login may be, so prefer its stored spelling.
+    bool known = store_find(store, bind->name.data, &account, NULL, NULL) == 1;
+    return request_new(REQUEST_VERIFY, &bind->conn->transport.peer,
+                       str_of(known ? account.login : bind->name.data), buf_str(&bind->password));
+}
+
+// Failures count against the owner's login. An unknown name gets a prefix, so that it slows no user who has it as a login.
+static struct request *request_for_unix_name(struct pending_bind *bind, struct store *store) {
+    struct unix_entry user;
+    if (store_unix_named(store, str_of(bind->name.data), &user, NULL) != 1 || user.fields.is_group) {
+        user.owner = (struct uuid){0};
+        (void)snprintf(user.label, sizeof user.label, "unix/%.*s", UNIX_NAME_MAX, bind->name.data);
+    }
+    struct request *request = request_new(REQUEST_VERIFY, &bind->conn->transport.peer, str_of(user.label),
+                                          buf_str(&bind->password));
+    if (request == NULL) return NULL;
+    request->on_host = true;
+    request->unix_owner = user.owner;
+    return request;
+}
+
 static void bind_user(struct pending_bind *bind) {
     struct ldap_conn *conn = bind->conn;
     struct ldap_worker *worker = conn->worker;
-    struct account account;
-    // Case folding can make a login longer than a login may be, so prefer its stored spelling.
-    bool known = store_find(worker->view.store, bind->name.data, &account, NULL, NULL) == 1;
-    struct request *request =
-        request_new(REQUEST_VERIFY, &conn->transport.peer, str_of(known ? account.login : bind->name.data),
-                    buf_str(&bind->password));
+    struct request *request = bind->kind == DN_USER ? request_for_login(bind, worker->view.store)
+                                                    : request_for_unix_name(bind, worker->view.store);
     if (request == NULL) {
         finish(bind, CODE_BUSY, OVERLOADED);
         return;
@@ -253,7 +281,7 @@ static void bind_app(struct pending_bind *bind) {
         const char *why = "unknown application";
         if (found == 1)
             why = may_use_directory(&app) ? "wrong client secret"
-                                          : "the application is not registered with --directory";
+                                          : "the application is not registered with --directory or --unix";
         log_refusal(bind, why);
         finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
     }
@@ -265,7 +293,7 @@ static void proceed(struct pending_bind *bind) {
     bool starting = !worker->draining && member_is_starting(worker->server->member);
     if (worker->draining)
         finish(bind, CODE_UNAVAILABLE, "the server is stopping; use another server, or try again later");
-    else if (!starting && bind->kind == DN_USER)
+    else if (!starting && bind->kind != DN_APP)
         bind_user(bind);
     else if (!starting)
         bind_app(bind);
@@ -299,7 +327,7 @@ static void authenticate(struct ldap_conn *conn, const struct ldap_request *requ
     buf_truncate(&worker->name, 0);
     if (dn_normalize(request->name, &worker->name) == NORMALIZED)
         target = dn_locate_with_aliases(&worker->server->base, buf_str(&worker->name));
-    if (target.kind != DN_USER && target.kind != DN_APP) {
+    if (target.kind != DN_USER && target.kind != DN_UNIX_USER && target.kind != DN_APP) {
         audit_from(AUDIT_login_failed, &conn->transport.peer, (struct audit){.login = request->name});
         bind_log_refusal(conn, "dn", request->name,
                          "the DN is neither uid=LOGIN,ou=people nor cn=NAME,ou=apps below ldap_base");

@@ -48,7 +48,7 @@ static enum normalized take_type(struct str *text, struct buf *out) {
     advance(text, type.len);
     skip_spaces(text);
     if (type.len == 0 || !take(text, STR("="))) return NORMALIZED_INVALID;
-    enum attribute known = attribute_find(type);
+    enum attribute known = attribute_find(type, false);
     enum normalized result =
         string_normalize(known != ATTRIBUTE_UNKNOWN ? attribute_name(known) : type, 0, out);
     return result == NORMALIZED && buf_append_text(out, "=") != 0 ? NORMALIZED_NO_MEMORY : result;
@@ -143,12 +143,15 @@ static bool take_last(struct str *normal, struct str last) {
 static const struct branch {
     const char *rdn, *child_prefix;
     const char *alias_prefix; // lldap's other spelling, or NULL
-    enum dn_kind kind, child;
+    enum dn_kind parent, kind, child;
 } branches[] = {
-    {"ou=people", "uid=", "cn=", DN_PEOPLE, DN_USER},
-    {"ou=groups", "cn=", "uid=", DN_GROUPS, DN_GROUP},
-    {"ou=apps", "cn=", NULL, DN_NOTHING, DN_APP},
+    {"ou=people", "uid=", "cn=", DN_BASE, DN_PEOPLE, DN_USER},
+    {"ou=groups", "cn=", "uid=", DN_BASE, DN_GROUPS, DN_GROUP},
+    {"ou=apps", "cn=", NULL, DN_BASE, DN_NOTHING, DN_APP},
+    {"ou=users", "uid=", NULL, DN_UNIX, DN_UNIX_USERS, DN_UNIX_USER},
+    {"ou=groups", "cn=", NULL, DN_UNIX, DN_UNIX_GROUPS, DN_UNIX_GROUP},
 };
+#define UNIX_RDN "ou=unix"
 #define BRANCHES (sizeof branches / sizeof *branches)
 
 static struct dn_target locate(const struct dn_base *base, struct str normal, bool aliases) {
@@ -157,16 +160,18 @@ static struct dn_target locate(const struct dn_base *base, struct str normal, bo
         return (struct dn_target){.kind = DN_SUBSCHEMA, .container = DN_ROOT};
     if (!take_last(&normal, buf_str(&base->normal))) return (struct dn_target){.container = DN_ROOT};
     if (normal.len == 0) return (struct dn_target){.kind = DN_BASE, .container = DN_ROOT};
+    enum dn_kind parent = take_last(&normal, STR(UNIX_RDN)) ? DN_UNIX : DN_BASE;
+    if (normal.len == 0) return (struct dn_target){.kind = DN_UNIX, .container = DN_BASE};
     for (const struct branch *branch = branches; branch < branches + BRANCHES; branch++) {
-        if (!take_last(&normal, str_of(branch->rdn))) continue;
-        if (normal.len == 0) return (struct dn_target){.kind = branch->kind, .container = DN_BASE};
+        if (branch->parent != parent || !take_last(&normal, str_of(branch->rdn))) continue;
+        if (normal.len == 0) return (struct dn_target){.kind = branch->kind, .container = parent};
         enum dn_kind container = branch->kind != DN_NOTHING ? branch->kind : DN_BASE;
         bool named = take(&normal, str_of(branch->child_prefix)) ||
                      (aliases && branch->alias_prefix != NULL && take(&normal, str_of(branch->alias_prefix)));
         if (!named || !is_plain_value(normal)) return (struct dn_target){.container = container};
         return (struct dn_target){.kind = branch->child, .name = normal, .container = container};
     }
-    return (struct dn_target){.container = DN_BASE};
+    return (struct dn_target){.container = parent};
 }
 
 struct dn_target dn_locate(const struct dn_base *base, struct str normal) {
@@ -210,5 +215,6 @@ int dn_write(const struct dn_base *base, enum dn_kind kind, struct str name, str
             rc |= buf_append_text(out, ",");
         }
     }
+    if (kind >= DN_UNIX) rc |= buf_append_text(out, UNIX_RDN ",");
     return rc | buf_append_text(out, base->text);
 }

@@ -4,6 +4,8 @@
 //   cn=subschema
 //   BASE ─┬─ ou=people ─── uid=LOGIN
 //         ├─ ou=groups ─── cn=NAME
+//         ├─ ou=unix ─┬─ ou=users ──── uid=NAME
+//         │           └─ ou=groups ─── cn=NAME
 //         └─ ou=apps ───── cn=NAME     only for binding; these are not entries
 #pragma once
 
@@ -31,12 +33,28 @@ struct dn_base {
 bool dn_base_init(struct dn_base *base, const char *text);
 void dn_base_fini(struct dn_base *base);
 
-enum dn_kind { DN_NOTHING, DN_ROOT, DN_SUBSCHEMA, DN_BASE, DN_PEOPLE, DN_GROUPS, DN_USER, DN_GROUP, DN_APP };
+enum dn_kind {
+    DN_NOTHING,
+    DN_ROOT,
+    DN_SUBSCHEMA,
+    DN_BASE,
+    DN_PEOPLE,
+    DN_GROUPS,
+    DN_USER,
+    DN_GROUP,
+    DN_APP,
+    // The remaining kinds form the subtree ou=unix.
+    DN_UNIX,
+    DN_UNIX_USERS,
+    DN_UNIX_GROUPS,
+    DN_UNIX_USER,
+    DN_UNIX_GROUP,
+};
 
 struct dn_target {
     enum dn_kind kind;
     struct str name;        // of a user, group or application: case-folded, and without NUL bytes
-    enum dn_kind container; // the nearest of DN_PEOPLE, DN_GROUPS, DN_BASE and DN_ROOT above it
+    enum dn_kind container; // the nearest entry above it that can have children
 };
 
 // Finds the place of a normalized DN in the layout. The name points into `normal`.

@@ -3,6 +3,7 @@
 #include "ldap/entries.h"
 
 #include "ldap/protocol.h"
+#include "ldap/unix_subtree.h"
 
 #define TAG_SEARCH_ENTRY 0x64
 #define MEMBERS_PER_STEP 256
@@ -31,7 +32,7 @@ bool view_allocated(struct view *view, int rc) {
     return rc == 0;
 }
 
-static bool sees_account(struct view *view, const struct account *account) {
+bool view_sees_account(struct view *view, const struct account *account) {
     if (view->app != NULL)
         return view_found(view, store_app_admits(view->store, view->app, account, &view->err));
     return view->user != NULL && memcmp(&view->user->uuid, &account->uuid, sizeof account->uuid) == 0;
@@ -45,8 +46,15 @@ static bool sees_group(struct view *view, const struct group *group) {
 bool entry_is_visible(struct view *view, const struct entry *entry) {
     switch (entry->kind) {
     case DN_ROOT: return true;
-    case DN_USER: return sees_account(view, &entry->account);
-    case DN_GROUP: return sees_group(view, &entry->group);
+    case DN_PEOPLE:
+    case DN_GROUPS: return view->sees_people;
+    case DN_USER: return view->sees_people && view_sees_account(view, &entry->account);
+    case DN_GROUP: return view->sees_people && sees_group(view, &entry->group);
+    case DN_UNIX:
+    case DN_UNIX_USERS:
+    case DN_UNIX_GROUPS: return view->sees_unix;
+    case DN_UNIX_USER:
+    case DN_UNIX_GROUP: return view->sees_unix && unix_entry_is_visible(view, entry);
     default: return !view_is_anonymous(view);
     }
 }
@@ -55,6 +63,8 @@ bool entry_find(struct view *view, const struct dn_target *target, struct entry 
     char fold[sizeof((struct login *)NULL)->fold];
     entry->kind = target->kind;
     entry->members = NULL;
+    if (target->kind >= DN_UNIX_USER)
+        return view_found(view, store_unix_named(view->store, target->name, &entry->posix, &view->err));
     if (target->kind != DN_USER && target->kind != DN_GROUP)
         return target->kind != DN_NOTHING && target->kind != DN_APP;
     if (!str_copy(target->name, fold, sizeof fold)) return false;
@@ -63,14 +73,15 @@ bool entry_find(struct view *view, const struct dn_target *target, struct entry 
                                 : store_group_named(view->store, fold, &entry->group, &view->err));
 }
 
+bool entry_of_client(struct view *view, struct entry *entry) {
+    *entry = (struct entry){.kind = view->sees_unix ? DN_UNIX_USER : DN_USER, .account = *view->user};
+    return !view->sees_unix ||
+           view_found(view, store_unix_of(view->store, &view->user->uuid, &entry->posix, &view->err));
+}
+
 static int append_folded(const char *login, struct buf *out) {
     return string_normalize(str_of(login), 0, out) == NORMALIZED ? 0 : -1;
 }
-
-struct member_reader {
-    struct view *view;
-    struct member_list *list;
-};
 
 static void list_member(struct view *view, const struct account *account, struct member_list *list) {
     if (view_allocated(view, append_folded(account->login, &list->logins)))
@@ -80,24 +91,27 @@ static void list_member(struct view *view, const struct account *account, struct
 static bool on_member(const struct account *account, const struct membership *membership, void *context) {
     struct member_reader *reader = context;
     reader->list->after = membership->joined;
-    if (sees_account(reader->view, account)) list_member(reader->view, account, reader->list);
+    if (view_sees_account(reader->view, account)) list_member(reader->view, account, reader->list);
     return !reader->view->failed;
 }
 
 void entry_read_members(struct view *view, const struct entry *group, struct member_list *list) {
-    if (list->group != group->group.created) {
+    bool is_unix = group->kind == DN_UNIX_GROUP;
+    uint64_t created = is_unix ? group->posix.holder : group->group.created;
+    if (list->group != created) {
         buf_truncate(&list->logins, 0);
-        *list = (struct member_list){.group = group->group.created, .logins = list->logins};
+        *list = (struct member_list){.group = created, .logins = list->logins};
     }
     if (list->complete) return;
     if (view->user != NULL) { // A user sees no other members, so they are not read.
-        if (sees_group(view, &group->group)) list_member(view, view->user, list);
+        if (!is_unix && sees_group(view, &group->group)) list_member(view, view->user, list);
         list->complete = true;
         return;
     }
     struct member_reader reader = {view, list};
-    int count = store_members(view->store, &group->group.uuid, list->after, MEMBERS_PER_STEP, on_member,
-                              &reader, &view->err);
+    int count = is_unix ? unix_read_members(view, &group->posix, list, MEMBERS_PER_STEP)
+                        : store_members(view->store, &group->group.uuid, list->after, MEMBERS_PER_STEP,
+                                        on_member, &reader, &view->err);
     (void)view_found(view, count);
     list->complete = count < MEMBERS_PER_STEP;
 }
@@ -111,7 +125,7 @@ void entry_read_members(struct view *view, const struct entry *group, struct mem
      ATTRIBUTE_BIT(modifyTimestamp))
 #define OR_USER_ATTRIBUTE(field, label, ldap, ...) | ATTRIBUTE_BIT(ldap)
 
-uint32_t entry_attributes(enum dn_kind kind) {
+uint64_t entry_attributes(enum dn_kind kind) {
     switch (kind) {
     case DN_ROOT:
         return OF_EVERY_ENTRY | ATTRIBUTE_BIT(namingContexts) | ATTRIBUTE_BIT(supportedLDAPVersion) |
@@ -124,7 +138,9 @@ uint32_t entry_attributes(enum dn_kind kind) {
     case DN_USER:
         return OF_STORED_ENTRY | ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(displayName) | ATTRIBUTE_BIT(mail) |
                ATTRIBUTE_BIT(memberOf) USER_ATTRIBUTES(OR_USER_ATTRIBUTE);
-    case DN_GROUP: return OF_STORED_ENTRY | MEMBER_ATTRIBUTES;
+    case DN_GROUP: return OF_STORED_ENTRY | ATTRIBUTE_BIT(member) | ATTRIBUTE_BIT(uniqueMember);
+    case DN_UNIX_USER: return OF_EVERY_ENTRY | UNIX_OF_USER;
+    case DN_UNIX_GROUP: return OF_EVERY_ENTRY | UNIX_OF_GROUP;
     default: return OF_EVERY_ENTRY | ATTRIBUTE_BIT(ou);
     }
 }
@@ -163,6 +179,10 @@ static void emit_classes(struct value_sink *sink, enum dn_kind kind) {
         emit_lines(sink, STR("person\norganizationalPerson\ninetOrgPerson"));
     else if (kind == DN_GROUP)
         emit_lines(sink, STR("groupOfNames\ngroupOfUniqueNames"));
+    else if (kind == DN_UNIX_USER)
+        emit_lines(sink, STR("account\nposixAccount\nldapPublicKey"));
+    else if (kind == DN_UNIX_GROUP)
+        emit(sink, STR("posixGroup"));
     else if (kind == DN_SUBSCHEMA)
         emit_lines(sink, STR("subentry\nsubschema"));
     else if (naming != ATTRIBUTE_ou)
@@ -222,7 +242,18 @@ static void emit_of_group(struct value_sink *sink, const struct entry *entry) {
     }
 }
 
+static void emit_of_unix(struct value_sink *sink, const struct entry *entry) {
+    unix_write_values(sink->view, entry, sink->attribute, &sink->view->value);
+    emit_lines(sink, buf_str(&sink->view->value));
+    buf_truncate(&sink->view->value, 0);
+}
+
 static void emit_of_server(struct value_sink *sink, enum dn_kind kind) {
+    static const char *const units[] = {[DN_PEOPLE] = "people",
+                                        [DN_GROUPS] = "groups",
+                                        [DN_UNIX] = "unix",
+                                        [DN_UNIX_USERS] = "users",
+                                        [DN_UNIX_GROUPS] = "groups"};
     struct view *view = sink->view;
     switch (sink->attribute) {
     case ATTRIBUTE_namingContexts: emit(sink, str_of(view->base->text)); break;
@@ -235,15 +266,16 @@ static void emit_of_server(struct value_sink *sink, enum dn_kind kind) {
     case ATTRIBUTE_cn: emit(sink, STR("subschema")); break;
     case ATTRIBUTE_attributeTypes:
         for (enum attribute each = 0; each < ATTRIBUTE_UNKNOWN && !sink->done; each++)
-            emit_built(sink, attribute_describe(each, &view->value));
+            if (attribute_find(attribute_name(each), view->sees_unix) == each)
+                emit_built(sink, attribute_describe(each, &view->value));
         break;
     case ATTRIBUTE_objectClasses:
-        for (unsigned i = 0; i < object_class_count() && !sink->done; i++)
+        for (unsigned i = 0; i < object_class_count(view->sees_unix) && !sink->done; i++)
             emit_built(sink, object_class_describe(i, &view->value));
         break;
     default:
         if (kind != DN_BASE)
-            emit(sink, kind == DN_PEOPLE ? STR("people") : STR("groups"));
+            emit(sink, str_of(units[kind]));
         else if (sink->attribute == view->base->attribute)
             emit(sink, view->base->value);
         break;
@@ -267,6 +299,8 @@ static void emit_values(struct value_sink *sink, const struct entry *entry) {
         emit_of_user(sink, &entry->account);
     else if (entry->kind == DN_GROUP)
         emit_of_group(sink, entry);
+    else if (entry->kind >= DN_UNIX_USER)
+        emit_of_unix(sink, entry);
     else
         emit_of_server(sink, entry->kind);
 }
@@ -303,9 +337,10 @@ static bool is_linked(struct view *view, const struct entry *entry, struct str d
 
 bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,
                      const struct filter_node *term) {
-    uint32_t links = entry_attributes(entry->kind) & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf));
+    uint64_t links = entry_attributes(entry->kind) & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf));
     if (term->type == FILTER_EQUAL && (links & attribute_bit(term->attribute)) != 0)
-        return is_linked(view, entry, filter_value(filter, term));
+        return entry->kind == DN_UNIX_GROUP ? unix_has_member(view, &entry->posix, filter_value(filter, term))
+                                            : is_linked(view, entry, filter_value(filter, term));
     struct matcher matcher = {
         {.view = view, .attribute = term->attribute, .take = is_mismatch}, filter, term};
     emit_values(&matcher.sink, entry);
@@ -324,6 +359,7 @@ void entry_write_dn(struct view *view, const struct entry *entry, struct buf *ou
     if (entry->kind == DN_USER)
         (void)view_allocated(view, append_folded(entry->account.login, &view->normal));
     struct str name = entry->kind == DN_GROUP ? str_of(entry->group.name) : buf_str(&view->normal);
+    if (entry->kind >= DN_UNIX_USER) name = str_of(entry->posix.fields.name);
     (void)view_allocated(view, dn_write(view->base, entry->kind, name, out));
 }
 
@@ -345,7 +381,7 @@ static bool write_value(struct value_sink *sink, struct str value) {
     return !writer->types_only;
 }
 
-void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint32_t selected,
+void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint64_t selected,
                  bool types_only, struct buf *out) {
     codec_begin(codec, TAG_SEQUENCE);
     codec_put_int(codec, TAG_INTEGER, id);

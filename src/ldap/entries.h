@@ -4,11 +4,14 @@
 //   a user        also the schema, the base, ou=people, ou=groups, the user's own entry, and the user's groups;
 //                 `member` lists only that user
 //   application   also all groups, and the users that it admits; `member` lists only those users
+//
+// An application needs APP_DIRECTORY for ou=people and ou=groups, and APP_UNIX for ou=unix (unix_subtree.h). A user who
+// has bound below ou=unix sees no user or group but that entry, which nslcd reads to confirm the bind.
 #pragma once
 
 #include "ldap/dn.h"
 #include "ldap/filter.h"
-#include "store/directory/directory.h"
+#include "store/directory/unix_entries.h"
 #include "store/signin/apps.h"
 
 // The directory as one client sees it. A database error or a lack of memory sets `failed`, and the functions
@@ -16,8 +19,9 @@
 struct view {
     struct store *store;
     const struct dn_base *base;
-    const struct app *app;      // the application that is bound, or NULL
-    const struct account *user; // the user who is bound, or NULL
+    const struct app *app;       // the application that is bound, or NULL
+    const struct account *user;  // the user who is bound, or NULL
+    bool sees_people, sees_unix; // the subtrees that are open to the client
     bool failed;
     struct err err;
     struct buf value, normal; // scratch space
@@ -25,6 +29,7 @@ struct view {
 
 void view_free(struct view *view);
 bool view_is_anonymous(const struct view *view);
+bool view_sees_account(struct view *view, const struct account *account);
 // Records the failure of a store function, and returns whether its result is positive.
 bool view_found(struct view *view, int result);
 // Records a lack of memory unless `rc` is 0, and returns whether it is 0.
@@ -38,25 +43,34 @@ struct member_list {
     struct buf logins; // case-folded, each followed by a newline
 };
 
+struct member_reader {
+    struct view *view;
+    struct member_list *list;
+};
+
 struct entry {
     enum dn_kind kind;
     union {
-        struct account account; // DN_USER
-        struct group group;     // DN_GROUP
+        struct account account;  // DN_USER
+        struct group group;      // DN_GROUP
+        struct unix_entry posix; // DN_UNIX_USER, DN_UNIX_GROUP
     };
-    // DN_GROUP: needed only to write `member` and `uniqueMember`, and to test their presence.
+    // A group needs this only to write MEMBER_ATTRIBUTES, and for filter.listed.
     const struct member_list *members;
 };
 
-#define MEMBER_ATTRIBUTES (ATTRIBUTE_BIT(member) | ATTRIBUTE_BIT(uniqueMember))
+#define MEMBER_ATTRIBUTES                                                                                    \
+    (ATTRIBUTE_BIT(member) | ATTRIBUTE_BIT(uniqueMember) | ATTRIBUTE_BIT(unix_memberUid))
 
 // Loads the entry that a DN names, whether or not it is visible. Returns false if there is none.
 bool entry_find(struct view *view, const struct dn_target *target, struct entry *entry);
+bool entry_of_client(struct view *view,
+                     struct entry *entry); // Loads the entry as which view->user has bound.
 bool entry_is_visible(struct view *view, const struct entry *entry);
 // Reads some more members of a group into `list`, which restarts if it holds another group.
 void entry_read_members(struct view *view, const struct entry *group, struct member_list *list);
 
-uint32_t entry_attributes(enum dn_kind kind); // Returns the attributes that such an entry can have.
+uint64_t entry_attributes(enum dn_kind kind); // Returns the attributes that such an entry can have.
 // Returns whether the entry satisfies a term of the filter.
 bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,
                      const struct filter_node *term);
@@ -64,5 +78,5 @@ bool entry_has(struct view *view, const struct entry *entry, enum attribute attr
 
 void entry_write_dn(struct view *view, const struct entry *entry, struct buf *out);
 // Appends the search result for the request `id`, with those of the `selected` attributes that have values.
-void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint32_t selected,
+void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint64_t selected,
                  bool types_only, struct buf *out);

@@ -41,6 +41,7 @@ static enum filter_parsed add_node(struct filter *filter, enum filter_type type,
                                .size = 1,
                                .value_at = (uint32_t)value_at,
                                .value_len = (uint32_t)(filter->values.len - value_at)};
+    if (type != FILTER_EQUAL && type != FILTER_UNDEFINED) filter->listed |= attribute_bit(attribute);
     return buf_append(&filter->nodes, &node, sizeof node) == 0 ? FILTER_PARSED : FILTER_NO_MEMORY;
 }
 
@@ -62,7 +63,7 @@ static enum filter_parsed add_valueless(struct filter *filter, enum attribute at
 
 static enum filter_parsed add_comparison(struct filter *filter, enum filter_type type, struct str description,
                                          struct str value) {
-    enum attribute attribute = attribute_find(description);
+    enum attribute attribute = attribute_find(description, filter->in_unix);
     size_t value_at = filter->values.len;
     enum normalized result = NORMALIZED_INVALID;
     if (type == FILTER_EQUAL && attribute_is_valueless(attribute))
@@ -82,10 +83,9 @@ static enum filter_parsed parse_comparison(struct filter *filter, struct codec *
 }
 
 static enum filter_parsed parse_presence(struct filter *filter, struct str description) {
-    enum attribute attribute = attribute_find(description);
+    enum attribute attribute = attribute_find(description, filter->in_unix);
     if (attribute_is_undefined(attribute))
         return add_node(filter, FILTER_UNDEFINED, attribute, filter->values.len);
-    filter->present |= attribute_bit(attribute);
     return add_node(filter, FILTER_PRESENT, attribute, filter->values.len);
 }
 
@@ -94,7 +94,7 @@ static enum filter_parsed parse_substrings(struct filter *filter, struct codec *
     if (!codec_get(codec, &body, TAG_STRING, &description) ||
         !codec_get(codec, &body, TAG_SEQUENCE, &pieces) || pieces.len == 0)
         return FILTER_MALFORMED;
-    enum attribute attribute = attribute_find(description);
+    enum attribute attribute = attribute_find(description, filter->in_unix);
     bool defined = attribute_supports(attribute, MATCH_SUBSTRINGS);
     uint32_t parent = node_count(filter);
     enum filter_parsed parsed = add_node(filter, FILTER_SUBSTRINGS, attribute, filter->values.len);
@@ -122,9 +122,9 @@ static enum filter_parsed parse_extensible(struct filter *filter, struct codec *
     struct str rule = STR(""), type, value, in_dn = {0};
     (void)codec_get(codec, &body, TAG_RULE, &rule);
     if (codec_get(codec, &body, TAG_TYPE, &type) && codec_get(codec, &body, TAG_VALUE, &value) &&
-        attribute_is_valueless(attribute_find(type)) &&
+        attribute_is_valueless(attribute_find(type, filter->in_unix)) &&
         (!codec_get(codec, &body, TAG_DN_ATTRIBUTES, &in_dn) || (in_dn.len == 1 && in_dn.ptr[0] == 0)))
-        return add_valueless(filter, attribute_find(type), rule, value);
+        return add_valueless(filter, attribute_find(type, filter->in_unix), rule, value);
     return add_node(filter, FILTER_UNDEFINED, ATTRIBUTE_UNKNOWN, filter->values.len);
 }
 
@@ -170,7 +170,7 @@ static enum filter_parsed parse_next(struct filter *filter, struct codec *codec,
 static void clear(struct filter *filter) {
     buf_truncate(&filter->nodes, 0);
     buf_truncate(&filter->values, 0);
-    filter->present = 0;
+    filter->listed = 0;
 }
 
 enum filter_parsed filter_parse(struct filter *filter, struct codec *codec, struct str element) {

@@ -53,7 +53,8 @@ struct filter_node {
 // A zeroed filter is valid. Parsing reuses its memory.
 struct filter {
     struct buf nodes, values;
-    uint32_t present; // the attributes that FILTER_PRESENT nodes name
+    uint64_t listed; // the attributes in terms other than equality, which need the list of all values
+    bool in_unix;    // The caller sets it before parsing, if the filter is for the entries below ou=unix.
 };
 void filter_free(struct filter *filter);
 

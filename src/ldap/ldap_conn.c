@@ -122,12 +122,13 @@ static void compare(struct ldap_conn *conn, const struct ldap_request *request) 
 static void who_am_i(struct ldap_conn *conn, const struct ldap_request *request) {
     struct view *view = bind_view(conn);
     struct buf *text = &conn->worker->text;
+    struct entry entry;
     buf_truncate(text, 0);
     if (!view_is_anonymous(view) && view_allocated(view, buf_append_text(text, "dn:"))) {
         if (view->app != NULL)
             (void)view_allocated(view, dn_write(view->base, DN_APP, str_of(view->app->name), text));
-        else
-            entry_write_dn(view, &(struct entry){.kind = DN_USER, .account = *view->user}, text);
+        else if (entry_of_client(view, &entry))
+            entry_write_dn(view, &entry, text);
     }
     struct str identity = buf_str(text);
     if (view->failed)

@@ -72,6 +72,7 @@ struct ldap_conn {
     struct evictable place;
     // A connection is bound as a user, as an application, or not at all.
     struct principal user;
+    bool user_in_unix; // The user has bound below ou=unix.
     struct bound_app *app;
     uint64_t bind_commits; // proposer_commits at the last check of the bind
     bool revoked;          // the result of that check
@@ -106,7 +107,7 @@ void ldap_conn_check_bind(struct ldap_conn *conn);
 // --- bind.c -----------------------------------------------------------------------------------------------
 // Responds at once, or sets conn->bind and responds later.
 void bind_start(struct ldap_conn *conn, const struct ldap_request *request);
-// Logs why a bind was refused, with a rate limit. `key` says what `name` is: "login", "app" or "dn".
+// Logs why a bind was refused, with a rate limit. `key` says what `name` is: "login", "unix_name", "app" or "dn".
 void bind_log_refusal(struct ldap_conn *conn, const char *key, struct str name, const char *why);
 void bind_forget(struct ldap_conn *conn);           // Makes the connection anonymous.
 bool bind_is_present(const struct ldap_conn *conn); // also true for a revoked bind

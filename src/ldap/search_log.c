@@ -11,6 +11,7 @@ struct search_log {
     const char *role, *scope;
     struct buf name, base, filter, unknown;
     uint64_t entries;
+    bool in_unix;
     int code; // -1 until the search has a response
 };
 
@@ -22,7 +23,7 @@ static void add(struct buf *field, struct str text) {
 
 // Returns whether values of the attribute may be logged. An unknown attribute could hold a password.
 static bool note_attribute(struct search_log *line, struct str name) {
-    enum attribute attribute = attribute_find(name);
+    enum attribute attribute = attribute_find(name, line->in_unix);
     if (attribute != ATTRIBUTE_UNKNOWN) return attribute != ATTRIBUTE_userPassword;
     if (line->unknown.len > 0) add(&line->unknown, STR(","));
     add(&line->unknown, name);
@@ -111,13 +112,15 @@ struct search_log *search_log_begin(const struct view *view, struct codec *codec
     *line = (struct search_log){.role = view->app != NULL ? "app" : "login",
                                 .scope = scope >= SCOPE_BASE && scope <= SCOPE_CHILDREN ? scopes[scope]
                                                                                         : "unknown",
+                                .in_unix = view->sees_unix,
                                 .code = -1};
     if (view->app != NULL) add(&line->name, str_of(view->app->name));
     if (view->user != NULL) add(&line->name, str_of(view->user->login));
     add(&line->base, request->name);
     add_filters(line, codec, request->search.filter, 1);
     for (struct str rest = request->search.attributes, item; codec_get(codec, &rest, TAG_STRING, &item);)
-        if (attribute_selection(item) == 0 && !str_equal_text(item, "1.1")) (void)note_attribute(line, item);
+        if (attribute_selection(item, line->in_unix) == 0 && !str_equal_text(item, "1.1"))
+            (void)note_attribute(line, item);
     return line;
 }
 

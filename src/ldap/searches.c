@@ -2,6 +2,8 @@
 //
 //   the base of the search ──► ou=people ──► ou=groups ──► users ──► groups
 //
+// A search covers either those entries or their counterparts below ou=unix, so that no client finds a user twice.
+//
 // For users and groups, filter_plan chooses indexed terms, and the search visits the candidates of one term after
 // another. An entry that also satisfies an earlier term is skipped, so no set of sent entries is needed. Without
 // an index, the search scans in the order of creation.
@@ -9,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/timing.h"
+#include "ldap/unix_subtree.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -17,7 +20,31 @@
 #define COOKIE_SIZE 32
 #define KEPT_BYTES  ((size_t)64 * 1024) // A larger list of members is freed when its search ends.
 
-enum stage { STAGE_BASE, STAGE_PEOPLE, STAGE_GROUPS, STAGE_EACH_USER, STAGE_EACH_GROUP, STAGE_END };
+// Cookies carry these numbers to nodes of other releases, so ou=unix itself comes last.
+enum stage {
+    STAGE_BASE,
+    STAGE_PEOPLE,
+    STAGE_GROUPS,
+    STAGE_EACH_USER,
+    STAGE_EACH_GROUP,
+    STAGE_UNIX,
+    STAGE_END
+};
+
+// The entries of each stage, and their parent. The first index is filter.in_unix.
+static const struct {
+    enum dn_kind kind, parent;
+} stages[2][STAGE_END] = {
+    {[STAGE_PEOPLE] = {DN_PEOPLE, DN_BASE},
+     {DN_GROUPS, DN_BASE},
+     {DN_USER, DN_PEOPLE},
+     {DN_GROUP, DN_GROUPS}},
+    {[STAGE_PEOPLE] = {DN_UNIX_USERS, DN_UNIX},
+     {DN_UNIX_GROUPS, DN_UNIX},
+     {DN_UNIX_USER, DN_UNIX_USERS},
+     {DN_UNIX_GROUP, DN_UNIX_GROUPS},
+     {DN_UNIX, DN_BASE}},
+};
 
 struct search_cursor {
     uint64_t stage;
@@ -33,7 +60,7 @@ struct ldap_search {
     struct dn_target target; // points into `name`
     enum ldap_scope scope;
     struct filter filter;
-    uint32_t selected; // attributes
+    uint64_t selected; // attributes
     bool types_only, paged;
     uint64_t size_limit, page_end; // values of cursor.sent at which to stop, or 0
     uint64_t deadline_ms;          // or 0
@@ -133,6 +160,7 @@ static bool begin(struct ldap_search *search, struct view *view, const struct ld
     if (result != NORMALIZED)
         return finish(search, CODE_INVALID_DN_SYNTAX,
                       "the DN is not valid; escape special characters as in RFC 4514");
+    search->filter.in_unix = view->sees_unix && (search->target.kind >= DN_UNIX || !view->sees_people);
     return true;
 }
 
@@ -168,9 +196,10 @@ void ldap_search_start(struct ldap_search *search, struct view *view, struct cod
     search->size_limit = (uint64_t)request->search.size_limit;
     search->deadline_ms =
         request->search.time_limit_s > 0 ? now_ms + (uint64_t)request->search.time_limit_s * 1000 : 0;
-    search->selected = request->search.attributes.len == 0 ? attribute_selection(STR("*")) : 0;
+    search->selected =
+        request->search.attributes.len == 0 ? attribute_selection(STR("*"), search->filter.in_unix) : 0;
     for (struct str rest = request->search.attributes, item; codec_get(codec, &rest, TAG_STRING, &item);)
-        search->selected |= attribute_selection(item);
+        search->selected |= attribute_selection(item, search->filter.in_unix);
     search->page_end = 0;
     if (search->paged) start_page(search, request);
 }
@@ -190,7 +219,9 @@ static bool find_base(struct ldap_search *search, struct view *view, struct entr
     bool below_root = search->target.kind == DN_ROOT && search->scope != SCOPE_BASE;
     if (!below_root && entry_find(view, &search->target, entry) && entry_is_visible(view, entry)) return true;
     buf_truncate(&search->matched, 0);
-    (void)view_allocated(view, dn_write(view->base, search->target.container, STR(""), &search->matched));
+    entry->kind = search->target.container;
+    (void)view_allocated(view, dn_write(view->base, entry_is_visible(view, entry) ? entry->kind : DN_BASE,
+                                        STR(""), &search->matched));
     (void)finish(search, CODE_NO_SUCH_OBJECT,
                  search->target.container == DN_ROOT
                      ? "the DN is outside the directory; use the server's ldap_base"
@@ -202,10 +233,10 @@ static bool find_base(struct ldap_search *search, struct view *view, struct entr
 static bool is_in_scope(const struct ldap_search *search, enum stage stage) {
     enum dn_kind base = search->target.kind;
     if (stage == STAGE_BASE) return search->scope == SCOPE_BASE || search->scope == SCOPE_SUBTREE;
-    if (search->scope == SCOPE_BASE) return false;
-    if (base == DN_BASE) return stage <= STAGE_GROUPS || search->scope != SCOPE_ONE_LEVEL;
-    return (base == DN_PEOPLE && stage == STAGE_EACH_USER) ||
-           (base == DN_GROUPS && stage == STAGE_EACH_GROUP);
+    enum dn_kind parent = stages[search->filter.in_unix][stage].parent;
+    if (search->scope == SCOPE_BASE || parent == DN_NOTHING) return false;
+    if (search->scope == SCOPE_ONE_LEVEL) return base == parent;
+    return base == parent || base == DN_BASE || (base == DN_UNIX && parent > DN_UNIX);
 }
 
 // --- one candidate ----------------------------------------------------------------------------------------
@@ -240,8 +271,8 @@ static bool is_spent(const struct search_step *step) {
 
 // Reads a group's members if `attributes` needs them. Returns false if the step ends first.
 static bool read_members(struct ldap_search *search, struct search_step *step, struct entry *entry,
-                         uint32_t attributes) {
-    if (entry->kind != DN_GROUP || (attributes & MEMBER_ATTRIBUTES) == 0) return true;
+                         uint64_t attributes) {
+    if ((entry_attributes(entry->kind) & attributes & MEMBER_ATTRIBUTES) == 0) return true;
     entry->members = &search->members;
     do entry_read_members(step->view, entry, &search->members);
     while (!search->members.complete && !is_spent(step));
@@ -251,7 +282,7 @@ static bool read_members(struct ldap_search *search, struct search_step *step, s
 // Sends the entry if it matches. Returns false if the search has finished or must offer the entry again.
 static bool offer(struct ldap_search *search, struct search_step *step, struct entry *entry) {
     struct candidate candidate = {search, step->view, entry};
-    if (!read_members(search, step, entry, search->filter.present)) return false;
+    if (!read_members(search, step, entry, search->filter.listed)) return false;
     if (!filter_matches(&search->filter, holds, &candidate) || !entry_is_visible(step->view, entry) ||
         is_duplicate(&candidate))
         return true;
@@ -269,13 +300,13 @@ static bool offer(struct ldap_search *search, struct search_step *step, struct e
 
 static uint32_t cost_of(const struct filter_node *term, void *context) {
     const struct candidate *sample = context;
-    uint32_t bit = attribute_bit(term->attribute);
+    uint64_t bit = attribute_bit(term->attribute);
     if ((entry_attributes(sample->entry->kind) & bit) == 0) return FILTER_COST_NOTHING;
     if (term->type != FILTER_EQUAL) return FILTER_COST_SCAN;
     if (bit == ATTRIBUTE_BIT(objectClass))
         return holds(term, context) ? FILTER_COST_SCAN : FILTER_COST_NOTHING;
     if (bit & (ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(entryUUID) |
-               ATTRIBUTE_BIT(entryDN)))
+               ATTRIBUTE_BIT(entryDN) | UNIX_NUMBERS))
         return FILTER_COST_LOOKUP;
     return bit & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf)) ? FILTER_COST_LIST : FILTER_COST_SCAN;
 }
@@ -293,6 +324,7 @@ static void plan(struct ldap_search *search, struct view *view, enum dn_kind kin
 
 // Candidates are copied out of the store's list, because testing them runs other queries.
 struct candidates {
+    enum dn_kind kind;
     unsigned count;
     struct entry entries[BATCH];
     uint64_t cursors[BATCH];
@@ -324,11 +356,19 @@ static bool add_group_of(const struct group *group, const struct membership *mem
     return add_group(group, context);
 }
 
+static bool add_unix(const struct unix_entry *entry, void *context) {
+    struct candidates *batch = context;
+    batch->entries[batch->count] = (struct entry){.kind = batch->kind, .posix = *entry};
+    batch->cursors[batch->count++] = entry->position;
+    return true;
+}
+
 // Finds the only entry that can have this value of a unique attribute.
 static bool look_up(struct view *view, enum dn_kind kind, enum attribute attribute, struct str value,
                     struct entry *entry) {
     char fold[CHANGE_EMAIL_MAX + 1];
     struct uuid uuid;
+    uint64_t number;
     if (memchr(value.ptr, '\0', value.len) != NULL) return false;
     if (attribute == ATTRIBUTE_entryDN) {
         struct dn_target target = dn_locate(view->base, value);
@@ -337,6 +377,9 @@ static bool look_up(struct view *view, enum dn_kind kind, enum attribute attribu
     if (attribute == ATTRIBUTE_uid || attribute == ATTRIBUTE_cn)
         return entry_find(view, &(struct dn_target){.kind = kind, .name = value}, entry);
     *entry = (struct entry){.kind = kind};
+    if (attribute_bit(attribute) & UNIX_NUMBERS)
+        return text_parse_u64(value, &number) &&
+               view_found(view, store_unix_numbered(view->store, number, &entry->posix, &view->err));
     if (attribute == ATTRIBUTE_mail)
         return str_copy(value, fold, sizeof fold) &&
                view_found(view, store_find_verified(view->store, fold, &entry->account, &view->err));
@@ -363,10 +406,17 @@ static void list_linked(struct view *view, enum dn_kind kind, struct str dn, uin
 static void fetch(const struct ldap_search *search, struct view *view, enum dn_kind kind,
                   struct candidates *batch) {
     uint64_t after = search->cursor.after;
+    struct unix_entry user;
+    batch->kind = kind;
     batch->count = 0;
     if (view->user != NULL) {
         (void)view_found(view, store_groups_of(view->store, &view->user->uuid, after, BATCH, add_group_of,
                                                batch, &view->err));
+        return;
+    }
+    if (search->scans && kind >= DN_UNIX) {
+        (void)view_found(view,
+                         store_unix_entries(view->store, NULL, after, BATCH, add_unix, batch, &view->err));
         return;
     }
     if (search->scans) {
@@ -377,7 +427,11 @@ static void fetch(const struct ldap_search *search, struct view *view, enum dn_k
     }
     const struct filter_node *term = term_at(search, search->cursor.term);
     struct str value = filter_value(&search->filter, term);
-    if (attribute_bit(term->attribute) & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf))) {
+    if (term->attribute == ATTRIBUTE_unix_memberUid) {
+        if (unix_find_user(view, value, &user))
+            (void)view_found(
+                view, store_unix_entries(view->store, &user, after, BATCH, add_unix, batch, &view->err));
+    } else if (attribute_bit(term->attribute) & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf))) {
         list_linked(view, kind, value, after, batch);
     } else if (after == 0 && look_up(view, kind, term->attribute, value, &batch->entries[0])) {
         batch->cursors[0] = 1;
@@ -414,15 +468,14 @@ static bool visit(struct ldap_search *search, struct search_step *step, enum sta
     struct entry entry;
     if (stage == STAGE_BASE && !find_base(search, view, &entry)) return false;
     if (!is_in_scope(search, stage)) return true;
+    enum dn_kind kind = stages[search->filter.in_unix][stage].kind;
     switch (stage) {
     case STAGE_BASE: return offer(search, step, &entry);
-    case STAGE_PEOPLE: return offer(search, step, &(struct entry){.kind = DN_PEOPLE});
-    case STAGE_GROUPS: return offer(search, step, &(struct entry){.kind = DN_GROUPS});
     case STAGE_EACH_USER:
-        if (view->user != NULL)
-            return offer(search, step, &(struct entry){.kind = DN_USER, .account = *view->user});
-        return visit_stored(search, step, DN_USER);
-    default: return visit_stored(search, step, DN_GROUP);
+        if (view->user != NULL) return !entry_of_client(view, &entry) || offer(search, step, &entry);
+        return visit_stored(search, step, kind);
+    case STAGE_EACH_GROUP: return (view->user != NULL && view->sees_unix) || visit_stored(search, step, kind);
+    default: return offer(search, step, &(struct entry){.kind = kind});
     }
 }
 
@@ -450,7 +503,7 @@ static enum ldap_code compare(const struct ldap_search *search, struct view *vie
     if (term->type == FILTER_UNDEFINED) return CODE_INVALID_ATTRIBUTE_SYNTAX;
     if (entry_satisfies(view, entry, &search->filter, term)) return CODE_COMPARE_TRUE;
     // Every group counts as having members, because finding a visible one could take a scan.
-    if (entry->kind == DN_GROUP && (MEMBER_ATTRIBUTES & attribute_bit(term->attribute)) != 0)
+    if ((entry_attributes(entry->kind) & MEMBER_ATTRIBUTES & attribute_bit(term->attribute)) != 0)
         return CODE_COMPARE_FALSE;
     return entry_has(view, entry, term->attribute) ? CODE_COMPARE_FALSE : CODE_NO_SUCH_ATTRIBUTE;
 }

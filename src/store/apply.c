@@ -57,6 +57,10 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_MODIFY: return apply_modify;
     case CHANGE_DELETE: return apply_delete;
     case CHANGE_USER_ERASE: return apply_user_erase;
+    case CHANGE_UNIX_ADD:
+    case CHANGE_UNIX_MODIFY:
+    case CHANGE_UNIX_DELETE:
+    case CHANGE_UNIX_RETIRE: return apply_unix;
     case CHANGE_SIGNUP_ADD: return apply_signup_add;
     case CHANGE_SIGNUP_DELETE: return apply_signup_delete;
     case CHANGE_SIGNUPS_END: return apply_signups_end;

@@ -24,6 +24,7 @@ static unsigned contents_of(enum change_kind kind) {
     case FAMILY_MEMBERSHIP: return HOLDS_NAMES | HOLDS_GROUP | HOLDS_MEMBER;
     case FAMILY_PREFERENCE: return HOLDS_GROUP | HOLDS_MEMBER;
     case FAMILY_AVATAR: return HOLDS_MEMBER;
+    case FAMILY_UNIX:
     case FAMILY_CREDENTIAL: return HOLDS_NAMES | HOLDS_MEMBER;
     case FAMILY_SETTING: return HOLDS_KEY;
     case FAMILY_TOKEN:

@@ -150,6 +150,17 @@ int links_follow(struct store *store, const struct change *change, const struct 
 int link_issuer_holds(struct store *store, const struct stored_session *link, const struct account *account,
                       struct err *err);
 
+// --- unix_entries.c, apply_unix.c --------------------------------------------------------------------------
+apply_function apply_unix;
+// Ends the entry of the account or group whose `created` is `holder`, if it has one.
+int unix_entry_end(struct store *store, uint64_t holder, struct err *err);
+// These run a query of unix_sql.h that has one parameter. They return 1, 0 (absent) or -1.
+struct unix_entry;
+int unix_find_by_text(struct store *store, enum statement which, struct str text, struct unix_entry *entry,
+                      struct err *err);
+int unix_find_by_number(struct store *store, enum statement which, uint64_t number, struct unix_entry *entry,
+                        struct err *err);
+
 // --- reserved.c --------------------------------------------------------------------------------------------
 apply_function apply_reserve, apply_release, apply_epoch; // journal.c has the last
 // May the change's account have the change's login? DONE, TAKEN (it is reserved for another), FAILED.

@@ -363,7 +363,7 @@ static const struct {
     // The tables behind batch level 17.
     {20, SIGNUP_MIGRATION},
     // The tables behind batch level 18.
-    {21, ""},
+    {21, UNIX_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -5,6 +5,7 @@
 #include "store/directory/erasure_sql.h"
 #include "store/directory/groups_sql.h"
 #include "store/directory/privacy_sql.h"
+#include "store/directory/unix_sql.h"
 #include "store/files/avatars_sql.h"
 #include "store/files/files_sql.h"
 #include "store/journal_sql.h"
@@ -64,6 +65,7 @@ enum {
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
+    UNIX_STATEMENTS(X)                                                                                       \
     ERASURE_STATEMENTS(X)                                                                                    \
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \

@@ -16,6 +16,7 @@
 #include "wire/push_change.h"
 #include "wire/send_cursor.h"
 #include "wire/signup_change.h"
+#include "wire/unix_change.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
 
@@ -378,6 +379,10 @@ static void code_kind_with_event(struct coder *coder, struct change *change, boo
         break;
     case CHANGE_RENEW: code_renew(coder, change, secret); break;
     case CHANGE_USER_ERASE: code_uuid(coder, &change->uuid); break;
+    case CHANGE_UNIX_ADD:
+    case CHANGE_UNIX_MODIFY:
+    case CHANGE_UNIX_DELETE:
+    case CHANGE_UNIX_RETIRE: unix_change_code(coder, change); break;
     case CHANGE_SIGNUP_ADD:
     case CHANGE_SIGNUP_DELETE:
     case CHANGE_SIGNUPS_END:

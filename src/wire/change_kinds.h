@@ -44,6 +44,11 @@
     X(SIGNUP_USE,        94, "signup_use",        SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(SIGNUP_APPROVE,    95, "signup_approve",    SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(SIGNUP_REJECT,     96, "signup_reject",     SIGNUP,     17, ACCOUNTS, NOBODY,   PLAIN)                 \
+    /* unix_change.h describes the next four kinds. */                                                       \
+    X(UNIX_ADD,          97, "unix_add",          UNIX,       18, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(UNIX_MODIFY,       98, "unix_modify",       UNIX,       18, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(UNIX_DELETE,       99, "unix_delete",       UNIX,       18, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(UNIX_RETIRE,      100, "unix_retire",       UNIX,       18, ACCOUNTS, NOBODY,   PLAIN)                 \
     /* Reserves a login while federated servers are asked whether it is free. */                             \
     X(RESERVE,            9, "reserve",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
     X(RELEASE,           10, "release",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
@@ -142,6 +147,7 @@ enum change_family {
     FAMILY_AVATAR,      // an account's avatar, or the site's logo
     FAMILY_ERASURE,     // the data of a deleted account
     FAMILY_SIGNUP,      // a sign-up link, or a request that awaits approval
+    FAMILY_UNIX,        // a Unix account or group
     // The families from here on have no events.
     FAMILY_RESERVATION,
     FAMILY_CURSOR, // a position of the sender, on which no permission depends
@@ -163,7 +169,7 @@ enum change_queue {
 // (store/changes.c) decides whether the event has the `member` and the `group` that two of the audiences need.
 enum change_audience {
     AUDIENCE_NO_EVENT, // Such a change cannot use change.request, and merge_advise never sees it.
-    AUDIENCE_NOBODY,   // The feed omits its event. So does the list of conflicts, except for user rooms.
+    AUDIENCE_NOBODY,   // The feed omits its event. Conflicts list only user rooms and Unix entries.
     AUDIENCE_ADMINS,
     AUDIENCE_OWNER,    // Admins, and the account in the event's `member`.
     AUDIENCE_MEMBERS,  // The same, and the current members of the event's `group`.

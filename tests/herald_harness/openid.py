@@ -78,6 +78,10 @@ class User:
     login: str
     password: str
 
+    @property
+    def basic(self) -> tuple[str, str]:
+        return self.login, self.password
+
 
 @dataclass
 class App:

@@ -214,7 +214,8 @@ bool api_identify_token(struct api *api) {
 
 // These commands ask for a password only if an admin token cannot take its place.
 static bool needs_password(const struct args *args) {
-    return args->password.ask && (args->command == CLI_credential || args->command == CLI_app);
+    return args->password.ask &&
+           (args->command == CLI_credential || args->command == CLI_app || args->command == CLI_unix);
 }
 
 static bool identify_password(struct api *api, const char *login) {
@@ -498,11 +499,13 @@ static void say_next(const struct api *api, const struct ask *ask) {
             "credential totp LOGIN, and then add --code");
         return;
     }
-    if (api->args->command == CLI_app && str_equal_text(code, "credentials_missing"))
+    if ((api->args->command == CLI_app || api->args->command == CLI_unix) &&
+        str_equal_text(code, "credentials_missing"))
         say("use an admin's --user LOGIN, or --data DIR on the server's machine");
     // An admin token does not help with these refusals.
     enum cli_command command = api->args->command;
-    bool needs_person = command == CLI_app || (command == CLI_cluster && api->is_token);
+    bool needs_person =
+        command == CLI_app || command == CLI_unix || (command == CLI_cluster && api->is_token);
     needs_person |=
         (CLI_IN(room) | CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow)) &&
         ask->status == 403;

@@ -335,9 +335,7 @@ static bool check_usage(const struct args *args, const struct action *action) {
             "keep an application's client secret, use --client-secret-file FILE");
         return false;
     }
-    if (args->data == NULL || (args->user == NULL && !args->servers_given)) return true;
-    say("--data uses the control socket on this machine; it cannot be combined with --user or --server");
-    return false;
+    return control_check_choice(args);
 }
 
 static int write_body(const struct args *args, const struct action *action, struct str secret,
@@ -453,12 +451,6 @@ static enum exits run_over_http(struct args *args, const struct action *action, 
     return outcome;
 }
 
-// Without any sign of a remote server, the command uses the default data directory, as `herald admin` does.
-static bool is_local(const struct args *args) {
-    return args->data != NULL || (args->user == NULL && !args->servers_given && args->token_file == NULL &&
-                                  getenv("HERALD_SERVERS") == NULL);
-}
-
 static enum exits app_run(struct args *args) {
     const struct action *action = action_of(args);
     const char *secret_file = args_listed(args, CLI_OPTION_client_secret_file);
@@ -469,7 +461,7 @@ static enum exits app_run(struct args *args) {
         outcome = EXIT_USAGE;
     else if (write_body(args, action, buf_str(&secret), &body) != 0)
         say("out of memory");
-    else if (is_local(args))
+    else if (control_is_chosen(args))
         outcome = run_here(args, action, buf_str(&body));
     else
         outcome = run_over_http(args, action, buf_str(&body));

@@ -161,6 +161,17 @@ enum exits control_ask(const struct args *args, struct buf *line, struct buf *an
     return outcome;
 }
 
+bool control_is_chosen(const struct args *args) {
+    return args->data != NULL || (args->user == NULL && !args->servers_given && args->token_file == NULL &&
+                                  getenv("HERALD_SERVERS") == NULL);
+}
+
+bool control_check_choice(const struct args *args) {
+    if (args->data == NULL || (args->user == NULL && !args->servers_given)) return true;
+    say("--data uses the control socket on this machine; it cannot be combined with --user or --server");
+    return false;
+}
+
 void control_say_refusal(struct str why) {
     say("refused: %.*s", (int)why.len, why.ptr);
     if (str_equal_text(why, "unknown control command"))

@@ -17,6 +17,11 @@ const char *control_token(bool here);
 // Returns true if this user can connect to the control socket of a running server. Prints nothing.
 bool control_is_reachable(const struct args *args);
 
+// These are for commands that use either the control socket or HTTP. The socket is chosen by --data, or if nothing
+// points to a remote server. control_check_choice prints the cause and returns false if the options ask for both.
+bool control_is_chosen(const struct args *args);
+bool control_check_choice(const struct args *args);
+
 // "WHY: herald WORDS", for the same server as this command's, and for root if that is who typed this one.
 void control_hint(const struct args *args, const char *why, const char *words);
 

@@ -10,6 +10,7 @@
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/retention.h"
+#include "cli/manage/unix.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
 #include "wire/message_change.h"
@@ -188,7 +189,9 @@ static enum exits add(struct api *api) {
             outcome = tell(&talk, NULL, say_wording("made", "created"), "\"made\":true");
         if (outcome != EXIT_DONE) return outcome;
     }
-    return change_members(&talk, &(struct deed){"{}", false, "is a member", "\"member\":true"});
+    enum exits outcome = change_members(&talk, &(struct deed){"{}", false, "is a member", "\"member\":true"});
+    if (found == 1 && outcome <= EXIT_REFUSED && !api->interrupted) unix_remind(api, name);
+    return outcome;
 }
 
 static enum exits change_within(struct api *api, const struct deed *deed) {

@@ -189,6 +189,10 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_AVATAR_PUT:
+    case CHANGE_UNIX_ADD:
+    case CHANGE_UNIX_MODIFY:
+    case CHANGE_UNIX_DELETE:
+    case CHANGE_UNIX_RETIRE:
     case CHANGE_SIGNUP_ADD:
     case CHANGE_SIGNUP_DELETE:
     case CHANGE_SIGNUPS_END:

@@ -42,6 +42,15 @@ bool member_is_stale(struct member *member) {
     return since_ms != 0 && clock_monotonic_ms() - since_ms >= LAG_STALE_MS;
 }
 
+bool member_may_be_split(struct member *member) {
+    if (member == NULL || member->settings.survive_ms == 0) return false;
+    pthread_mutex_lock(&member->mutex);
+    bool split = member->view.has_lost || !member->view.reached;
+    for (size_t i = 0; i < member->view.roster.count; i++) split |= !member->view.there[i];
+    pthread_mutex_unlock(&member->mutex);
+    return split;
+}
+
 // The cluster thread writes the term before its time, so a new time never confirms an old term.
 uint64_t member_coordinator_term(struct member *member, bool *confirmed) {
     uint64_t read_ms = atomic_load(&member->term_ms);

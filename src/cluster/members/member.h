@@ -76,8 +76,9 @@ struct member_view {
     bool there[ROSTER_MEMBERS]; // whether each node is online, indexed like roster.members
     uint64_t lag_ms[ROSTER_MEMBERS];
     char self[STORE_MEMBER_SIZE];
-    bool reached; // etcd responds, so there is quorum
-    bool moves;   // the database still follows the log of another generation
+    bool reached;  // etcd responds, so there is quorum
+    bool moves;    // the database still follows the log of another generation
+    bool has_lost; // An automatic recovery has left out nodes that have not returned.
     // Without quorum: the nodes that still answer on their cluster port, including this one.
     bool answers[ROSTER_MEMBERS];
     // A problem of the whole cluster, or empty. The problems of single nodes are in `roster`.
@@ -111,6 +112,9 @@ bool member_is_starting(struct member *member);
 // Returns true if this node has known for a minute that another node has newer data. A node that reaches no other
 // node does not know that. Returns false for NULL.
 bool member_is_stale(struct member *member);
+// Returns true if the option `survive` is set and a node is offline or was left out by a recovery, so that another part
+// of the cluster may accept writes. Returns false for NULL.
+bool member_may_be_split(struct member *member);
 // Returns a number that identifies this node's unbroken term as the coordinator, or 0 if it is not the coordinator.
 // Sets *confirmed if the latest read of etcd confirmed the term, within the lifetime of the coordinator's lease.
 uint64_t member_coordinator_term(struct member *member, bool *confirmed);

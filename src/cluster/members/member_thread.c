@@ -69,6 +69,7 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     memcpy(member->view.journal, member->state.journal, sizeof member->view.journal);
     member->view.generation = member->state.generation;
     member->view.root = member->state.root;
+    member->view.has_lost = member->state.lost_count > 0;
     member->view.began = member->state.began;
     memcpy(member->view.etcd, member->state.etcd, sizeof member->view.etcd);
     member->view.election = election_name(&member->election.rule);

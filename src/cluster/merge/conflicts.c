@@ -129,6 +129,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_SIGNUP:
     case FAMILY_USER_ROOM:
     case FAMILY_ROOM_MEMBER:
+    case FAMILY_UNIX:
     case FAMILY_LOGIN: return entry_is_there(look, logged);
     case FAMILY_EPOCH: // It is not worth keeping.
     case FAMILY_RESERVATION:
@@ -440,6 +441,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_APP:
     case FAMILY_WEBHOOK:
     case FAMILY_CREDENTIAL:
+    case FAMILY_UNIX:
     case FAMILY_LOGIN:
     case FAMILY_EPOCH: // The list omits these families.
     case FAMILY_PREFERENCE:
@@ -464,7 +466,9 @@ static bool list_one(const struct logged *logged, void *context) {
     struct listing *listing = context;
     struct conflict conflict = {.logged = logged};
     // Only the control socket lists conflicts. It has the rights of an admin, so it may see every user room.
-    if (change_is_quiet(logged->kind) && !change_is_of_user_room(logged->kind)) return true;
+    if (change_is_quiet(logged->kind) && !change_is_of_user_room(logged->kind) &&
+        change_family(logged->kind) != FAMILY_UNIX)
+        return true;
     if (look_up(listing->had, logged, &conflict.had, &listing->values[0], listing->err) != 0 ||
         look_up(listing->has, logged, &conflict.has, &listing->values[1], listing->err) != 0)
         listing->rc = -1;

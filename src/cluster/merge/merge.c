@@ -3,6 +3,7 @@
 
 #include "cluster/merge/merge_avatars.h"
 #include "cluster/merge/merge_signin.h"
+#include "cluster/merge/merge_unix.h"
 #include "cluster/merge/merge_user_rooms.h"
 #include "cluster/merge/merge_webhooks.h"
 #include "store/directory/directory.h"
@@ -499,6 +500,10 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
     case CHANGE_AVATAR_PUT: return merge_advise_avatar(merge, logged, change, value, err);
     case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
+    case CHANGE_UNIX_ADD:
+    case CHANGE_UNIX_MODIFY:
+    case CHANGE_UNIX_DELETE:
+    case CHANGE_UNIX_RETIRE: return merge_advise_unix(merge, logged, change, value, err);
     case CHANGE_SIGNUP_APPROVE:
     case CHANGE_SIGNUP_REJECT: return advise_signup_decision(merge, logged, change, err);
     case CHANGE_SIGNUP_ADD:

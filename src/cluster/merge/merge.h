@@ -18,7 +18,7 @@
 //     merged. A request that the abandoned side has approved or rejected stops waiting.
 //
 // merge_signin.h has the rules for applications, credentials and keys, and merge_user_rooms.h those for user rooms.
-// merge_webhooks.h has those for webhooks, and merge_avatars.h those for avatars.
+// merge_webhooks.h has those for webhooks, merge_avatars.h those for avatars, and merge_unix.h those for Unix accounts.
 //
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
 // together with its verified flag.

@@ -474,7 +474,7 @@ static void talk_line(struct talk *talk, struct str line) {
         commands[i].run(talk, value);
         return;
     }
-    if (control_apps_run(talk, name, value)) return;
+    if (control_apps_run(talk, name, value) || control_unix_run(talk, name, value)) return;
     talk_refuse(talk, "invalid", value == NULL ? err.text : "unknown control command");
 }
 

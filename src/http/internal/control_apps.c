@@ -47,14 +47,14 @@ struct app_command {
     bool generated;
 };
 
-static struct json_writer begin_result(struct talk *talk) {
+struct json_writer talk_begin_result(struct talk *talk) {
     struct json_writer json = json_begin(&talk->out);
     json_put_bool(&json, "ok", true);
     json_begin_object(&json, "result");
     return json;
 }
 
-static void end_result(struct talk *talk, struct json_writer *json) {
+void talk_end_result(struct talk *talk, struct json_writer *json) {
     json_end_object(json);
     if (json_end(json) != 0 || buf_append_text(&talk->out, "\n") != 0) talk->over = true;
 }
@@ -74,11 +74,11 @@ static struct app_server describe_server(const struct control *control, char iss
 static void respond_app(struct talk *talk, const struct app *app, const char *secret, bool added) {
     char issuer[HTTP_HOME_SIZE];
     struct app_server server = describe_server(talk->control, issuer);
-    struct json_writer json = begin_result(talk);
+    struct json_writer json = talk_begin_result(talk);
     app_write(&json, &server, app, secret);
     if (added && server.settings->registration == REGISTRATION_OPEN)
         json_put_text(&json, "registration", "open");
-    end_result(talk, &json);
+    talk_end_result(talk, &json);
 }
 
 // --- reading -----------------------------------------------------------------------------------------------
@@ -86,11 +86,11 @@ static void respond_app(struct talk *talk, const struct app *app, const char *se
 static void list_apps(struct talk *talk, const struct value *line) {
     char issuer[HTTP_HOME_SIZE];
     struct app_server server = describe_server(talk->control, issuer);
-    struct json_writer json = begin_result(talk);
+    struct json_writer json = talk_begin_result(talk);
     struct err err;
     (void)line;
     if (app_write_all(&json, &server, &err) == 0) {
-        end_result(talk, &json);
+        talk_end_result(talk, &json);
         return;
     }
     buf_truncate(&talk->out, json.start);
@@ -115,9 +115,9 @@ static void show_proxy_config(struct talk *talk, const struct value *line) {
     struct app app;
     if (app_find(server.store, value_member_text(line, "name"), &app, &refusal) &&
         proxy_config_write(&text, proxy, &server, &app, &refusal)) {
-        struct json_writer json = begin_result(talk);
+        struct json_writer json = talk_begin_result(talk);
         json_put_str(&json, "configuration", buf_str(&text));
-        end_result(talk, &json);
+        talk_end_result(talk, &json);
     } else {
         respond_refusal(talk, &refusal);
     }
@@ -223,11 +223,11 @@ static void on_applied(struct proposal *proposal, void *context) {
         app_explain_version(&proposal->change, &proposal->err);
         respond_failure(talk, proposal);
     } else if (kind == CHANGE_APP_DELETE || change_family(kind) != FAMILY_APP) {
-        struct json_writer json = begin_result(talk);
+        struct json_writer json = talk_begin_result(talk);
         if (kind == CHANGE_KEYS_ADD) put_keys(&json, talk->control->store);
         const char *site = command->edit.app.settings.forward;
         if (kind == CHANGE_APP_DELETE && site[0] != '\0') json_put_text(&json, "forward", site);
-        end_result(talk, &json);
+        talk_end_result(talk, &json);
     } else {
         app_finish(&command->edit, &proposal->answer);
         respond_app(talk, &command->edit.app, command->edit.secret, kind == CHANGE_APP_ADD);
@@ -354,9 +354,9 @@ static void make_join_token(struct talk *talk, const struct value *line) {
         talk_refuse(talk, "refused", err.text);
     } else {
         audit(AUDIT_join_token_made, &(struct audit){.via = AUDIT_CONTROL_SOCKET});
-        struct json_writer json = begin_result(talk);
+        struct json_writer json = talk_begin_result(talk);
         json_put_str(&json, "token", buf_str(&token));
-        end_result(talk, &json);
+        talk_end_result(talk, &json);
     }
     buf_wipe(&token);
 }

@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "store/store.h"
 #include "wire/frame.h"
+#include "wire/json_writer.h"
 #include "wire/value.h"
 
 #include <sys/un.h>
@@ -40,6 +41,13 @@ void talk_flush(struct talk *talk);
 // --- control_apps.c ----------------------------------------------------------------------------------------
 // Runs a command for applications, keys or join tokens. Returns false if `command` is none of them.
 bool control_apps_run(struct talk *talk, struct str command, const struct value *line);
+// These enclose the fields of a response of the form {"ok":true,"result":{...}}.
+struct json_writer talk_begin_result(struct talk *talk);
+void talk_end_result(struct talk *talk, struct json_writer *json);
+
+// --- control_unix.c ----------------------------------------------------------------------------------------
+// Runs a command for Unix accounts and groups. Returns false if `command` is none of them.
+bool control_unix_run(struct talk *talk, struct str command, const struct value *line);
 
 // --- control_status.c --------------------------------------------------------------------------------------
 void control_status(struct talk *talk, const struct value *line);

@@ -30,6 +30,7 @@
     X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
     X(NO_SIGNUP, "signup_absent", 404, "Sign-up link not found")                                             \
     X(NO_SIGNUP_REQUEST, "signup_request_absent", 404, "Sign-up request not found")                          \
+    X(NO_UNIX, "unix_absent", 404, "Unix account or group not found")                                        \
     X(NO_AVATAR, "avatar_absent", 404, "Avatar or logo not found")                                           \
     X(NO_CLAIM, "claim_absent", 404, "Claim rule not found")                                                 \
     X(NO_CREDENTIAL, "credential_absent", 404, "Credential not found")                                       \
@@ -44,6 +45,7 @@
     X(GROUP_TAKEN, "group_taken", 409, "Group name already taken")                                           \
     X(ROOM_TAKEN, "room_taken", 409, "Room name already taken")                                              \
     X(APP_TAKEN, "app_taken", 409, "Application name already taken")                                         \
+    X(UNIX_TAKEN, "unix_taken", 409, "Unix name, ID or home already taken")                                  \
     X(WEBHOOK_TAKEN, "webhook_taken", 409, "Webhook name already taken")                                     \
     X(CREDENTIAL_TAKEN, "credential_taken", 409, "Credential already exists")                                \
     X(NO_PASSKEYS, "passkeys_unavailable", 409, "Passkeys are not available on this server")                 \

@@ -93,6 +93,8 @@ static const char *const queries[] = {
     "SELECT 1 FROM saved.credentials s WHERE NOT EXISTS (SELECT 1 FROM main.credentials c WHERE c.id = s.id "
     "AND c.account = s.account AND c.lookup = s.lookup AND c.data = s.data) "
     "AND (SELECT uuid FROM saved.accounts WHERE created = s.account)" UNCHANGED,
+    "SELECT 1 FROM saved.unix_entries s WHERE NOT EXISTS (SELECT 1 FROM main.unix_entries c "
+    "WHERE c.revision = s.revision AND c.owner = s.owner AND c.number = s.number AND c.name = s.name)",
     "SELECT 1 FROM saved.tokens s WHERE NOT EXISTS (SELECT 1 FROM main.tokens c WHERE c.id = s.id "
     "AND c.token = s.token) AND id" UNCHANGED,
     "SELECT 1 FROM saved.apps s WHERE NOT EXISTS (SELECT 1 FROM main.apps c WHERE c.uuid = s.uuid "

@@ -4,8 +4,9 @@
 #include "store/backup/backup_format.h"
 #include "store/internal.h"
 
-#define OLDEST_SCHEMA 14 // The queries use no later table or column, except for `room_joins`.
-#define JOINS_SCHEMA  19
+#define OLDEST_SCHEMA 14 // The queries use no later table or column, except for the two that follow.
+#define JOINS_SCHEMA  19 // `room_joins`
+#define UNIX_SCHEMA   21 // `unix_entries`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -56,6 +57,9 @@ static const char *const queries[] = {
      "FROM credentials WHERE account = " OWNER " AND kind IN (1, 2, 4) ORDER BY number"),
     (RECORD("credential") "'kind', 'SSH key', 'label', label, 'key', CAST(data AS TEXT), 'added_at', " TIME("added_ms") ") "
      "FROM credentials WHERE account = " OWNER " AND kind = 5 ORDER BY number"),
+    (RECORD("unix_account") "'name', name, 'number', number, 'home', home, 'shell', shell, "
+     "'active', " FLAG("count(holder)") ") FROM unix_entries WHERE owner = ?1 AND NOT is_group "
+     "GROUP BY name, number, home, shell ORDER BY min(revision)"),
     (RECORD("block") "'login', " LOGIN("blocked") ") FROM blocks WHERE account = ?1"),
     (RECORD("notification_level") "iif(direct, 'with', 'room'), iif(direct, " LOGIN("room") ", " ROOM("room") "), "
      "'level', CASE level WHEN 1 THEN 'all' WHEN 2 THEN 'mentions' ELSE 'none' END) "
@@ -125,6 +129,11 @@ static int open_database(struct reading *reading, uint64_t size, struct err *err
                        "the server is newer than this herald; use the herald of its release");
     rc = store_exec(
         store, "PRAGMA temp_store = MEMORY; CREATE TEMP TABLE contents (id PRIMARY KEY, size, start)", err);
+    if (rc == 0 && schema < UNIX_SCHEMA)
+        rc = store_exec(
+            store,
+            "CREATE TEMP TABLE unix_entries (revision, holder, owner, is_group, number, name, home, shell)",
+            err);
     if (rc != 0 || schema >= JOINS_SCHEMA) return rc;
     return store_exec(store, "CREATE TEMP TABLE room_joins (revision, room, account, added_by, kind, at_ms)",
                       err);

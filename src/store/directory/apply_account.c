@@ -307,7 +307,7 @@ static int drop_account(struct store *store, const struct account *account, stru
     if (attributes_write(store, created, account->attributes, "", err) != 0 ||
         search_drop(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
         sessions_end(store, created, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
-        room_joins_drop_account(store, &account->uuid, err) != 0)
+        unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;
     struct row row = row_begin(store, STATEMENT_DELETE);
     row_put_natural(&row, created);

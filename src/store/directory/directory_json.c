@@ -131,6 +131,10 @@ int change_write_fields(struct buf *out, uint64_t epoch, const struct logged *lo
         rc |= buf_append_text(out, ",\"webhook\":") | value_write_text(out, logged->name);
         break;
     case FAMILY_CREDENTIAL: rc |= write_credential(out, logged); break;
+    case FAMILY_UNIX: // Only the list of conflicts shows these events.
+        rc |= write_credential(out, logged);
+        rc |= buf_append_text(out, ",\"name\":") | value_write_text(out, logged->name);
+        break;
     case FAMILY_LOGIN:
         rc |= buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);
         break;

@@ -245,6 +245,7 @@ enum outcome apply_group_delete(struct store *store, const struct change *change
     if (outcome != OUTCOME_DONE) return outcome;
     if (run_with_number(store, STATEMENT_GROUP_EMPTY, (int64_t)group.created, err) != 0 ||
         run_with_number(store, STATEMENT_GROUP_DELETE, (int64_t)group.created, err) != 0 ||
+        unix_entry_end(store, group.created, err) != 0 ||
         retention_delete_room(store, group.created, err) != 0)
         return OUTCOME_FAILED;
     store->meta.groups--;

@@ -119,11 +119,11 @@ int store_app_admits(struct store *store, const struct app *app, const struct ac
     return admits;
 }
 
-int store_directory_admits(struct store *store, const struct account *account, struct err *err) {
+int store_any_app_admits(struct store *store, unsigned flag, const struct account *account, struct err *err) {
     struct row row = row_begin(store, STATEMENT_APPS_FLAGGED);
     struct app app;
     int admits = 0, more = 0;
-    row_put_number(&row, APP_DIRECTORY);
+    row_put_number(&row, flag);
     while (admits == 0 && (more = next_app(&row, &app, err)) == 1)
         admits = store_app_admits(store, &app, account, err);
     row_end(&row);

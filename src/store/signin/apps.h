@@ -44,8 +44,8 @@ int store_group_names_of(struct store *store, const struct account *account,
 // admitted. Other accounts are admitted by APP_EVERYONE, by a group, or as the application's own account.
 int store_app_admits(struct store *store, const struct app *app, const struct account *account,
                      struct err *err);
-// Like store_app_admits, for any application with APP_DIRECTORY.
-int store_directory_admits(struct store *store, const struct account *account, struct err *err);
+// Like store_app_admits, for any application with this flag, such as APP_DIRECTORY.
+int store_any_app_admits(struct store *store, unsigned flag, const struct account *account, struct err *err);
 // Counts the admitted accounts that have no verified e-mail address, and in `with_address` those of them that
 // have an unverified one. It examines at most `most` accounts or memberships. Returns -1 on error.
 int store_app_unverified(struct store *store, const struct app_settings *settings, unsigned most,

@@ -251,6 +251,7 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_LOGIN:
     case FAMILY_AVATAR:
     case FAMILY_ERASURE:
+    case FAMILY_UNIX:
     case FAMILY_SIGNUP:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:

@@ -18,6 +18,7 @@ from herald_harness.mail_server import MailServer
 from herald_harness.push import PushService
 from herald_harness.server import ROOT, Server
 from herald_harness.ssh_keys import new_key
+from herald_harness.unix import add_unix
 
 
 def capitalize(text):
@@ -73,6 +74,7 @@ def held(site):
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
     file = site.request("POST", "/v1/files", {"name": "empty.txt", "size": 0}, user=user.basic).json["id"]
     post(site, user, f"with={friend.login}&files={file}", "with a file")
+    unix = add_unix(site, user=user.uuid)
     authenticator = site.enrol(user)
     cookie, link = authenticator.cookie, site.link(user)
     site.add(user, cookie, "ssh_key", key=new_key())
@@ -80,7 +82,7 @@ def held(site):
     phone.server, phone.cookie = site.server, cookie_of(site.session(user, keep=True, code=authenticator.recovery_codes.pop()))
     assert reset(site, user.login)[1] == "queued"  # This request leaves the admin's link valid.
     return SimpleNamespace(
-        user=user, friend=friend, group=group, room=room, app=app, cookie=cookie, codes=authenticator.recovery_codes,
+        user=user, friend=friend, group=group, room=room, app=app, cookie=cookie, codes=authenticator.recovery_codes, unix=unix,
         tokens=site.tokens(app, cookie, scope="openid offline_access"), passkey=site.add_passkey(user, cookie),
         app_password=site.add(user, cookie, "app_password", label="phone")["password"], link=link,
         site_password=site.add(user, cookie, "app_password", label="monitor", app=site.tv.name)["password"],
@@ -289,6 +291,12 @@ def probe_avatar(site, held):
     return kept_if(response.body == png())
 
 
+def probe_unix_account(site, held):
+    entries = site.manage("GET", f"/v1/unix?user={owner(site, held)['uuid']}")["entries"]
+    assert entries in ([], [held.unix | {"login": owner(site, held)["login"]}])
+    return kept_if(entries)
+
+
 def probe_files(site, held):
     """The file stays with its message unless the user was erased."""
     messages = site.request("GET", f"/v1/messages?with={held.user.uuid}", user=held.friend.basic).json["messages"]
@@ -316,6 +324,7 @@ HOLDINGS = {
     "Blocks": probe_blocks,
     "Avatar": probe_avatar,
     "Files": probe_files,
+    "Unix account": probe_unix_account,
 }
 
 

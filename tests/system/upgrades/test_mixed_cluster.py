@@ -32,6 +32,7 @@ from herald_harness.room_requests import path_of
 from herald_harness.rooms import School
 from herald_harness.server import version
 from herald_harness.signups import write_signups
+from herald_harness.unix import add_unix
 from herald_harness.survival import Surviving
 from herald_harness.user_rooms import UserRoom, ask_as
 from herald_harness.webhooks import UNUSED_URL, add_incoming, listed
@@ -584,7 +585,7 @@ def test_read_markers_of_new_members_do_not_make_nodes_of_0_2_0_diverge(start, t
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 
-def test_sign_up_links_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
+def test_sign_up_links_and_unix_accounts_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
     current = binary()
     monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
     cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
@@ -599,13 +600,17 @@ def test_sign_up_links_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypa
         assert "upgrade heraldd on every node" in command.stderr
         body = {"login": "early", "password": PASSWORD, "signup": "herald_0"}
         assert [ask(node, "POST", "/v1/identities", body)[0] for node in (site.server, cluster.members[2])] == [403, 422]
-        site.sign_in(site.add_admin())
+        chief = site.add_admin()
+        site.sign_in(chief)
+        assert "runs Herald 0.2.0" in site.request("POST", "/v1/unix", {"user": chief.login}, user=chief.basic).json["detail"]
+        assert "runs Herald 0.2.0" in herald_run(tmp_path, "unix", "add", chief.login, "--data", site.server.directory).stderr
         await_equal_tables(cluster)
 
     restart(cluster, 2)
     for node in cluster.members:
         eventually(lambda node=node: "signups" in features_of(node), "the feature is listed")
         write_signups(site.at(node))
+        add_unix(site.at(node), user=site.at(node).add_user().login)
     await_equal_tables(cluster)
     restart(cluster, 0)
     assert len({report["digest"] for report in reports(site.server)}) == 1

@@ -1,4 +1,4 @@
-foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attributes', 'avatars', 'backup', 'backup_uploads', 'cache', 'erasure', 'expiry', 'file_folder', 'files', 'image', 'lifetimes', 'message_import', 'messages', 'migrate', 'people', 'privacy', 'push_subscriptions', 'remembered', 'retention', 'scrub', 'signin', 'signups', 'store', 'tables', 'things', 'user_rooms', 'wal_writes']
+foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attributes', 'avatars', 'backup', 'backup_uploads', 'cache', 'erasure', 'expiry', 'file_folder', 'files', 'image', 'lifetimes', 'message_import', 'messages', 'migrate', 'people', 'privacy', 'push_subscriptions', 'remembered', 'retention', 'scrub', 'signin', 'signups', 'unix_entries', 'store', 'tables', 'things', 'user_rooms', 'wal_writes']
   test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 message_index = executable('store_message_index', 'message_index.c', dependencies: [store, cmocka])

@@ -125,9 +125,9 @@ static void an_application_admits_enabled_members_of_its_groups(void **state) {
     struct store *store = store_of(state);
     struct account ann = account_of(store, ANN);
     assert_true(admits(store, WIKI, ANN) == 1 && admits(store, WIKI, BOB) == 0);
-    assert_int_equal(store_directory_admits(store, &ann, NULL), 0);
+    assert_int_equal(store_any_app_admits(store, APP_DIRECTORY, &ann, NULL), 0);
     expect(store, change_app(CHANGE_APP_ADD, CHAT, APP_EVERYONE | APP_DIRECTORY, 0), DONE);
-    assert_true(admits(store, CHAT, BOB) == 1 && store_directory_admits(store, &ann, NULL) == 1);
+    assert_true(admits(store, CHAT, BOB) == 1 && store_any_app_admits(store, APP_DIRECTORY, &ann, NULL) == 1);
     expect(store, disabling(BOB), DONE);
     expect(store, change_of(CHANGE_GROUP_DELETE, STAFF), DONE);
     assert_true(admits(store, CHAT, BOB) == 0 && admits(store, WIKI, ANN) == 0);

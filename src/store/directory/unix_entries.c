@@ -1,0 +1,101 @@
+// Reads Unix accounts and groups. See unix_entries.h.
+#include "store/directory/unix_entries.h"
+
+#include "store/signin/signin_private.h"
+
+static int next_entry(struct row *row, struct unix_entry *entry, struct err *err) {
+    struct unix_fields *fields = &entry->fields;
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    *entry = (struct unix_entry){
+        .position = row_natural(row, 0),
+        .holder = row_natural(row, 1),
+        .fields = {.is_group = row_number(row, 3) != 0, .number = (uint32_t)row_natural(row, 4)},
+        .disabled = row_number(row, 10) != 0};
+    bool whole = row_id(row, 2, &entry->owner) && row_text(row, 5, fields->name, sizeof fields->name) &&
+                 row_text(row, 6, fields->home, sizeof fields->home) &&
+                 row_text(row, 7, fields->shell, sizeof fields->shell) &&
+                 row_text(row, 8, entry->label, sizeof entry->label) &&
+                 row_text(row, 9, entry->full_name, sizeof entry->full_name);
+    return whole ? 1 : row_damaged(row, err);
+}
+
+static int only_entry(struct row row, struct unix_entry *entry, struct err *err) {
+    int found = next_entry(&row, entry, err);
+    row_end(&row);
+    return found;
+}
+
+int unix_find_by_text(struct store *store, enum statement which, struct str text, struct unix_entry *entry,
+                      struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_str(&row, text);
+    return only_entry(row, entry, err);
+}
+
+int unix_find_by_number(struct store *store, enum statement which, uint64_t number, struct unix_entry *entry,
+                        struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_natural(&row, number);
+    return only_entry(row, entry, err);
+}
+
+int store_unix_of(struct store *store, const struct uuid *owner, struct unix_entry *entry, struct err *err) {
+    return only_entry(row_begin_with_id(store, STATEMENT_UNIX_OF, owner), entry, err);
+}
+
+int store_unix_named(struct store *store, struct str name, struct unix_entry *entry, struct err *err) {
+    return unix_find_by_text(store, STATEMENT_UNIX_NAMED, name, entry, err);
+}
+
+int store_unix_numbered(struct store *store, uint64_t number, struct unix_entry *entry, struct err *err) {
+    return number <= UINT32_MAX ? unix_find_by_number(store, STATEMENT_UNIX_NUMBERED, number, entry, err) : 0;
+}
+
+int store_unix_latest(struct store *store, const struct uuid *owner, struct unix_entry *entry,
+                      struct err *err) {
+    return only_entry(row_begin_with_id(store, STATEMENT_UNIX_LATEST_OF, owner), entry, err);
+}
+
+int store_unix_at(struct store *store, uint64_t revision, struct unix_entry *entry, struct err *err) {
+    return unix_find_by_number(store, STATEMENT_UNIX_AT, revision, entry, err);
+}
+
+int store_unix_is_recorded(struct store *store, const struct unix_entry *entry, struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_UNIX_RECORDED, &entry->owner);
+    row_put_natural(&row, entry->fields.number);
+    row_put_text(&row, entry->fields.name);
+    row_put_text(&row, entry->fields.home);
+    return row_exists(&row, err);
+}
+
+static struct row begin_list(struct store *store, enum statement which, uint64_t of, uint64_t after,
+                             unsigned limit) {
+    struct row row = row_begin(store, which);
+    row_put_natural(&row, of);
+    row_put_natural(&row, after);
+    row_put_natural(&row, limit);
+    return row;
+}
+
+int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_t after, unsigned limit,
+                       bool (*each)(const struct unix_entry *entry, void *context), void *context,
+                       struct err *err) {
+    enum statement which = STATEMENT_UNIX_ENTRIES;
+    if (of != NULL) which = of->fields.is_group ? STATEMENT_UNIX_MEMBERS : STATEMENT_UNIX_GROUPS_OF;
+    struct row row = begin_list(store, which, of != NULL ? of->holder : 0, after, limit);
+    struct unix_entry entry;
+    int count = 0, more;
+    while ((more = next_entry(&row, &entry, err)) == 1) {
+        count++;
+        if (!each(&entry, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+int store_unix_missing(struct store *store, const struct group *group, uint64_t after, unsigned limit,
+                       member_callback *each, void *context, struct err *err) {
+    return give_members(begin_list(store, STATEMENT_UNIX_MISSING, group->created, after, limit), each,
+                        context, err);
+}

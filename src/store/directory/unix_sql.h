@@ -1,0 +1,67 @@
+// The SQL of unix_entries.c and apply_unix.c. Only statements.h includes this file.
+#pragma once
+
+// Every change appends a row, and no row is ever deleted. In an active row, `holder` is the `created` of the account or
+// group. `skips` counts the restores and recoveries since the last automatic number.
+#define UNIX_MIGRATION                                                                                       \
+    "CREATE TABLE unix_entries ("                                                                            \
+    "  revision INTEGER PRIMARY KEY,"                                                                        \
+    "  holder INTEGER UNIQUE,"                                                                               \
+    "  owner BLOB NOT NULL CHECK (length(owner) = 16),"                                                      \
+    "  is_group INTEGER NOT NULL,"                                                                           \
+    "  number INTEGER NOT NULL,"                                                                             \
+    "  name TEXT NOT NULL,"                                                                                  \
+    "  home TEXT NOT NULL,"                                                                                  \
+    "  shell TEXT NOT NULL"                                                                                  \
+    ") STRICT;"                                                                                              \
+    "CREATE INDEX unix_owner ON unix_entries (owner);"                                                       \
+    "CREATE INDEX unix_number ON unix_entries (number);"                                                     \
+    "CREATE INDEX unix_name ON unix_entries (name);"                                                         \
+    "CREATE INDEX unix_home ON unix_entries (home);"                                                         \
+    "CREATE TABLE unix_numbering (next INTEGER NOT NULL, skips INTEGER NOT NULL) STRICT;"                    \
+    "INSERT INTO unix_numbering VALUES (20000, 0);"
+
+#define UNIX_DIGEST_QUERIES "SELECT * FROM unix_entries ORDER BY revision", "SELECT * FROM unix_numbering"
+
+#define UNIX_SELECT(position, tables)                                                                        \
+    "SELECT " position                                                                                       \
+    ", holder, owner, is_group, number, u.name, home, shell, coalesce(a.login, g.name, ''), "                \
+    "ifnull(a.name, ''), a.disabled FROM " tables " LEFT JOIN accounts a ON a.created = holder "             \
+    "LEFT JOIN groups g ON g.created = holder WHERE "
+#define UNIX_ROW    UNIX_SELECT("number", "unix_entries u")
+#define UNIX_ACTIVE UNIX_ROW "+holder NOT NULL AND "
+#define UNIX_LATEST " ORDER BY holder IS NULL, revision DESC LIMIT 1"
+
+#define UNIX_STATEMENTS(X)                                                                                   \
+    X(UNIX_OF, true, UNIX_ACTIVE "owner = ?1")                                                               \
+    X(UNIX_NAMED, true, UNIX_ACTIVE "u.name = ?1")                                                           \
+    X(UNIX_NUMBERED, true, UNIX_ACTIVE "number = ?1")                                                        \
+    X(UNIX_AT, true, UNIX_ROW "revision = ?1")                                                               \
+    X(UNIX_LATEST_OF, true, UNIX_ROW "owner = ?1" UNIX_LATEST)                                               \
+    X(UNIX_LATEST_NAMED, true, UNIX_ROW "u.name = ?1" UNIX_LATEST)                                           \
+    X(UNIX_LATEST_NUMBERED, true, UNIX_ROW "number = ?1" UNIX_LATEST)                                        \
+    X(UNIX_LATEST_AT_HOME, true, UNIX_ROW "home = ?1" UNIX_LATEST)                                           \
+    X(UNIX_RECORDED, true,                                                                                   \
+      "SELECT 1 FROM unix_entries WHERE owner = ?1 AND number = ?2 AND name = ?3 AND home = ?4")             \
+    X(UNIX_ENTRIES, true, UNIX_ACTIVE "number > ?2 ORDER BY number LIMIT ?3")                                \
+    X(UNIX_MEMBERS, true,                                                                                    \
+      UNIX_SELECT("joined",                                                                                  \
+                  "membership CROSS JOIN unix_entries u ON holder = account") "grp = ?1 AND joined > ?2 "    \
+                                                                              "ORDER BY joined LIMIT ?3")    \
+    X(UNIX_GROUPS_OF, true,                                                                                  \
+      UNIX_SELECT("grp", "membership CROSS JOIN unix_entries u ON holder = grp") "account = ?1 AND grp > "   \
+                                                                                 "?2 ORDER BY grp LIMIT ?3") \
+    X(UNIX_MISSING, true,                                                                                    \
+      "SELECT " ACCOUNT_COLUMNS                                                                              \
+      "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \
+      "JOIN accounts ON created = account WHERE grp = ?1 AND joined > ?2 "                                   \
+      "AND NOT EXISTS (SELECT 1 FROM unix_entries WHERE holder = account) ORDER BY joined LIMIT ?3")         \
+    X(UNIX_APPEND, false, "INSERT INTO unix_entries VALUES (?1, nullif(?2, 0), ?3, ?4, ?5, ?6, ?7, ?8)")     \
+    X(UNIX_END, false, "UPDATE unix_entries SET holder = NULL WHERE holder = ?1")                            \
+    X(UNIX_FREE_NUMBER, false,                                                                               \
+      "WITH RECURSIVE tried (n) AS (SELECT next FROM unix_numbering UNION ALL SELECT n + 1 FROM tried "      \
+      "WHERE EXISTS (SELECT 1 FROM unix_entries WHERE number = n)) SELECT max(n) FROM tried")                \
+    X(UNIX_NUMBER_TAKE, false, "UPDATE unix_numbering SET next = ?1 + 1, skips = 0")                         \
+    /* The limit keeps a series of automatic recoveries from using up the range. */                          \
+    X(UNIX_NUMBERS_SKIP, false,                                                                              \
+      "UPDATE unix_numbering SET next = next + 1000, skips = skips + 1 WHERE skips < 3")
