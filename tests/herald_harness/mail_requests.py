@@ -7,7 +7,7 @@ from .openid import SAME_ORIGIN
 def add_user(site, verified=True, **fields):
     address = fields.pop("email", f"{new_name()}@example.org")
     user = site.add_user(email=address, email_verified=verified, **fields)
-    user.email, user.basic, user.path = address, (user.login, user.password), f"/v1/identities/{user.uuid}"
+    user.email, user.path = address, f"/v1/identities/{user.uuid}"
     return user
 
 
