@@ -9,6 +9,11 @@ static void check(bool holds) {
     if (!holds) abort();
 }
 
+static bool has_name(enum dn_kind kind) {
+    return kind == DN_USER || kind == DN_GROUP || kind == DN_APP || kind == DN_UNIX_USER ||
+           kind == DN_UNIX_GROUP;
+}
+
 // Whatever a login contains, its DN names that user and nothing else.
 static void check_round_trip(const struct dn_base *base, struct str login) {
     struct buf folded = {0}, dn = {0}, normal = {0};
@@ -32,11 +37,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (dn_normalize(text, &normal) == NORMALIZED) {
         struct dn_target target = dn_locate(&base, buf_str(&normal));
         check((target.kind == DN_ROOT) == (size == 0));
-        check((target.kind >= DN_USER) == (target.name.len > 0) && text_is_utf8(target.name));
+        check(has_name(target.kind) == (target.name.len > 0) && text_is_utf8(target.name));
         struct dn_target alias = dn_locate_with_aliases(&base, buf_str(&normal));
         check(alias.kind == target.kind ||
               (target.kind == DN_NOTHING && (alias.kind == DN_USER || alias.kind == DN_GROUP)));
-        check((alias.kind >= DN_USER) == (alias.name.len > 0) && text_is_utf8(alias.name));
+        check(has_name(alias.kind) == (alias.name.len > 0) && text_is_utf8(alias.name));
     }
     check_round_trip(&base, text);
     buf_free(&normal);

@@ -33,12 +33,12 @@ static bool has_true_term(struct filter *filter, const struct buf *terms) {
     return false;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+static void check_filter(struct str element, bool in_unix) {
     struct codec *codec = codec_open();
-    struct filter filter = {0};
+    struct filter filter = {.in_unix = in_unix};
     struct buf terms = {0};
     check(codec != NULL);
-    if (filter_parse(&filter, codec, (struct str){(const char *)data, size}) == FILTER_PARSED) {
+    if (filter_parse(&filter, codec, element) == FILTER_PARSED) {
         check(filter_root(&filter)->size * sizeof(struct filter_node) == filter.nodes.len);
         bool indexed = filter_plan(&filter, cost, NULL, &terms) == 1;
         if (filter_matches(&filter, holds, &filter) && indexed) check(has_true_term(&filter, &terms));
@@ -46,5 +46,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     buf_free(&terms);
     filter_free(&filter);
     codec_close(codec);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    struct str element = {(const char *)data, size};
+    check_filter(element, false);
+    check_filter(element, true);
     return 0;
 }

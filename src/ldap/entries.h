@@ -64,8 +64,8 @@ struct entry {
 
 // Loads the entry that a DN names, whether or not it is visible. Returns false if there is none.
 bool entry_find(struct view *view, const struct dn_target *target, struct entry *entry);
-bool entry_of_client(struct view *view,
-                     struct entry *entry); // Loads the entry as which view->user has bound.
+// Loads the entry whose DN view->user has used to bind.
+bool entry_of_client(struct view *view, struct entry *entry);
 bool entry_is_visible(struct view *view, const struct entry *entry);
 // Reads some more members of a group into `list`, which restarts if it holds another group.
 void entry_read_members(struct view *view, const struct entry *group, struct member_list *list);

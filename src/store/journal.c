@@ -101,7 +101,7 @@ static int begin_epoch(struct store *store, uint64_t epoch, uint64_t clock, stru
 int store_epoch_begin(struct store *store, int64_t now_ms, struct err *err) {
     // The lost changes may have used up or deleted a sign-up link, or assigned Unix numbers.
     if (store_run(store, STATEMENT_SIGNUPS_END, err) != 0 ||
-        store_run(store, STATEMENT_UNIX_NUMBERS_SKIP, err) != 0)
+        store_run(store, STATEMENT_UNIX_SKIP_RECOVERED, err) != 0)
         return -1;
     return begin_epoch(store, epoch_next(store->meta.epoch, now_ms), store->meta.clock + STORE_EPOCH_CLOCKS,
                        err);

@@ -10,19 +10,15 @@
 
 // Distributions, cloud images and common packages create users or groups with these names, or grant them rights.
 static const char system_names[] =
-    " adm admin administrator almalinux apache audio avahi azureuser backup bin bind bluetooth caddy cdrom "
-    "centos"
-    " chrony cloud-user colord core cron crontab daemon dbus debian dialout dip disk dnsmasq docker dovecot"
-    " ec2-user etcd fax fedora floppy ftp games gdm git gnats halt haproxy herald http incus incus-admin "
-    "input"
-    " irc kmem kvm libvirt libvirt-qemu lightdm list lock lp lpadmin lxd mail man mem messagebus mongodb "
-    "mysql"
-    " named netdev news nfsnobody nginx nobody nogroup nscd nslcd ntp opc openldap operator pi plugdev "
-    "polkitd"
-    " postdrop postfix postgres proxy pulse redis render rocky root rpc rtkit sambashare sasl scanner sddm "
-    "sgx"
-    " shadow shutdown src ssh sshd ssl-cert sssd staff sudo sync sys syslog tape tcpdump tss tty ubuntu users"
-    " utmp uucp uuidd vagrant video voice wheel wireshark www-data ";
+    " adm admin administrator almalinux apache audio avahi azureuser backup bin bind bluetooth caddy cdrom"
+    " centos chrony cloud-user colord core cron crontab daemon dbus debian dialout dip disk dnsmasq docker"
+    " dovecot ec2-user etcd fax fedora floppy ftp games gdm git gnats halt haproxy herald http incus"
+    " incus-admin input irc kmem kvm libvirt libvirt-qemu lightdm list lock lp lpadmin lxd mail man mem"
+    " messagebus mongodb mysql named netdev news nfsnobody nginx nobody nogroup nscd nslcd ntp opc"
+    " openldap operator pi plugdev polkitd postdrop postfix postgres proxy pulse redis render rocky root"
+    " rpc rtkit sambashare sasl scanner sddm sgx shadow shutdown src ssh sshd ssl-cert sssd staff sudo"
+    " sync sys syslog tape tcpdump tss tty ubuntu users utmp uucp uuidd vagrant video voice wheel"
+    " wireshark www-data ";
 
 static bool consists_of(struct str text, const char *characters) {
     for (size_t i = 0; i < text.len; i++)
@@ -34,8 +30,7 @@ const char *unix_name_problem(struct str name, bool is_group) {
     char word[UNIX_NAME_MAX + 3];
     if (name.len == 0 || name.len > UNIX_NAME_MAX || name.ptr[0] < 'a' || !consists_of(name, NAME_CHARACTERS))
         return "a Unix name must start with a letter, and have at most 32 lowercase ASCII letters, digits, "
-               "dots, "
-               "hyphens and underscores";
+               "dots, hyphens and underscores";
     (void)snprintf(word, sizeof word, " %.*s ", (int)name.len, name.ptr);
     if (strstr(system_names, word) != NULL || str_starts_with(name, "systemd-"))
         return "many hosts have a system user or group with this name";

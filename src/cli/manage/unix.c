@@ -31,6 +31,11 @@ struct connection {
     bool refused_entry; // The refusal concerns only this user or group.
 };
 
+static bool concerns_one_entry(const struct value *refusal) {
+    struct str code = value_member_text(refusal, "code");
+    return str_equal_text(code, "unix_taken") || str_equal_text(code, "field_invalid");
+}
+
 static enum exits send_locally(struct connection *connection, const struct request *request) {
     struct control_response *response = &connection->response;
     struct buf line = {0};
@@ -46,7 +51,7 @@ static enum exits send_locally(struct connection *connection, const struct reque
         json.failed ? output_out_of_memory() : control_request(connection->args, &line, response);
     buf_free(&line);
     struct str code = value_member_text(response->value, "code");
-    connection->refused_entry = str_equal_text(code, "unix_taken") || str_equal_text(code, "field_invalid");
+    connection->refused_entry = concerns_one_entry(response->value);
     connection->parser = response->parser;
     connection->result = value_member(response->value, "result");
     return str_equal_text(code, "outcome_unknown") ? EXIT_UNKNOWN : outcome;
@@ -63,8 +68,9 @@ static enum exits send_request(struct connection *connection, const struct reque
     ask.changes = strcmp(request->method, "GET") != 0;
     ask.body = request->body;
     ask.type = request->body.len > 0 ? JSON_TYPE : NULL;
-    connection->refused_entry =
-        api_wait(api, &ask) && ask.end == ASK_ANSWERED && (ask.status == 409 || ask.status == 422);
+    connection->refused_entry = api_wait(api, &ask) && ask.end == ASK_ANSWERED &&
+                                (ask.status == 409 || ask.status == 422) &&
+                                concerns_one_entry(api_value(api, &ask));
     connection->parser = api->parser;
     return exchange_finish(api, &ask, ask.status == 204 ? NULL : &connection->result);
 }

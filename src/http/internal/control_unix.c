@@ -80,8 +80,8 @@ static void submit(struct talk *talk, const struct value *line, enum change_kind
     }
     struct change *change = &command->proposal.change;
     *change = (struct change){.kind = kind, .at_ms = clock_wall_ms(), .machine = true};
-    (void)uuid_parse(value_member_text(line, "uuid"),
-                     &change->member); // Without a valid UUID, no entry is found.
+    // Without a valid UUID, no entry is found.
+    (void)uuid_parse(value_member_text(line, "uuid"), &change->member);
     command->talk = talk;
     command->proposal.done = on_applied;
     talk->busy = unix_prepare(control->store, control->member, value_member(line, "body"), change,

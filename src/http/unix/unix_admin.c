@@ -222,7 +222,9 @@ bool unix_list_entries(struct store *store, struct unix_selector selector, struc
     if (!all && !find_owner(store, selector, &selected, refusal)) return false;
     int count = all ? store_unix_entries(store, NULL, page->last, page->limit, list_entry, page, NULL)
                     : store_unix_of(store, &selected.owner, &entry, NULL);
-    if (!all && count == 1) (void)list_entry(&entry, page);
+    // An imported account can have the UUID of a group.
+    if (!all && count == 1 && entry.fields.is_group == selected.fields.is_group)
+        (void)list_entry(&entry, page);
     list_page_end(page, all && count == (int)page->limit);
     return was_read(count, refusal);
 }

@@ -129,8 +129,7 @@ static const struct route routes[] = {
     {METHOD_POST, ENTRIES, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = prepare, .steps = write_steps,
      .operation = "addUnixEntry", .tag = "identities", .summary = "Add a Unix account or group",
      .about = "Gives one user or group a Unix name and ID. Admin tokens cannot change entries, and a session "
-              "must be at "
-              "most ten minutes old.",
+              "must be at most ten minutes old.",
      .body = "NewUnixEntry", .gives = "201 UnixEntry,404,409,422"},
     {METHOD_GET, "/v1/unix-candidates", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = list_missing,
      .query = "group limit after", .operation = "listUnixCandidates", .tag = "identities",

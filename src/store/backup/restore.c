@@ -285,7 +285,7 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
         store_run(store, STATEMENT_SIGNUPS_END, err) == 0 &&
-        store_run(store, STATEMENT_UNIX_NUMBERS_SKIP, err) == 0 &&
+        store_run(store, STATEMENT_UNIX_SKIP_RESTORED, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==
             0 &&
         store_journal_begin(store, &none, err) == 0 && store_commit(store, err) == 0)

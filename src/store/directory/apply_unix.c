@@ -131,5 +131,6 @@ enum outcome apply_unix(struct store *store, const struct change *change, struct
     row_put_text(&row, entry.fields.name);
     row_put_text(&row, entry.fields.home);
     row_put_text(&row, entry.fields.shell);
+    row_put_natural(&row, change->kind == CHANGE_UNIX_RETIRE);
     return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -26,7 +26,7 @@ int store_unix_of(struct store *store, const struct uuid *owner, struct unix_ent
 int store_unix_named(struct store *store, struct str name, struct unix_entry *entry, struct err *err);
 int store_unix_numbered(struct store *store, uint64_t number, struct unix_entry *entry, struct err *err);
 
-// Finds the owner's active entry, or else its most recent one.
+// Finds the owner's active entry, or else its most recent one. Values that a merge has reserved come last.
 int store_unix_latest(struct store *store, const struct uuid *owner, struct unix_entry *entry,
                       struct err *err);
 // Finds the entry as the change with this revision left it.

@@ -2,7 +2,8 @@
 #pragma once
 
 // Every change appends a row, and no row is ever deleted. In an active row, `holder` is the `created` of the account or
-// group. `skips` counts the restores and recoveries since the last automatic number.
+// group. A `retired` row comes from a merge, and yields to the cluster's own rows when several reserve the same value.
+// `skips` limits how often recoveries skip numbers while none is assigned, so that they cannot use up the range.
 #define UNIX_MIGRATION                                                                                       \
     "CREATE TABLE unix_entries ("                                                                            \
     "  revision INTEGER PRIMARY KEY,"                                                                        \
@@ -12,7 +13,8 @@
     "  number INTEGER NOT NULL,"                                                                             \
     "  name TEXT NOT NULL,"                                                                                  \
     "  home TEXT NOT NULL,"                                                                                  \
-    "  shell TEXT NOT NULL"                                                                                  \
+    "  shell TEXT NOT NULL,"                                                                                 \
+    "  retired INTEGER NOT NULL"                                                                             \
     ") STRICT;"                                                                                              \
     "CREATE INDEX unix_owner ON unix_entries (owner);"                                                       \
     "CREATE INDEX unix_number ON unix_entries (number);"                                                     \
@@ -30,7 +32,12 @@
     "LEFT JOIN groups g ON g.created = holder WHERE "
 #define UNIX_ROW    UNIX_SELECT("number", "unix_entries u")
 #define UNIX_ACTIVE UNIX_ROW "+holder NOT NULL AND "
-#define UNIX_LATEST " ORDER BY holder IS NULL, revision DESC LIMIT 1"
+#define UNIX_LATEST " ORDER BY holder IS NULL, retired, revision DESC LIMIT 1"
+#define UNIX_LINKED(position, column)                                                                        \
+    UNIX_SELECT(position, "membership CROSS JOIN unix_entries u ON holder = " column)
+#define UNIX_FIRST_FREE                                                                                      \
+    "WITH RECURSIVE tried (n) AS (SELECT next FROM unix_numbering UNION ALL SELECT n + 1 FROM tried "        \
+    "WHERE EXISTS (SELECT 1 FROM unix_entries WHERE number = n)) SELECT max(n) FROM tried"
 
 #define UNIX_STATEMENTS(X)                                                                                   \
     X(UNIX_OF, true, UNIX_ACTIVE "owner = ?1")                                                               \
@@ -45,23 +52,17 @@
       "SELECT 1 FROM unix_entries WHERE owner = ?1 AND number = ?2 AND name = ?3 AND home = ?4")             \
     X(UNIX_ENTRIES, true, UNIX_ACTIVE "number > ?2 ORDER BY number LIMIT ?3")                                \
     X(UNIX_MEMBERS, true,                                                                                    \
-      UNIX_SELECT("joined",                                                                                  \
-                  "membership CROSS JOIN unix_entries u ON holder = account") "grp = ?1 AND joined > ?2 "    \
-                                                                              "ORDER BY joined LIMIT ?3")    \
-    X(UNIX_GROUPS_OF, true,                                                                                  \
-      UNIX_SELECT("grp", "membership CROSS JOIN unix_entries u ON holder = grp") "account = ?1 AND grp > "   \
-                                                                                 "?2 ORDER BY grp LIMIT ?3") \
+      UNIX_LINKED("joined", "account") "grp = ?1 AND joined > ?2 ORDER BY joined LIMIT ?3")                  \
+    X(UNIX_GROUPS_OF, true, UNIX_LINKED("grp", "grp") "account = ?1 AND grp > ?2 ORDER BY grp LIMIT ?3")     \
     X(UNIX_MISSING, true,                                                                                    \
       "SELECT " ACCOUNT_COLUMNS                                                                              \
       "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \
       "JOIN accounts ON created = account WHERE grp = ?1 AND joined > ?2 "                                   \
       "AND NOT EXISTS (SELECT 1 FROM unix_entries WHERE holder = account) ORDER BY joined LIMIT ?3")         \
-    X(UNIX_APPEND, false, "INSERT INTO unix_entries VALUES (?1, nullif(?2, 0), ?3, ?4, ?5, ?6, ?7, ?8)")     \
+    X(UNIX_APPEND, false, "INSERT INTO unix_entries VALUES (?1, nullif(?2, 0), ?3, ?4, ?5, ?6, ?7, ?8, ?9)") \
     X(UNIX_END, false, "UPDATE unix_entries SET holder = NULL WHERE holder = ?1")                            \
-    X(UNIX_FREE_NUMBER, false,                                                                               \
-      "WITH RECURSIVE tried (n) AS (SELECT next FROM unix_numbering UNION ALL SELECT n + 1 FROM tried "      \
-      "WHERE EXISTS (SELECT 1 FROM unix_entries WHERE number = n)) SELECT max(n) FROM tried")                \
+    X(UNIX_FREE_NUMBER, false, UNIX_FIRST_FREE)                                                              \
     X(UNIX_NUMBER_TAKE, false, "UPDATE unix_numbering SET next = ?1 + 1, skips = 0")                         \
-    /* The limit keeps a series of automatic recoveries from using up the range. */                          \
-    X(UNIX_NUMBERS_SKIP, false,                                                                              \
-      "UPDATE unix_numbering SET next = next + 1000, skips = skips + 1 WHERE skips < 3")
+    X(UNIX_SKIP_RESTORED, false, "UPDATE unix_numbering SET next = (" UNIX_FIRST_FREE ") + 1000")            \
+    X(UNIX_SKIP_RECOVERED, false,                                                                            \
+      "UPDATE unix_numbering SET next = (" UNIX_FIRST_FREE ") + 1000, skips = skips + 1 WHERE skips < 3")

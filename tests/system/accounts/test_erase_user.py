@@ -85,7 +85,7 @@ def test_an_erasure_leaves_no_name_or_text_and_keeps_the_events(start, home):
 
     done = school.run("user", "erase", LEAVER, "--yes")
     assert done.stdout == f"erased {school.uuid}\n" and f"herald user erase {school.uuid}" in done.stderr
-    assert all(word in done.stderr for word in ("backups", "logs", "quotations", "merge", "federated", "webhook"))
+    assert all(word in done.stderr for word in ("backups", "logs", "quotations", "merge", "federated", "webhook", "Linux hosts"))
     events = []
     while events.count("gone") < 2 or "missed" not in events:
         events.append(reader.event()[0])

@@ -1,6 +1,8 @@
 """Names and numbers of Unix accounts and groups, through the API and the command."""
 
 import json
+import sqlite3
+from contextlib import closing
 from urllib.parse import quote
 
 import pytest
@@ -24,6 +26,11 @@ def send(site, method, path="", **body):
 
 def with_token(site, home, *words):
     return herald_run(home, *words, "--server", url(site.server), HERALD_TOKEN=site.admin)
+
+
+def set_numbering(site, number, skips=0):
+    with closing(sqlite3.connect(site.server.directory / "state.db")) as database, database:
+        database.execute("UPDATE unix_numbering SET next = ?, skips = ?", (number, skips))
 
 
 @pytest.fixture(params=["control socket", "HTTP"])
@@ -59,6 +66,20 @@ def test_the_command_adds_a_group_with_its_members_and_names_those_that_it_skips
     assert unix("delete", "ann").returncode == 0 and "has no Unix name" in unix("delete", "ann").stderr
     assert unix("add", "ann").stdout == modified
     assert "does not exist" in unix("add", "nobody").stderr and "already has" in unix("add", "bob").stderr
+
+
+def test_the_command_stops_when_the_numbers_are_used_up(site, unix):
+    group = site.add_group(site.add_user("ann"), site.add_user("bob"))
+    set_numbering(site, 59999)
+    done = unix("add", "--group", group["name"])
+    assert (done.returncode, done.stderr.count("used up")) == (1, 1) and "--name" not in done.stderr
+
+
+def test_a_user_with_the_uuid_of_a_group_does_not_stand_for_that_group(site, home):
+    group = add_unix(site, group=site.add_group()["uuid"], name="team")
+    site.manage("POST", "/v1/identities", {"login": "twin", "uuid": group["uuid"]})
+    assert "has no Unix name" in herald_run(home, "unix", "delete", "twin", "--data", site.server.directory).stderr
+    assert unix_numbers(site) == {"team": 20000}
 
 
 def test_the_command_refuses_wrong_usage(home):
@@ -134,8 +155,10 @@ def test_a_successor_gets_nothing_of_a_leaver_unless_an_admin_chooses_it(site, h
     assert add_unix(site, group=group["name"], name="team") and unix_numbers(site) == {"ann": 20000, "team": 20003}
 
 
-def test_a_restore_keeps_the_numbers_and_skips_a_thousand(site, start, home):
-    add_unix(site, user=site.add_user("ann").login)
+@pytest.mark.parametrize("number, recoveries", [(20000, 0), (20001, 3)])
+def test_a_restore_keeps_the_numbers_and_skips_a_thousand_from_the_next_free_number(site, start, home, number, recoveries):
+    add_unix(site, user=site.add_user("ann").login, id=20000)
+    set_numbering(site, number, recoveries)
     assert with_token(site, home, "backup", home / "backup").returncode == 0
     assert herald_run(home, "restore", home / "backup", "--data", home / "restored").returncode == 0
     restored = site.at(start(data=home / "restored"))

@@ -57,7 +57,7 @@ def test_a_split_stops_automatic_numbers_and_the_merge_reserves_those_of_the_oth
         add_unix(alone, user="bob", id=20001)
         add_unix(alone, user="carl", id=30000)
         alone.control("unix_delete", uuid=ann.uuid)
-        add_unix(site, user="dora", id=30000)
+        dora = add_unix(site, user="dora", id=30000)
         cluster.come_together()
         await_equal_tables(cluster)
         assert unix_numbers(site) == {"dora": 30000}
@@ -66,3 +66,5 @@ def test_a_split_stops_automatic_numbers_and_the_merge_reserves_those_of_the_oth
         eventually(lambda: assign(alone, "eve").status == 201, "all nodes are back")
         assert assign(alone, "bob").status == 201 and "has this ID" in assign(alone, "carl").json["detail"]
         assert unix_numbers(alone) == {"bob": 20001, "eve": 20002, "dora": 30000}
+        alone.manage("DELETE", f"/v1/identities/{dora['uuid']}")
+        assert "ID is reserved" in assign(alone, "carl").json["detail"]

@@ -1,7 +1,7 @@
 """The LDAP subtree ou=unix, with the requests that SSSD and nslcd send."""
 
 import pytest
-from herald_harness.directory import BASE, OPTIONS, PEOPLE, Ldap, paging, search_request, user_dn
+from herald_harness.directory import BASE, OPTIONS, PEOPLE, Ldap, bind_request, paging, search_request, user_dn
 from herald_harness.factors import ADDRESS, Site, credentials_of
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import UNIX, add_unix, unix_dn
@@ -130,6 +130,33 @@ def test_a_bind_takes_only_the_unix_name_of_an_admitted_user_and_shows_only_that
     site.server.wait_log("event=login_failed .*login=Ann")
 
 
+def test_failed_binds_count_against_the_login_of_the_owner(start):
+    site = Hosts(start, login_failures=2, login_delay="1h", login_delay_max="1h")
+    site.application("wiki", directory=True, everyone=True)
+    client = site.connect()
+    assert client.bind(unix_dn("ann"), "one guess") == client.bind(unix_dn("ann"), "another guess") == INVALID_CREDENTIALS
+    assert client.bind(user_dn("ann"), site.ann.password) == 0
+    assert client.bind(unix_dn("alee"), "one guess") == client.bind(user_dn("ann"), "another guess") == INVALID_CREDENTIALS
+    for dn in unix_dn("alee"), user_dn("ann"), unix_dn("ann"):
+        assert "too many failed binds" in client.ask(bind_request(dn, site.ann.password)).text
+    assert client.bind(unix_dn("bob"), site.bob.password) == 0
+
+
+def test_the_login_that_counts_the_failures_of_an_unknown_name_cannot_bind_with_that_name(site):
+    site.change_user(site.bob, login="unix/deploy")
+    assert [site.connect().bind(unix_dn(name), site.bob.password) for name in ("deploy", "bob")] == [INVALID_CREDENTIALS, 0]
+
+
+@pytest.mark.long
+def test_a_group_lists_more_members_than_one_step_reads(site):
+    names = [f"u{number}" for number in range(300)]
+    for name in names:
+        uuid = site.manage("POST", "/v1/identities", {"login": name})["uuid"]
+        site.manage("PUT", f"/v1/groups/{site.devs['uuid']}/members/{uuid}", {})
+        add_unix(site, user=uuid)
+    assert site.values("(cn=devs)", "memberUid") == site.find("(uid=*)") == ["alee", "bob", *names]
+
+
 def test_a_user_with_an_authenticator_app_binds_with_an_app_password_for_the_hosts(site):
     site.control("app_add", body={"name": "tv", "forward": "https://tv.example.net", "app_passwords": True, "everyone": True})
     site.application("wiki", directory=True, everyone=True)
@@ -137,6 +164,7 @@ def test_a_user_with_an_authenticator_app_binds_with_an_app_password_for_the_hos
     own, *others = (site.add(site.bob, cookie, "app_password", label="x", **fields)["password"]
                     for fields in ({"app": "servers"}, {"app": "tv"}, {}))
     assert [client.bind(unix_dn("bob"), password) for password in (own, *others, site.bob.password)] == [0, 49, 49, 49]
+    assert site.connect(unix_dn("bob"), own).search(base=unix_dn("bob"), scope="base").names == ["bob"]
     assert client.bind(user_dn("bob"), own) == INVALID_CREDENTIALS and site.basic(site.bob, own).status == 401
     site.application("lab", unix=True, everyone=True)
     site.manage("DELETE", f"/v1/groups/{site.devs['uuid']}/members/{site.bob.uuid}")
