@@ -36,6 +36,7 @@ fuzzers = [
   ['session', stream],
   ['short_password', wire],
   ['since', wire],
+  ['ssh_key', wire],
   ['tls', net_tls],
   ['token', cluster],
   ['webauthn', auth],

@@ -107,6 +107,7 @@ static void audit_account(enum audit_event event, const struct change *change, c
         add_detail(&what, flag_field("disabled", change->disabled));
     if (change->verified) add_detail(&what, flag_field("email_verified", true));
     if (change->is_bot) add_detail(&what, flag_field("bot", true));
+    if (change->signin.removes_ssh_keys) add_detail(&what, flag_field("remove_ssh_keys", true));
     audit(event, &what);
 }
 

@@ -85,7 +85,8 @@ struct args {
         size_t words_before; // the number of positional arguments that precede it
     } listed[ARGS_LISTED];
     size_t listed_count;
-    char **words; // the positional arguments after the command and its subcommand
+    struct str ssh_key; // the parsed key of --ssh-key, while `credential add` runs
+    char **words;       // the positional arguments after the command and its subcommand
     size_t word_count;
 };
 

@@ -112,7 +112,11 @@
     X(short_password, "--short", NULL, NULL, NONE, CLI_IN(credential),                                       \
       "16 characters that are easy to type, such as on a television")                                        \
     X(password_app, "--app", NULL, "SITE", ONE, CLI_IN(credential),                                          \
-      "make it work only at this application's protected site")                                              \
+      "make it work only at this protected site or --unix application")                                      \
+    X(ssh_key, "--ssh-key", NULL, "FILE", ONE, CLI_IN(credential),                                           \
+      "add the public key in FILE; - is standard input")                                                     \
+    X(remove_ssh_keys, "--remove-ssh-keys", NULL, NULL, NONE, CLI_IN(modify),                                \
+      "with your own --new-password, also remove your SSH keys")                                             \
     X(whole, "--whole", NULL, NULL, NONE, CLI_IN(post), "post all of standard input as one message")         \
     X(ids, "--ids", NULL, NULL, NONE, CLI_IN(follow), "also print the ID of each message")                   \
     X(all_rooms, "--all-rooms", NULL, NULL, NONE, CLI_IN(follow),                                            \

@@ -400,6 +400,7 @@ static enum exits modify(struct api *api, struct buf *body) {
         (args->name && add_member(body, "name", str_of(args->name))) || add_attributes(body, args) ||
         (args->email_verified && add_word(body, "email_verified", args->email_verified)) ||
         (email && (email[0] ? add_member(body, "email", str_of(email)) : add_word(body, "email", "null"))) ||
+        (args_listed(args, CLI_OPTION_remove_ssh_keys) && add_word(body, "remove_ssh_keys", "true")) ||
         (args->disabled && add_word(body, "disabled", args->disabled)) ||
         (args->is_admin && add_word(body, "admin", args->is_admin)))
         return output_out_of_memory();
@@ -432,6 +433,10 @@ enum exits account_modify(struct args *args) {
     const char *avatar = args_listed(args, CLI_OPTION_avatar);
     bool has_fields = args->login || args->name || args->email || args->email_verified || args->disabled ||
                       args->is_admin || has_attributes(args) || renews;
+    if (!renews && args_listed(args, CLI_OPTION_remove_ssh_keys)) {
+        say("--remove-ssh-keys needs --new-password; to remove one key, use herald credential remove");
+        return EXIT_USAGE;
+    }
     if (!has_fields && avatar == NULL) {
         say("nothing to change; use --login NEW, --name NAME or --new-password");
         return EXIT_USAGE;

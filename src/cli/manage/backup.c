@@ -261,9 +261,9 @@ static void report(const char *directory, const struct store_restored *restored)
     if (restored->tokens > 0)
         say("admin tokens that were revoked after the backup are valid again; check herald admin token list");
     if (restored->apps > 0 || restored->credentials > 0)
-        say("applications, client secrets, second factors, recovery codes and app passwords that were "
-            "revoked "
-            "or used after the backup work again; check herald app list and herald credential list LOGIN");
+        say("applications, client secrets, second factors, recovery codes, SSH keys and app passwords that "
+            "were revoked or used after the backup work again; check herald app list and herald credential "
+            "list LOGIN");
     if (restored->apps > 0)
         say("the server will create new signing keys, and users must sign in to applications again; restart "
             "the "

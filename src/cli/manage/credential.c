@@ -1,17 +1,22 @@
-// `herald credential`: lists, adds and removes a user's second factors and app passwords.
+// `herald credential`: lists, adds and removes a user's second factors, app passwords and SSH keys.
 #include "cli/args.h"
 
+#include "cli/local/place.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/sign_in.h"
+#include "lists/decode.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
+#include "wire/ssh_key.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#define QR_MARGIN 4 // light modules around a QR code
-#define PATH_SIZE 128
+#define QR_MARGIN    4 // light modules around a QR code
+#define PATH_SIZE    128
+#define KEY_FILE_MAX 65536 // bytes, so that even a large private key is recognized as one
 
 // --- requests and output ----------------------------------------------------------------------------------
 
@@ -58,11 +63,13 @@ static int draw_qr_code(struct buf *out, const struct value *rows) {
 
 static int write_row(struct buf *out, const struct value *credential) {
     struct str kind = value_member_text(credential, "kind"), label = value_member_text(credential, "label");
-    struct str app = value_member_text(credential, "app");
+    struct str app = value_member_text(credential, "app"),
+               fingerprint = value_member_text(credential, "fingerprint");
     return plain_append(out, value_member_text(credential, "id")) || plain_append_after(out, "  ", kind) ||
            buf_printf(out, "%*s", kind.len < 12 ? 12 - (int)kind.len : 0, "") ||
            plain_append_after(out, "  ", value_member_text(credential, "created_at")) ||
            (label.len > 0 && plain_append_after(out, "  ", label)) ||
+           (fingerprint.len > 0 && plain_append_after(out, "  ", fingerprint)) ||
            (app.len > 0 && (plain_append_after(out, "  (only for ", app) || buf_append_text(out, ")"))) ||
            (value_is_true(value_member(credential, "suspended")) && buf_append_text(out, "  (suspended)"));
 }
@@ -84,12 +91,23 @@ static enum exits list(struct api *api) {
     return outcome;
 }
 
-static bool check_one_site(const struct args *args) {
+static size_t count_option(const struct args *args, enum cli_option option) {
     size_t count = 0;
-    for (size_t i = 0; i < args->listed_count; i++)
-        count += args->listed[i].option == CLI_OPTION_password_app;
-    if (count > 1) say("--app takes only one site; create an app password for each site");
-    return count <= 1;
+    for (size_t i = 0; i < args->listed_count; i++) count += args->listed[i].option == option;
+    return count;
+}
+
+static bool check_add(const struct args *args) {
+    size_t sites = count_option(args, CLI_OPTION_password_app), keys = count_option(args, CLI_OPTION_ssh_key);
+    if (sites > 1)
+        say("--app takes only one site; create an app password for each site");
+    else if (keys > 1)
+        say("--ssh-key takes only one file; run the command once for each key");
+    else if (keys > 0 && sites + count_option(args, CLI_OPTION_short_password) > 0)
+        say("--app and --short are only for app passwords; leave them out with --ssh-key");
+    else
+        return true;
+    return false;
 }
 
 static enum exits add_app_password(struct api *api) {
@@ -113,6 +131,40 @@ static enum exits add_app_password(struct api *api) {
     else if (!args->json)
         say("use this app password in place of the password of %s; it is not shown again", args->words[0]);
     return output_field(args, api->parser, response, "", "password");
+}
+
+static int read_ssh_key(const char *path, struct buf *key, struct err *err) {
+    const char *source = strcmp(path, "-") == 0 ? "/dev/stdin" : path;
+    struct buf file = {0};
+    // The path is not repeated, because it may be a pasted key.
+    if (access(source, F_OK) != 0 && errno != EACCES)
+        return err_set(err, ERR_ABSENT, "the file does not exist; give a path such as ~/.ssh/id_ed25519.pub");
+    int rc = place_read(source, KEY_FILE_MAX, 0, &file, err);
+    if (rc == 0 && decode_whole(&file, err) != 0)
+        rc = err_set(err, ERR_INVALID, "%s is not plain text; save it as UTF-8", path);
+    if (rc == 0) rc = ssh_key_parse(buf_str(&file), key, err);
+    buf_wipe(&file);
+    return rc;
+}
+
+static enum exits add_ssh_key(struct api *api, struct str key) {
+    char path[PATH_SIZE];
+    const struct value *response;
+    struct buf body = {0};
+    enum exits outcome = find_path(api, "", path);
+    if (outcome != EXIT_DONE) return outcome;
+    struct json_writer json = json_begin(&body);
+    json_put_text(&json, "kind", "ssh_key");
+    json_put_text(&json, "label", api->args->words[1]);
+    json_put_str(&json, "key", key);
+    outcome = exchange_write_json(api, "POST", path, &json, &response);
+    if (outcome != EXIT_DONE) return outcome;
+    return output_field(api->args, api->parser, response, "added the SSH key ", "fingerprint");
+}
+
+static enum exits add(struct api *api) {
+    struct str key = api->args->ssh_key;
+    return key.len > 0 ? add_ssh_key(api, key) : add_app_password(api);
 }
 
 static enum exits show_seed(struct api *api, const struct value *challenge) {
@@ -199,19 +251,34 @@ static enum exits run_as_owner(struct args *args) {
     return credential_run(args);
 }
 
+// The key is parsed first, so that a wrong file is neither sent nor costs the user a password prompt and a code.
+static enum exits run_add(struct args *args) {
+    const char *path = args_listed(args, CLI_OPTION_ssh_key);
+    struct buf key = {0};
+    struct err err;
+    if (path != NULL && read_ssh_key(path, &key, &err) != 0) {
+        say("--ssh-key: %s", err.text);
+        return EXIT_USAGE;
+    }
+    args->ssh_key = buf_str(&key);
+    enum exits outcome = run_as_owner(args);
+    buf_free(&key);
+    return outcome;
+}
+
 #define NEEDS_OWNER "The command needs the user's password, or an admin's credentials."
 
 static const struct cli_row subcommands[] = {
-    {"list", "LOGIN", 1, 1, "list a user's second factors and app passwords", .action = list,
+    {"list", "LOGIN", 1, 1, "list a user's second factors, app passwords and SSH keys", .action = list,
      .more = NEEDS_OWNER},
-    {"add", "LOGIN LABEL", 2, 2, "create an app password", .action = add_app_password, .run = run_as_owner,
-     .options = "--short --app", .check = check_one_site,
-     .more =
-         "It is shown only once, and works for messaging, HTTP Basic and LDAP. Only the user can create it.\n"
-         "With --app, it works only at that site, which needs --app-passwords.",
+    {"add", "LOGIN LABEL", 2, 2, "create an app password, or add an SSH key", .action = add, .run = run_add,
+     .options = "--short --app --ssh-key", .check = check_add,
+     .more = "An app password is shown only once, and works for messaging, HTTP Basic and LDAP.\n"
+             "With --app, it works only at that application, which needs --app-passwords or --unix.\n"
+             "Only the user can run this command.",
      .manual = "An app password cannot change the account."},
-    {"remove", "LOGIN ID", 2, 2, "remove a second factor or an app password", .action = remove_one,
-     .check = check_id, .more = "herald credential list shows the IDs.\n" NEEDS_OWNER},
+    {"remove", "LOGIN ID", 2, 2, "remove a second factor, an app password or an SSH key",
+     .action = remove_one, .check = check_id, .more = "herald credential list shows the IDs.\n" NEEDS_OWNER},
     {"reset", "LOGIN", 1, 1, "remove all of a user's second factors", .action = reset,
      .more = "This removes the authenticator app, the recovery codes and the passkeys.\n" NEEDS_OWNER,
      .manual = "Sessions that began with a passkey end, and the others count as password sign-ins."},
@@ -229,7 +296,7 @@ static const struct cli_row subcommands[] = {
 const struct cli_row credential_command = {
     .name = "credential",
     .words = "SUBCOMMAND",
-    .does = "manage a user's second factors and app passwords",
+    .does = "manage a user's second factors, app passwords and SSH keys",
     .section = CLI_ADMINISTRATION,
     .run = credential_run,
     .subcommands = subcommands,

@@ -5,6 +5,7 @@
 #include "http/directory/edit.h"
 #include "http/factors/challenges.h"
 #include "http/signin/credentials.h"
+#include "store/directory/unix_entries.h"
 #include "store/signin/apps.h"
 #include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
@@ -15,6 +16,7 @@
 struct credential_listing {
     struct json_writer json;
     struct store *store;
+    const struct account *account;
     int64_t recovery_codes;
 };
 
@@ -53,6 +55,31 @@ static bool put_credential(const struct stored_credential *credential, void *con
     return true;
 }
 
+static bool put_unix_app(const struct app *app, void *context) {
+    struct credential_listing *listing = context;
+    int admits =
+        app->settings.flags & APP_UNIX ? store_app_admits(listing->store, app, listing->account, NULL) : 0;
+    listing->json.failed |= admits < 0;
+    if (admits != 1) return true;
+    json_begin_object(&listing->json, NULL);
+    json_put_text(&listing->json, "name", app->name);
+    json_put_text(&listing->json, "display_name", app_title(app));
+    json_end_object(&listing->json);
+    return true;
+}
+
+// Applications for Linux hosts have no address, so the list of the user's applications omits them.
+static int put_unix_account(struct credential_listing *listing, struct err *err) {
+    struct unix_entry entry;
+    int found = store_unix_of(listing->store, &listing->account->uuid, &entry, err);
+    if (found != 1) return found;
+    json_put_text(&listing->json, "unix_name", entry.fields.name);
+    json_begin_array(&listing->json, "unix_apps");
+    int count = store_apps(listing->store, 0, APPS_MOST, put_unix_app, listing, err);
+    json_end_array(&listing->json);
+    return count;
+}
+
 static void list_credentials(struct call *call) {
     struct store *store = worker_store(call->worker);
     struct account account;
@@ -63,7 +90,9 @@ static void list_credentials(struct call *call) {
         return;
     }
     call_fresh(call);
-    struct credential_listing listing = {.json = json_begin(&call->worker->body), .store = store};
+    struct credential_listing listing = {
+        .json = json_begin(&call->worker->body), .store = store, .account = &account};
+    if (found == 1) found = put_unix_account(&listing, &err);
     json_begin_array(&listing.json, "credentials");
     if (found < 0 || store_credentials(store, &call->target, put_credential, &listing, &err) < 0) {
         call_broken(call, &err);
@@ -240,6 +269,14 @@ static const char *const schemas[] = {
     "      properties:",
     "        credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}",
     "        recovery_codes_left: {type: integer, format: int32}",
+    ("        unix_name: " TEXT "\"Present if the user has a Unix account.\"}"),
+    "        unix_apps:",
+    "          description: Present with `unix_name`. The applications with `unix` that admit the user.",
+    "          type: array",
+    "          items:",
+    "            type: object",
+    "            required: [name, display_name]",
+    "            properties: {name: {type: string}, display_name: {type: string}}",
     NULL,
 };
 

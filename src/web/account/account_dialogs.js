@@ -1,5 +1,6 @@
 // The dialogs of the account menu for the full name and the password. They are loaded on demand.
-import { box, closer, explainImport, form, make, toast } from "../dom.js";
+import { isSecondFactor, keyRemovalFields } from "./account_section.js";
+import { box, closer, explainImport, form, make, reopen, toast } from "../dom.js";
 
 /** @param {AppPage} page */
 export async function realName({ herald }) {
@@ -25,13 +26,14 @@ export async function realName({ herald }) {
 export async function newPassword(page) {
   const { herald } = page,
     { uuid, login } = /** @type {Me} */ (herald.me);
-  /** @type {{credentials: {kind: string}[]}} */
+  /** @type {{credentials: import("./account_section.js").StoredCredential[]}} */
   const { credentials } = await herald.request("GET", `/v1/identities/${uuid}/credentials`);
-  if (credentials.some(({ kind }) => kind !== "app_password"))
-    return (await import("./account_factors.js").catch(explainImport)).changePasswordWithFactor(page);
+  if (credentials.some(isSecondFactor))
+    return (await import("./account_factors.js").catch(explainImport)).changePasswordWithFactor(page, credentials);
   const fields = [
     { name: "old", label: "Current password", type: "password", autocomplete: "current-password" },
     { name: "password", label: "New password", type: "password", autocomplete: "new-password" },
+    ...keyRemovalFields(credentials),
   ];
   const dialog = box(
     "Change password",
@@ -39,19 +41,21 @@ export async function newPassword(page) {
       "p",
       "soft",
       "Changing your password signs you out on all other devices.",
-      credentials.length > 0 && " It also removes your app passwords.",
+      credentials.some(({ kind }) => kind === "app_password") && " It also removes your app passwords.",
     ),
     form(
       fields,
       "Save",
-      async ({ old, password }) => {
+      async ({ old, password, removeKeys }) => {
         const secret = btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${old}`)));
+        const body = { password, ...(removeKeys && { remove_ssh_keys: true }) };
         await herald.renew(async () => {
-          await herald.request("PATCH", `/v1/identities/${uuid}`, { password }, { Authorization: `Basic ${secret}` });
+          await herald.request("PATCH", `/v1/identities/${uuid}`, body, { Authorization: `Basic ${secret}` });
           await herald.signIn(login, password);
         });
         dialog.close();
         toast("Password changed.");
+        if (location.hash.startsWith("#account")) reopen();
       },
       closer("Cancel"),
     ),

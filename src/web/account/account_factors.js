@@ -1,5 +1,6 @@
 // The sections of the account page for the authenticator app, passkeys and app passwords.
-import { section } from "./account_section.js";
+import { isSecondFactor, keyRemovalFields, LABEL, section } from "./account_section.js";
+import { confirmRemoval, listOf } from "./credential_list.js";
 import { box, button, closer, focusedCloser, form, inRow, make, name, siteName, toast } from "../dom.js";
 import { blobLink } from "../download.js";
 import { date } from "../list.js";
@@ -12,66 +13,16 @@ import { once } from "../admin/user.js";
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 /** @typedef {import("./account_section.js").StoredCredential} StoredCredential */
 
-// The server accepts 128 bytes, and a character of this field takes at most three.
-const LABEL = { name: "label", label: "Name", maxLength: 40, autocapitalize: "sentences" };
-
 /** @param {Page} page */
 const pathOf = ({ herald }) => `/v1/identities/${herald.me?.uuid}/credentials`;
 /** @param {Page} page @param {Record<string, unknown>} credential */
 const add = (page, credential) => page.herald.request("POST", pathOf(page), credential);
 
-/** @param {AccountState} state @param {StoredCredential} credential @param {string} title @param {string} consequence */
-function confirmRemoval({ page, refresh }, credential, title, consequence) {
-  const dialog = box(
-    title,
-    make("p", {}, consequence),
-    form(
-      [],
-      "Remove",
-      async () => {
-        await page.herald.request("DELETE", `${pathOf(page)}/${credential.id}`);
-        dialog.close();
-        await refresh();
-      },
-      focusedCloser("Cancel"),
-    ),
-  );
-}
-
-/** @param {AccountState} state @param {string} kind @param {string} noun @param {string} consequence */
-function listOf(state, kind, noun, consequence) {
-  const rows = state.credentials
-    .filter((one) => one.kind === kind)
-    .map((one) =>
-      make(
-        "li",
-        "row",
-        make(
-          "div",
-          "grow",
-          make("div", "cut-short", name(one.label || noun)),
-          make("div", "soft small", `Added ${date(one.created_at)}`),
-          !!one.display_name && make("div", "soft small names", `Works only at ${one.display_name}`),
-          one.suspended && make("div", "wrong small", "Suspended"),
-        ),
-        make(
-          "button",
-          {
-            "aria-label": `Remove: ${one.label || noun}`,
-            onclick: () => confirmRemoval(state, one, `Remove ${one.label || `this ${noun.toLowerCase()}`}?`, consequence),
-          },
-          "Remove…",
-        ),
-      ),
-    );
-  return rows.length > 0 && make("ul", "form", ...rows);
-}
-
 // The admin tabs are chosen when the page loads.
 /** @param {AccountState} state */
 export function adminNotice({ page, credentials }) {
   if (!page.herald.me?.needs_second_factor) return null;
-  const ready = credentials.some(({ kind }) => kind !== "app_password");
+  const ready = credentials.some(isSecondFactor);
   return make(
     "div",
     "note form",
@@ -253,8 +204,9 @@ export function passkeys(state) {
 /** @param {AccountState} state */
 export function appPasswords(state) {
   const { herald } = state.page;
+  const isUnix = (/** @type {string | undefined} */ app) => state.unixApps.some((one) => one.name === app);
   const create = async () => {
-    const sites = (await herald.loadApps()).filter((app) => app.app_passwords);
+    const sites = [...(await herald.loadApps()).filter((app) => app.app_passwords && !isUnix(app.name)), ...state.unixApps];
     const site = make(
       "select",
       { name: "app" },
@@ -282,9 +234,10 @@ export function appPasswords(state) {
           dialog.close();
           await state.refresh();
           const typing = short ? " Capitals and hyphens do not matter." : "";
-          const words = app
-            ? [`Enter this with the username ${herald.me?.login} where the program asks for Basic authentication.`]
-            : ["Enter this in ", name(label), " in place of your password."];
+          const atSite = isUnix(app)
+            ? `Enter this where a Linux machine asks for the password of ${state.unixName}.`
+            : `Enter this with the username ${herald.me?.login} where the program asks for Basic authentication.`;
+          const words = app ? [atSite] : ["Enter this in ", name(label), " in place of your password."];
           once("App password", [...words, typing], password);
         },
         closer("Cancel"),
@@ -306,17 +259,23 @@ export function appPasswords(state) {
 // --- the password ---------------------------------------------------------------------------------------------
 
 // The password dialog for a user with a second factor. The server asks for that factor unless the session is recent.
-/** @param {AppPage} page */
-export function changePasswordWithFactor(page) {
+/** @param {AppPage} page @param {StoredCredential[]} credentials */
+export function changePasswordWithFactor(page, credentials) {
   const { herald } = page;
   const dialog = box(
     "Change password",
     make("p", "soft", "Changing your password signs you out on all devices, and removes your app passwords."),
     form(
-      [{ name: "password", label: "New password", type: "password", autocomplete: "new-password" }],
+      [
+        { name: "password", label: "New password", type: "password", autocomplete: "new-password" },
+        ...keyRemovalFields(credentials),
+      ],
       "Save",
-      async ({ password }) => {
-        await herald.request("PATCH", `/v1/identities/${herald.me?.uuid}`, { password });
+      async ({ password, removeKeys }) => {
+        await herald.request("PATCH", `/v1/identities/${herald.me?.uuid}`, {
+          password,
+          ...(removeKeys && { remove_ssh_keys: true }),
+        });
         dialog.close();
         toast("Password changed.");
         herald.check();

@@ -4,6 +4,8 @@ import { ownAvatar } from "./account_avatar.js";
 import { emailAddress } from "./account_email.js";
 import { adminNotice, appPasswords, authenticatorApp, passkeys } from "./account_factors.js";
 import { ownFiles } from "./account_files.js";
+import { isSecondFactor } from "./account_section.js";
+import { sshKeys } from "./account_ssh_keys.js";
 import "../admin_styles.js";
 import { waitingApplication } from "./detours.js";
 import { fill, loadFailure, make, name, reopen } from "../dom.js";
@@ -18,14 +20,24 @@ function applicationNotice({ credentials }) {
   return make(
     "p",
     "note",
-    ...(credentials.some(({ kind }) => kind !== "app_password")
+    ...(credentials.some(isSecondFactor)
       ? ["You have a second factor. ", make("a", { href: app.href }, `Continue to ${app.name}`)]
       : [`${app.name} requires a second factor. Set up an authenticator app or a passkey below.`]),
   );
 }
 
 /** @type {((state: AccountState) => HTMLElement | null | Promise<HTMLElement | null>)[]} */
-const SECTIONS = [applicationNotice, adminNotice, ownAvatar, emailAddress, authenticatorApp, passkeys, appPasswords, ownFiles];
+const SECTIONS = [
+  applicationNotice,
+  adminNotice,
+  ownAvatar,
+  emailAddress,
+  authenticatorApp,
+  passkeys,
+  appPasswords,
+  sshKeys,
+  ownFiles,
+];
 
 /** @type {Tab} */
 export const open = (root, page) => {
@@ -44,11 +56,15 @@ export const open = (root, page) => {
   );
 
   const draw = async () => {
-    const { credentials, recovery_codes_left: recoveryCodes } = await herald.request(
-      "GET",
-      `/v1/identities/${herald.me?.uuid}/credentials`,
-    );
-    fill(body, ...(await Promise.all(SECTIONS.map((one) => one({ page, credentials, recoveryCodes, refresh })))));
+    const path = `/v1/identities/${herald.me?.uuid}/credentials`;
+    const {
+      credentials,
+      recovery_codes_left: recoveryCodes,
+      unix_name: unixName = "",
+      unix_apps: unixApps = [],
+    } = await herald.request("GET", path);
+    const state = { page, path, credentials, recoveryCodes, unixName, unixApps, refresh };
+    fill(body, ...(await Promise.all(SECTIONS.map((one) => one(state)))));
   };
   // The control that had the focus is replaced.
   const refresh = async () => {

@@ -2,13 +2,37 @@
 import { make } from "../dom.js";
 
 /**
- * @typedef {{id: string, kind: string, label: string, created_at: string, suspended?: true, display_name?: string}} StoredCredential
+ * @typedef {{id: string, kind: string, label: string, created_at: string, suspended?: true, display_name?: string,
+ *   fingerprint?: string}} StoredCredential
  * @typedef {object} AccountState What each section receives.
  * @property {AppPage} page
+ * @property {string} path The API path of the credentials.
  * @property {StoredCredential[]} credentials
  * @property {number} recoveryCodes The number of unused recovery codes.
+ * @property {string} unixName It is empty if the user has no Unix account.
+ * @property {{name: string, display_name: string}[]} unixApps The applications for Linux hosts that admit the user.
  * @property {() => Promise<void>} refresh Loads and draws all sections again.
  */
+
+// The server accepts 128 bytes, and a character of this field takes at most three.
+export const LABEL = { name: "label", label: "Name", maxLength: 40, autocapitalize: "sentences" };
+
+/** @param {{kind: string}} credential */
+export const isSecondFactor = ({ kind }) => kind === "totp" || kind === "passkey";
+
+// Returns the checkbox of the password dialogs, if the user has SSH keys.
+/** @param {StoredCredential[]} credentials */
+export const keyRemovalFields = (credentials) =>
+  credentials.some(({ kind }) => kind === "ssh_key")
+    ? [
+        {
+          name: "removeKeys",
+          label: "Also remove my SSH keys",
+          type: "checkbox",
+          hint: "Choose this if someone else may have used your account.",
+        },
+      ]
+    : [];
 
 /** @param {string} title @param {Content} content */
 export const section = (title, ...content) => make("section", "sheet form", make("h2", {}, title), ...content);

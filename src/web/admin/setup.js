@@ -1,5 +1,6 @@
 // The setup guide (#setup), which opens when the first admin has chosen a password. Whether a step is done follows from the
 // server's state. The setting herald.setup holds only the skipped steps and the words "started" and "finished".
+import { isSecondFactor } from "../account/account_section.js";
 import { button, fill, form, inRow, loadFailure, make, name, reopen } from "../dom.js";
 import { checkbox, confirmAction } from "../panel.js";
 import { tabStorage } from "../session.js";
@@ -118,7 +119,7 @@ async function loadSteps(page, next) {
     linkStep(
       FACTOR,
       "Set up a second factor",
-      credentials.some(({ kind }) => kind !== "app_password"),
+      credentials.some(isSecondFactor),
       "Your account can change every other account. Protect it with an authenticator app or a passkey.",
       go("#account", "Go to Account settings"),
     ),

@@ -1,6 +1,7 @@
 // The detail panel of a user: profile, permissions, groups and sessions.
+import { sshKeyList } from "../account/credential_list.js";
 import { signedIn } from "../account/session_list.js";
-import { box, button, closer, focusedCloser, form, inRow, make, name, toast, when } from "../dom.js";
+import { box, button, closer, fill, focusedCloser, form, inRow, make, name, toast, when } from "../dom.js";
 import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
@@ -94,10 +95,11 @@ function tick(entry, label, hint, is, checked, set) {
   return { input, whole: make("label", "tick", input, make("span", {}, label, make("small", "soft", hint), wrong)) };
 }
 
-// Summarizes a user's second factors, and offers to reset them.
+// Summarizes a user's second factors, and offers to reset them. It also lists the user's SSH keys.
 /** @param {Herald} herald @param {Entry} entry @param {string} path */
-async function secondFactors(herald, entry, path) {
+async function credentialSections(herald, entry, path) {
   const summary = make("p", "soft");
+  const keys = make("div", { tabIndex: -1 });
   const reset = make(
     "button",
     {
@@ -128,8 +130,9 @@ async function secondFactors(herald, entry, path) {
     },
     "Reset second factors",
   );
+  const factors = make("div", { tabIndex: -1 }, make("h3", {}, "Second factors"), inRow(summary, make("span", "grow"), reset));
   const draw = async () => {
-    /** @type {{credentials: {kind: string, suspended?: true}[]}} */
+    /** @type {{credentials: import("../account/account_section.js").StoredCredential[]}} */
     const { credentials } = await herald.request("GET", path);
     const [totp, passkeys] = ["totp", "passkey"].map((wanted) => credentials.filter(({ kind }) => kind === wanted).length);
     const suspended = credentials.filter((one) => one.suspended).length;
@@ -142,9 +145,17 @@ async function secondFactors(herald, entry, path) {
         .filter(Boolean)
         .join(", ") || "None";
     reset.hidden = !totp && !passkeys;
+    const list = sshKeyList({ page: { herald }, path, credentials, refresh });
+    fill(keys, make("h3", {}, "SSH keys"), list);
+    keys.hidden = !list;
+  };
+  // The button that had the focus is replaced.
+  const refresh = async () => {
+    await draw();
+    (keys.hidden ? factors : keys).focus();
   };
   await draw();
-  return make("div", {}, make("h3", {}, "Second factors"), inRow(summary, make("span", "grow"), reset));
+  return { factors, keys, draw };
 }
 
 export const VERIFIED = {
@@ -180,10 +191,10 @@ export async function person({ herald, about }, uuid, groups, on) {
   const path = `/v1/identities/${uuid}`;
   const self = uuid === herald.me?.uuid;
   const entry = new Entry(herald, path);
-  const [{ groups: theirs }, [places, end], factors] = await Promise.all([
+  const [{ groups: theirs }, [places, end], credentials] = await Promise.all([
     herald.request("GET", `${path}/groups?limit=1000`),
     signedIn(herald, uuid),
-    secondFactors(herald, entry, `${path}/credentials`),
+    credentialSections(herald, entry, `${path}/credentials`),
     entry.read(),
   ]);
   const whole = panel(on.close);
@@ -230,6 +241,7 @@ export async function person({ herald, about }, uuid, groups, on) {
         name(login),
         self ? " out everywhere else." : " out everywhere. A reset link lets the user choose a password that you never see.",
       ),
+      !self && !credentials.keys.hidden && make("p", "soft", "A new password also removes the user's SSH keys."),
       form(
         [
           {
@@ -245,6 +257,7 @@ export async function person({ herald, about }, uuid, groups, on) {
           if (self) await herald.renew(() => herald.signIn(login, password));
           dialog.close();
           once("Password", ["New password for ", name(login), ":"], password);
+          await credentials.draw();
         },
         link,
         mail,
@@ -378,7 +391,8 @@ export async function person({ herald, about }, uuid, groups, on) {
       make("div", "ticks", ...ticks),
       ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group"),
     ),
-    factors,
+    credentials.factors,
+    credentials.keys,
     make("div", {}, make("h3", {}, "Sessions"), places, end),
     inRow(
       make(

@@ -14,6 +14,7 @@ from herald_harness.foreign_hashes import HASHES, PASSWORD
 from herald_harness.mail_requests import add_user, invite, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.server import Server
+from herald_harness.ssh_keys import new_key
 
 ADDRESS_CHANGED, PASSWORD_CHANGED = "The e-mail address was changed.", "The password was changed."
 SILENT = {"Herald-Notify": "false"}
@@ -77,6 +78,13 @@ def test_links_and_the_control_socket_send_notices(site, smtp):
     link = site.control("admin_link", login=user.login)["address"].rpartition("=")[2]
     assert notices(site, smtp, user.email) == [PASSWORD_CHANGED, "The password was removed."]
     assert "password reset link" in smtp.wait(user.email, 2).text and link not in smtp.wait(user.email, 3).text
+
+
+def test_adding_and_removing_an_ssh_key_send_notices(site, smtp):
+    user = add_user(site)
+    key = site.add(user, site.sign_in(user), "ssh_key", key=new_key())
+    site.manage("DELETE", f"{credentials_of(user)}/{key['id']}")
+    assert notices(site, smtp, user.email) == ["An SSH key was added.", "An SSH key was removed."]
 
 
 def test_each_change_of_a_credential_sends_one_notice(site, smtp):

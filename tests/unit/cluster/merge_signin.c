@@ -308,6 +308,81 @@ static void a_revocation_counts_as_the_first_change_that_the_cluster_lacks(void 
     assert_int_equal(count, 2);
 }
 
+static struct change ssh_key(unsigned number) {
+    return change_credential(CREDENTIAL_SSH_KEY, number, BOB);
+}
+
+static struct change own_password(bool removes_ssh_keys) {
+    struct change change = change_securing(BOB, "$own");
+    change.credential = 1;
+    change.signin.removes_ssh_keys = removes_ssh_keys;
+    return change;
+}
+
+static void share_two_ssh_keys(struct split *split) {
+    for (unsigned key = NEW; key < NEW + 2; key++) {
+        apply(split->abandoned, ssh_key(key));
+        apply(split->cluster, ssh_key(key));
+        split->merge.shared++;
+    }
+}
+
+static void an_ssh_key_that_both_sides_added_stays_only_if_neither_removed_it(void **state) {
+    struct split *split = *state;
+    for (unsigned key = NEW; key < NEW + 3; key++) {
+        apply(split->abandoned, ssh_key(key));
+        apply(split->cluster, ssh_key(key));
+    }
+    apply(split->abandoned, change_removing(id_of(NEW), BOB));
+    apply(split->cluster, change_removing(id_of(NEW + 1), BOB));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(credentials_of(split->cluster, BOB), "K");
+}
+
+static void the_removal_of_an_older_ssh_key_wins_from_either_side(void **state) {
+    struct split *split = *state;
+    share_two_ssh_keys(split);
+    apply(split->abandoned, change_removing(id_of(NEW), BOB));
+    apply(split->cluster, change_removing(id_of(NEW + 1), BOB));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(credentials_of(split->cluster, BOB), "");
+}
+
+static void an_ssh_key_that_was_removed_and_added_again_is_no_conflict(void **state) {
+    struct split *split = *state;
+    share_two_ssh_keys(split);
+    apply(split->abandoned, change_removing(id_of(NEW), BOB));
+    apply(split->abandoned, ssh_key(NEW));
+    apply(split->abandoned, ssh_key(NEW + 2));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(credentials_of(split->cluster, BOB), "KKK");
+}
+
+static void a_merged_own_password_keeps_only_the_ssh_keys_that_the_user_saw(void **state) {
+    struct split *split = *state;
+    share_two_ssh_keys(split);
+    apply(split->abandoned, own_password(false));
+    apply(split->cluster, ssh_key(NEW + 2));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(credentials_of(split->cluster, BOB), "KK");
+}
+
+static void a_merged_own_password_repeats_its_removal_of_ssh_keys(void **state) {
+    struct split *split = *state;
+    share_two_ssh_keys(split);
+    apply(split->abandoned, own_password(true));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(credentials_of(split->cluster, BOB), "");
+}
+
+static void a_new_password_in_the_cluster_keeps_a_new_ssh_key_out(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, ssh_key(NEW));
+    apply(split->cluster, own_password(false));
+    assert_int_equal(merge(split), 1);
+    assert_string_equal(credentials_of(split->cluster, BOB), "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void) {
@@ -326,6 +401,12 @@ int main(void) {
         TEST(a_reset_that_conflicts_still_suspends_passkeys),
         TEST(a_new_passkey_merges_with_its_suspension),
         TEST(totp_on_one_side_does_not_hide_a_new_password_on_the_other),
+        TEST(an_ssh_key_that_both_sides_added_stays_only_if_neither_removed_it),
+        TEST(the_removal_of_an_older_ssh_key_wins_from_either_side),
+        TEST(an_ssh_key_that_was_removed_and_added_again_is_no_conflict),
+        TEST(a_merged_own_password_keeps_only_the_ssh_keys_that_the_user_saw),
+        TEST(a_merged_own_password_repeats_its_removal_of_ssh_keys),
+        TEST(a_new_password_in_the_cluster_keeps_a_new_ssh_key_out),
         TEST(a_token_keeps_its_users),
         TEST(a_token_keeps_its_scopes),
         TEST(a_revocation_counts_as_the_first_change_that_the_cluster_lacks),
