@@ -7957,6 +7957,14 @@ components:
       properties:
         credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}
         recovery_codes_left: {type: integer, format: int32}
+        unix_name: {type: string, description: "Present if the user has a Unix account."}
+        unix_apps:
+          description: Present with `unix_name`. The applications with `unix` that admit the user.
+          type: array
+          items:
+            type: object
+            required: [name, display_name]
+            properties: {name: {type: string}, display_name: {type: string}}
     ResetRequest:
       type: object
       additionalProperties: false

@@ -3,9 +3,16 @@
 
 #include <sodium.h>
 
+// libsodium 1.0.18 takes every byte above 127 for the last character of the alphabet.
+static bool is_ascii(struct str text) {
+    unsigned bits = 0;
+    for (size_t i = 0; i < text.len; i++) bits |= (unsigned char)text.ptr[i];
+    return bits < 0x80;
+}
+
 static int decode(struct str encoded, int variant, struct buf *out) {
     size_t most = encoded.len / 4 * 3 + 3, len;
-    if (buf_reserve(out, most) != 0) return -1;
+    if (!is_ascii(encoded) || buf_reserve(out, most) != 0) return -1;
     if (sodium_base642bin((unsigned char *)out->data + out->len, most, encoded.ptr, encoded.len, NULL, &len,
                           NULL, variant) != 0)
         return -1;

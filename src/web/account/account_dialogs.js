@@ -28,12 +28,13 @@ export async function newPassword(page) {
     { uuid, login } = /** @type {Me} */ (herald.me);
   /** @type {{credentials: import("./account_section.js").StoredCredential[]}} */
   const { credentials } = await herald.request("GET", `/v1/identities/${uuid}/credentials`);
+  const hasKeys = credentials.some(({ kind }) => kind === "ssh_key");
   if (credentials.some(isSecondFactor))
-    return (await import("./account_factors.js").catch(explainImport)).changePasswordWithFactor(page, credentials);
+    return (await import("./account_factors.js").catch(explainImport)).changePasswordWithFactor(page, hasKeys);
   const fields = [
     { name: "old", label: "Current password", type: "password", autocomplete: "current-password" },
     { name: "password", label: "New password", type: "password", autocomplete: "new-password" },
-    ...keyRemovalFields(credentials),
+    ...keyRemovalFields(hasKeys),
   ];
   const dialog = box(
     "Change password",

@@ -11,7 +11,6 @@ import { hasPasskeys, signInAgain, signInWithPasskey } from "./signin.js";
 import { once } from "../admin/user.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
-/** @typedef {import("./account_section.js").StoredCredential} StoredCredential */
 
 /** @param {Page} page */
 const pathOf = ({ herald }) => `/v1/identities/${herald.me?.uuid}/credentials`;
@@ -259,17 +258,14 @@ export function appPasswords(state) {
 // --- the password ---------------------------------------------------------------------------------------------
 
 // The password dialog for a user with a second factor. The server asks for that factor unless the session is recent.
-/** @param {AppPage} page @param {StoredCredential[]} credentials */
-export function changePasswordWithFactor(page, credentials) {
+/** @param {AppPage} page @param {boolean} hasKeys */
+export function changePasswordWithFactor(page, hasKeys) {
   const { herald } = page;
   const dialog = box(
     "Change password",
     make("p", "soft", "Changing your password signs you out on all devices, and removes your app passwords."),
     form(
-      [
-        { name: "password", label: "New password", type: "password", autocomplete: "new-password" },
-        ...keyRemovalFields(credentials),
-      ],
+      [{ name: "password", label: "New password", type: "password", autocomplete: "new-password" }, ...keyRemovalFields(hasKeys)],
       "Save",
       async ({ password, removeKeys }) => {
         await herald.request("PATCH", `/v1/identities/${herald.me?.uuid}`, {

@@ -21,9 +21,9 @@ export const LABEL = { name: "label", label: "Name", maxLength: 40, autocapitali
 export const isSecondFactor = ({ kind }) => kind === "totp" || kind === "passkey";
 
 // Returns the checkbox of the password dialogs, if the user has SSH keys.
-/** @param {StoredCredential[]} credentials */
-export const keyRemovalFields = (credentials) =>
-  credentials.some(({ kind }) => kind === "ssh_key")
+/** @param {boolean} hasKeys */
+export const keyRemovalFields = (hasKeys) =>
+  hasKeys
     ? [
         {
           name: "removeKeys",

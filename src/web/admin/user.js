@@ -1,4 +1,5 @@
 // The detail panel of a user: profile, permissions, groups and sessions.
+import { keyRemovalFields } from "../account/account_section.js";
 import { sshKeyList } from "../account/credential_list.js";
 import { signedIn } from "../account/session_list.js";
 import { box, button, closer, fill, focusedCloser, form, inRow, make, name, toast, when } from "../dom.js";
@@ -250,10 +251,11 @@ export async function person({ herald, about }, uuid, groups, on) {
             hint: "Randomly generated. You can type a different one.",
             value: newPassword(),
           },
+          ...keyRemovalFields(self && !credentials.keys.hidden),
         ],
         "Set password",
-        async ({ password }) => {
-          await entry.change({ password });
+        async ({ password, removeKeys }) => {
+          await entry.change({ password, ...(removeKeys && { remove_ssh_keys: true }) });
           if (self) await herald.renew(() => herald.signIn(login, password));
           dialog.close();
           once("Password", ["New password for ", name(login), ":"], password);

@@ -42,7 +42,7 @@ def generate(path, *options):
 
 def add(site, user, key, **fields):
     body = {"kind": "ssh_key", "label": "Laptop", "key": key} | fields
-    return site.request("POST", credentials_of(user), body, user=(user.login, user.password))
+    return site.request("POST", credentials_of(user), body, user=user.basic)
 
 
 def keys_of(site, user):
@@ -81,7 +81,7 @@ def test_a_bad_key_is_refused_with_its_cause(site, user, tmp_path):
         "options": [f'command="echo a" {KEY}', f"cert-authority {KEY}"],
         "one key at a time": [f"{KEY}{between}{KEY}" for between in ("\n", "\r", " ", " ann@laptop")],
         "not an Ed25519": ["", "~/.ssh/id_ed25519.pub", KEY.split()[1], encode_key("ssh-ed448", bytes(57))],
-        "damaged": ["ssh-ed25519", KEY[:-4], KEY + "!", KEY.replace("ssh-ed25519", "ssh-rsa"),
+        "damaged": ["ssh-ed25519", KEY[:-4], KEY + "!", KEY[:-2] + "é", KEY.replace("ssh-ed25519", "ssh-rsa"),
                     encode_key("ssh-ed25519", bytes(33)), encode_key("ssh-ed25519", bytes(32), b""),
                     encode_key("sk-ssh-ed25519@openssh.com", bytes(32)),
                     encode_key("sk-ssh-ed25519@openssh.com", bytes(32), b"s" * 256),
@@ -109,7 +109,7 @@ def test_a_key_is_unique_only_within_its_account(site, user):
 def test_only_the_user_adds_a_key_and_needs_the_second_factor(site, user):
     chief, body = site.add_admin(), {"kind": "ssh_key", "key": KEY}
     app_password = site.add(user, site.sign_in(user), "app_password", label="Phone")["password"]
-    for caller in {"token": site.admin}, {"user": (chief.login, chief.password)}, {"user": (user.login, app_password)}:
+    for caller in {"token": site.admin}, {"user": chief.basic}, {"user": (user.login, app_password)}:
         assert site.request("POST", credentials_of(user), body, **caller).status == 403
     site.add_passkey(user)
     assert add(site, user, KEY).status == 401 and "ssh_key" not in site.kinds(user)
@@ -169,7 +169,7 @@ def test_an_admitted_user_creates_an_app_password_for_linux_hosts(site, user, ho
     name, outsider, chief = new_name(), site.add_user(), site.add_admin()
     site.control("app_add", body={"name": name, "unix": True, "groups": [site.add_group(user)["name"]]})
     for one, apps in (user, [{"name": name, "display_name": name}]), (outsider, []):
-        unix = site.request("POST", "/v1/unix", {"user": one.login}, user=(chief.login, chief.password)).json
+        unix = site.request("POST", "/v1/unix", {"user": one.login}, user=chief.basic).json
         listing = site.manage("GET", credentials_of(one))
         assert (listing["unix_name"], listing["unix_apps"]) == (unix["name"], apps)
     assert "admits you" in run_as(home, site, outsider, "credential", "add", outsider.login, "sudo", "--app", name).stderr
@@ -182,7 +182,7 @@ def test_an_admitted_user_creates_an_app_password_for_linux_hosts(site, user, ho
 def test_keys_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
     def set_password(**fields):
         body = {"password": user.password} | fields
-        return site.request("PATCH", f"/v1/identities/{user.uuid}", body, user=(user.login, user.password))
+        return site.request("PATCH", f"/v1/identities/{user.uuid}", body, user=user.basic)
 
     current = binary()
     monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
@@ -193,7 +193,7 @@ def test_keys_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
     site = Site(cluster.members[0], ADDRESS)
     user, other = site.add_user(), site.add_user()
     for response in add(site, user, KEY), set_password(remove_ssh_keys=True):
-        assert response.status == 503 and "every node" in response.json["detail"]
+        assert response.status == 503 and "runs Herald 0.2.0" in response.json["detail"]
     assert set_password().status == 200
 
     for number in 1, 2:

@@ -22,8 +22,13 @@ def window(site):
         yield driver.open(site.issuer)
 
 
-def enter(window, cookie, place):
-    window.ask("POST", "/cookie", {"cookie": dict(zip(("name", "value"), cookie.split("=", 1)))})
+def enter(window, user, place, code=None):
+    window.type("[name=login]", user.login)
+    window.type("[name=password]", user.password)
+    window.press("Sign in")
+    if code:
+        window.type("[name=code]", code + "\n")
+    window.find("[popovertarget=account]")
     show(window, place)
 
 
@@ -36,10 +41,10 @@ def submit_key(window, text, outcome):
 def test_a_user_with_a_unix_account_manages_keys_and_an_app_password(site, window):
     user, chief = site.add_user(), site.add_admin()
     site.control("app_add", body={"name": "servers", "unix": True, "groups": [site.add_group(user)["name"]]})
-    enter(window, site.sign_in(user), "account")
+    enter(window, user, "account")
     window.reads("App passwords")
     assert "SSH" not in window.text()
-    assert site.request("POST", "/v1/unix", {"user": user.login, "name": "ann"}, user=(chief.login, chief.password)).status == 201
+    assert site.request("POST", "/v1/unix", {"user": user.login, "name": "ann"}, user=chief.basic).status == 201
     window.reload()
     window.reads("Unix username: ann")
     window.press("Add SSH key")
@@ -61,7 +66,7 @@ def test_a_user_with_a_unix_account_manages_keys_and_an_app_password(site, windo
     window.wait("!document.body.innerText.includes('SHA256:')")
     window.press("Create app password")
     window.type("dialog [name=label]", "sudo")
-    window.click("option[value=servers]")
+    window.run("document.querySelector('dialog select').value = 'servers'")
     window.press("Create")
     window.reads("asks for the password of ann")
     assert [one["app"] for one in site.manage("GET", credentials_of(user))["credentials"]] == ["servers"]
@@ -70,12 +75,11 @@ def test_a_user_with_a_unix_account_manages_keys_and_an_app_password(site, windo
 @pytest.mark.parametrize("has_totp, removes", [(False, False), (False, True), (True, True)])
 def test_the_password_dialog_offers_to_remove_the_keys(site, window, has_totp, removes):
     user = site.add_user()
-    cookie = site.enrol(user).cookie if has_totp else site.sign_in(user)
-    site.add(user, cookie, "ssh_key", key=new_key())
-    enter(window, cookie, "account")
+    site.add(user, site.sign_in(user), "ssh_key", key=new_key())
+    enter(window, user, "account", site.enrol(user).next_code() if has_totp else None)
     window.reads("once an admin has given you a Unix account")
     open_account_menu(window)
-    window.press("Change password")
+    window.press("Change password…")
     window.type("dialog [name=password]", new_secret())
     if not has_totp:
         window.type("dialog [name=old]", user.password)
@@ -93,13 +97,24 @@ def test_an_admin_removes_a_key_and_a_new_password_removes_the_rest(site, window
     user = site.add_user()
     for label in "Laptop", "Desktop":
         site.add(user, site.sign_in(user), "ssh_key", label=label, key=new_key())
-    enter(window, site.sign_in(site.add_admin()), f"people?open={user.uuid}")
+    enter(window, site.add_admin(), f"people?open={user.uuid}")
     window.click("[aria-label='Remove: Laptop']")
     window.press("Remove")
     window.wait("!document.body.innerText.includes('Laptop')")
     assert site.kinds(user) == ["ssh_key"]
     check_screen(window, "ssh-admin")
-    window.press("Reset password")
+    window.press("Reset password…")
     window.reads("also removes the user's SSH keys")
     window.press("Set password")
+    window.wait("!document.body.innerText.includes('SHA256:')")
+
+
+def test_admins_who_reset_their_own_password_get_the_same_offer(site, window):
+    chief = site.add_admin()
+    site.add(chief, site.sign_in(chief), "ssh_key", key=new_key())
+    enter(window, chief, f"people?open={chief.uuid}")
+    window.press("Reset password…")
+    window.click("[name=removeKeys]")
+    window.press("Set password")
+    window.reads("New password for")
     window.wait("!document.body.innerText.includes('SHA256:')")

@@ -319,7 +319,10 @@ static struct change own_password(bool removes_ssh_keys) {
     return change;
 }
 
+// Moves the split behind two keys. The cluster's new epoch took a revision, so the other side needs one too.
 static void share_two_ssh_keys(struct split *split) {
+    found_next(split->abandoned);
+    split->merge.shared++;
     for (unsigned key = NEW; key < NEW + 2; key++) {
         apply(split->abandoned, ssh_key(key));
         apply(split->cluster, ssh_key(key));
