@@ -499,16 +499,13 @@ static void say_next(const struct api *api, const struct ask *ask) {
             "credential totp LOGIN, and then add --code");
         return;
     }
-    if ((api->args->command == CLI_app || api->args->command == CLI_unix) &&
-        str_equal_text(code, "credentials_missing"))
+    enum cli_command command = api->args->command;
+    if ((CLI_IN(app) | CLI_IN(unix)) && str_equal_text(code, "credentials_missing"))
         say("use an admin's --user LOGIN, or --data DIR on the server's machine");
     // An admin token does not help with these refusals.
-    enum cli_command command = api->args->command;
-    bool needs_person =
-        command == CLI_app || command == CLI_unix || (command == CLI_cluster && api->is_token);
-    needs_person |=
-        (CLI_IN(room) | CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow)) &&
-        ask->status == 403;
+    bool needs_person = CLI_IN(app) || CLI_IN(unix) || (CLI_IN(cluster) && api->is_token);
+    if (CLI_IN(room) | CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow))
+        needs_person = ask->status == 403;
     bool is_about_files = strncmp(ask->path, "/v1/files", strlen("/v1/files")) == 0;
     if (is_about_files && ask->status == 403 && api->is_token && !api->is_access_token)
         say("an admin token has no files; use --user LOGIN, or an access token from herald user token LOGIN");

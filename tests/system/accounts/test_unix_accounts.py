@@ -82,6 +82,11 @@ def test_a_user_with_the_uuid_of_a_group_does_not_stand_for_that_group(site, hom
     assert unix_numbers(site) == {"team": 20000}
 
 
+def test_the_command_names_the_credentials_that_it_needs(site, home):
+    assert "or --data DIR" in herald_run(home, "unix", "list", "--server", url(site.server)).stderr
+    assert "an admin token cannot" in with_token(site, home, "unix", "add", site.chief.login).stderr
+
+
 def test_the_command_refuses_wrong_usage(home):
     for words, cause in [("add", "either"), ("add bob --group devs", "either"), ("modify bob", "nothing to change"),
                          ("add bob --id 12x", "1000"), ("add bob --name a --name b", "only once"), ("add bob --name B", "ASCII"),
