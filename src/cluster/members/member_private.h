@@ -32,8 +32,9 @@ struct member_write {               // a queued write to etcd
     char leaves[STORE_MEMBER_SIZE]; // ID of a node to remove; if set, no other field is used
     char key[96];
     struct buf value;
-    int64_t lease_s;   // 0 for a key that never expires
-    uint64_t modified; // revision that the key must have; 0 if it must not exist
+    int64_t lease_s;         // 0 for a key that never expires
+    uint64_t modified;       // revision that the key must have; 0 if it must not exist
+    uint64_t retry_until_ms; // A failed write is repeated until this monotonic time.
     struct member_write *next;
 };
 

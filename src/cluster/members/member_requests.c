@@ -18,13 +18,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TOKEN_S       3600u
-#define TOKEN_TELL_S  60u  // interval for rewriting a token's remaining lifetime
-#define JOIN_LEASE_S  3600 // how long a machine can ask again for a lost join response
-#define PIECE         (1u << 20)
-#define IMAGE_IDLE_MS 60000u // a snapshot is deleted after this long without a request
-#define IMAGE_GOOD_MS 60000u // a snapshot is reused for new downloads up to this age
-#define RAISE_MS      2000u  // minimum interval between proposals to raise the database revision
+#define TOKEN_S        3600u
+#define TOKEN_TELL_S   60u // interval for rewriting a token's remaining lifetime
+#define TOKEN_RETRY_MS 15000u
+#define JOIN_LEASE_S   3600 // how long a machine can ask again for a lost join response
+#define PIECE          (1u << 20)
+#define IMAGE_IDLE_MS  60000u // a snapshot is deleted after this long without a request
+#define IMAGE_GOOD_MS  60000u // a snapshot is reused for new downloads up to this age
+#define RAISE_MS       2000u  // minimum interval between proposals to raise the database revision
 
 // --- writes -----------------------------------------------------------------------------------------------
 
@@ -38,6 +39,8 @@ static int note_write(struct member *member, const char *prefix, const char *nam
     (void)snprintf(made->key, sizeof made->key, "%s%s", prefix, name);
     made->lease_s = lease_s;
     made->modified = modified;
+    // An admin already has the token, so its write must outlast an election. A late retry could revive a used token.
+    if (strcmp(prefix, "token/") == 0) made->retry_until_ms = clock_monotonic_ms() + TOKEN_RETRY_MS;
     return member_note(member, made, err);
 }
 
@@ -90,7 +93,7 @@ void member_write_noted(struct member *member) {
         next = one->next;
         int rc = one->leaves[0] ? take_out(member, one->leaves, &done, &err) : write_one(member, one, &err);
         if (rc != 0) log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
-        if (one->leaves[0] && (rc != 0 || !done)) {
+        if (one->leaves[0] ? rc != 0 || !done : rc != 0 && clock_monotonic_ms() < one->retry_until_ms) {
             (void)member_note(member, one, &err); // retry in the next iteration
             continue;
         }

@@ -21,6 +21,7 @@ static unsigned stopped;
 int __wrap_kill(pid_t pid, int signal);
 int __wrap_etcd_commit(struct etcd *etcd, const struct etcd_guard *guards, size_t guard_count,
                        const struct etcd_write *writes, size_t write_count, bool *done, struct err *err);
+int __wrap_etcd_lease(struct etcd *etcd, int64_t seconds, int64_t *lease, struct err *err);
 // NOLINTEND(*-reserved-identifier)
 
 int __wrap_kill(pid_t pid, int signal) {
@@ -108,6 +109,30 @@ int __wrap_etcd_commit(struct etcd *etcd, const struct etcd_guard *guards, size_
     return 0;
 }
 
+int __wrap_etcd_lease(struct etcd *etcd, int64_t seconds, int64_t *lease, struct err *err) {
+    (void)etcd, (void)seconds;
+    *lease = 0;
+    return err_set(err, ERR_BUSY, "the leader has changed");
+}
+
+static void a_new_token_is_written_again_after_a_failure_but_not_for_ever(void **state) {
+    static struct member member = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+                                   .changed = PTHREAD_COND_INITIALIZER,
+                                   .state.address = "10.0.0.1:3782"};
+    struct buf text = {0};
+    struct err err;
+    (void)state;
+    member.authority = tls_authority_of_cluster(STR("0123456789abcdef0123456789abcdef"), &err);
+    assert_int_equal(member_write_token(&member, &member.view, 1, &text, &err), 0);
+    member_write_noted(&member);
+    assert_non_null(member.asked.writes);
+    member.asked.writes->retry_until_ms = clock_monotonic_ms();
+    member_write_noted(&member);
+    assert_null(member.asked.writes);
+    tls_certificate_close(member.authority);
+    buf_free(&text);
+}
+
 static void look(struct member *member, bool coordinates, uint64_t now_ms) {
     member->view.roster = roster;
     member_time_tokens(member, &roster, now_ms);
@@ -170,6 +195,7 @@ int main(void) {
         cmocka_unit_test(whom_nobody_has_answered_does_not_take_the_place_of_one_that_reports),
         cmocka_unit_test(who_comes_to_another_address_is_no_twin_of_itself),
         cmocka_unit_test(an_hour_is_an_hour),
+        cmocka_unit_test(a_new_token_is_written_again_after_a_failure_but_not_for_ever),
         cmocka_unit_test(a_server_by_itself_has_no_trouble),
         cmocka_unit_test(the_ports_of_etcd_follow_that_of_the_members),
     };

@@ -34,7 +34,7 @@ endforeach
 test('cluster snapshot_files',
   executable('cluster_snapshot_files', 'snapshot_files.c', link_args: wrapped, dependencies: [cluster, cmocka]),
   suite: 'unit', timeout: 120)
-test('cluster member', executable('cluster_member', 'member.c', link_args: ['-Wl,--wrap=kill', '-Wl,--wrap=etcd_commit'], dependencies: [cluster, cmocka]),
+test('cluster member', executable('cluster_member', 'member.c', link_args: ['-Wl,--wrap=kill', '-Wl,--wrap=etcd_lease', '-Wl,--wrap=etcd_commit'], dependencies: [cluster, cmocka]),
   suite: 'unit', timeout: 120)
 test('cluster change_kinds',
   executable('cluster_change_kinds', 'change_kinds.c', 'kind_samples.c', dependencies: [cluster, cmocka]),
