@@ -1,5 +1,6 @@
 // DOM helpers for elements, forms and dialogs. User content is always inserted as text, never as HTML.
 import { Refused } from "./herald.js";
+import { locale } from "./language.js";
 
 /**
  * Creates an element: make("button", { className: "main", onclick }, "Post"). Names that contain a dash or are not DOM
@@ -64,8 +65,8 @@ export const isAppleApp = () => /** @type {any} */ (navigator).standalone === tr
 
 // --- time -----------------------------------------------------------------------------------------------------
 
-const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "short" });
-const date = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long" });
+const clock = new Intl.DateTimeFormat(locale, { timeStyle: "short" });
+const date = new Intl.DateTimeFormat(locale, { weekday: "long", day: "numeric", month: "long" });
 
 // Formats a time for the browser's locale, such as "21:02" or "9:02 PM".
 /** @param {number} ms */
@@ -240,6 +241,13 @@ export function form(fields, button, send, ...more) {
     // Make when() check again whether the submit button should be enabled.
     whole.dispatchEvent(new Event("input"));
   };
+  return whole;
+}
+
+// Gives a form's submit button the color of a warning.
+/** @param {HTMLFormElement} whole */
+export function destructive(whole) {
+  whole.querySelector(":scope > .row > .main")?.classList.add("alarm");
   return whole;
 }
 

@@ -10,6 +10,8 @@ Files are served from /web, whichever folder they are in, and also compressed wi
 Scripts and styles are served without comments, indentation and the folders in relative paths. Except in joined files,
 the line numbers are the same as in the source. The HTML page gets a digest of all files, by which an open tab notices an upgrade.
 
+Each language of src/languages becomes a catalog such as /web/de.json. OUT.d gets the rule that rebuilds OUT for them.
+
 Applications load /web/herald.js as a library, so it keeps its comments. The web UI loads the stripped copy herald_lean.js,
 which loads the code for uploads and downloads from herald_transfer.js when it is first needed."""
 
@@ -17,14 +19,19 @@ import ctypes
 import functools
 import gzip
 import hashlib
+import json
 import pathlib
 import re
 import sys
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "languages"))
+import catalogs  # noqa: E402
+
 Files = dict[str, bytes]
 
 TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8",
-         ".svg": "image/svg+xml", ".png": "image/png", ".webmanifest": "application/manifest+json"}
+         ".svg": "image/svg+xml", ".png": "image/png", ".webmanifest": "application/manifest+json",
+         ".json": "application/json"}
 
 LOGIN_PAGE = "authorize.html"
 # These files have no versioned address, because users, installed apps or browsers remember their address.
@@ -32,6 +39,7 @@ UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest", "sw.js")
 # Each of these modules is joined with the modules that it imports, except for those that an earlier one already holds.
 APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"
+WAITING_MODULES = ("language.js",)  # These use `await` outside a function.
 # The web UI's copy of the client leaves out these methods of Herald, and the declarations that only they or WebSockets need.
 UNUSED_METHODS = (b"publish|reply|say|hear|takeBack|history|messages|search|edit|delete|purge|rooms|markRead|react|unreact|pin|"
                   b"unpin|typing|setNotify|setAvatar|removeAvatar|members|roomMembers|setMember|webSocket")
@@ -110,6 +118,15 @@ def content(name: str, whole: bytes) -> bytes:
     return code if has_long_literal(code) else INDENTATION.sub(b"", TRAILING_COMMENT.sub(b"", code))
 
 
+def with_languages(sources: Files) -> Files:
+    """Adds the catalogs, and lists them in language.js."""
+    texts = {tag: catalogs.translations(path) for tag, path in catalogs.paths().items()}
+    addresses = json.dumps({"en": ""} | {tag: f"./{tag}.json" for tag in texts})
+    return sources | {"language.js": sources["language.js"].replace(b'{ en: "" }', addresses.encode())} | {
+        f"{tag}.json": json.dumps({"language": tag, "texts": texts.get(tag, {})}, ensure_ascii=False, separators=(",", ":")).encode()
+        for tag in ["en", *texts]}
+
+
 def digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()[:32]
 
@@ -166,7 +183,8 @@ class Joiner:
             code = SPACED_CODE.sub(lambda found: found[0].replace(" ", ""), code)
             code = CONTINUED_LINE.sub(r"\1\2", re.sub(r"(?m)^\n", "", code))
         aliases = ", ".join(f"{name}: {self.alias(module, name)}" for name in names)
-        return f"// {module}\nexport const {{ {aliases} }} = (() => {{\n{code}return {{ {', '.join(names)} }};\n}})();\n"
+        start = "await (async " if module in WAITING_MODULES else "("
+        return f"// {module}\nexport const {{ {aliases} }} = {start}() => {{\n{code}return {{ {', '.join(names)} }};\n}})();\n"
 
     def redirect(self, module: str) -> bytes:
         """Returns a module that stays a file of its own. It imports the joined modules from the files that hold them."""
@@ -271,7 +289,7 @@ def main() -> None:
     names = [path.name for path in paths]
     if clashes := [str(path) for path in paths if names.count(path.name) > 1]:
         sys.exit(f"pack.py: files with the same name would have the same address; rename one: {', '.join(clashes)}")
-    sources = {path.name: path.read_bytes() for path in paths}
+    sources = with_languages({path.name: path.read_bytes() for path in paths})
     client = sources.pop("herald.js")
     lean = split_client(without_unused_code(client, sources))
     files = {name: content(name, whole) for name, whole in (sources | lean).items()}
@@ -282,8 +300,12 @@ def main() -> None:
     stamp = digest(b"".join(loaded.values()))
     loaded[names[0]] = loaded[names[0]].replace(b'name="scripts" content=""', f'name="scripts" content="{stamp}"'.encode())
     served = files | loaded | {"herald.js": client}
-    for_login = {"herald.js", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
+    for_login = {"herald.js", "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
     pathlib.Path(out).write_text(table(served, loaded.keys() - UNVERSIONED, for_login), encoding="ascii")
+    pathlib.Path(f"{out}.d").write_text(catalogs.dependency_rule(out), encoding="utf-8")
 
 
-main()
+try:
+    main()
+except catalogs.CatalogError as error:
+    sys.exit(str(error))

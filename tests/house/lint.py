@@ -7,6 +7,7 @@ checkers examine only those. The last line of the output counts the rules that p
 """
 
 import argparse
+import importlib
 import pathlib
 import re
 import subprocess
@@ -225,6 +226,13 @@ def anywhere():
                 yield path, number, "this path is specific to one machine: make it relative, or take it from the environment"
             if registry.search(line):
                 yield path, number, "do not hard-code a package registry's host: take it from the user's configuration"
+
+
+@rule
+def translated():
+    """Each translation belongs to a text of the source, and has its placeholders."""
+    sys.path.append(str(ROOT / "src" / "languages"))
+    yield from importlib.import_module("translations").problems()
 
 
 @rule
