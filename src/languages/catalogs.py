@@ -76,6 +76,7 @@ def translations(path: pathlib.Path) -> dict[str, list[str]]:
     return {key: entry.forms for key, entry in read(path).items() if key and entry.forms}
 
 
-def dependency_rule(target: str) -> str:
+def dependency_rule(target: str, *sources: pathlib.Path) -> str:
     """Returns a Makefile rule that rebuilds the target when a language is changed, added or removed."""
-    return f"{target}: " + " ".join(str(path).replace(" ", "\\ ") for path in [FOLDER, __file__, *paths().values()]) + "\n"
+    inputs = [FOLDER, __file__, *paths().values(), *sources]
+    return f"{target}: " + " ".join(str(path).replace(" ", "\\ ") for path in inputs) + "\n"

@@ -13,8 +13,8 @@ import catalogs
 
 SOURCE = catalogs.FOLDER.parent
 STRING = r"""(?:"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')"""
-# The functions t() and tn() of web/language.js, and the macros of C. Only C joins adjacent strings.
-CALL = re.compile(r"(?<![\w.$])(?<!function )(?<!#define )(?:(t|TRANSLATABLE)|tn|TRANSLATABLE_PLURAL)\(|\.\.\.(t)\(")
+# The functions t() and tn() of web/language.js, and the macro of C. Only C joins adjacent strings.
+CALL = re.compile(r"(?<![\w.$])(?<!function )(?<!#define )(?:(t|TRANSLATABLE)|tn)\(|\.\.\.(t)\(")
 ARGUMENT = re.compile(rf"((?:[\s\\]*{STRING})+)\s*[,)]")
 COMMENT_LINE = re.compile(r"^ *(?://|/\*\*|\* ).*", re.M)
 HEADER = "Language: {}\nMIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n" \
@@ -29,11 +29,11 @@ class Text:
     files: list[str]
 
 
-def extract() -> tuple[dict[str, Text], list[Problem]]:
+def extract(suffixes: tuple[str, ...] = (".c", ".h", ".js")) -> tuple[dict[str, Text], list[Problem]]:
     """Returns the English texts in the order of the source, and the calls that cannot be read."""
     texts: dict[str, Text] = {}
     problems: list[Problem] = []
-    for path in sorted(path for path in SOURCE.rglob("*") if path.suffix in (".c", ".h", ".js")):
+    for path in sorted(path for path in SOURCE.rglob("*") if path.suffix in suffixes):
         code, name = COMMENT_LINE.sub("", path.read_text(encoding="utf-8")), path.relative_to(SOURCE.parent).as_posix()
         for call in CALL.finditer(code) if path.suffix == ".js" or "TRANSLATABLE" in code else ():
             strings, at, line = [], call.end(), code.count("\n", 0, call.start()) + 1

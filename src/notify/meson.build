@@ -18,5 +18,5 @@ notify_lib = static_library('herald-notify',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [stream, render, net_http, net_post])
-notify = declare_dependency(link_with: notify_lib, include_directories: src, dependencies: [stream, render, net_http, net_post])
+  dependencies: [stream, languages, render, net_http, net_post])
+notify = declare_dependency(link_with: notify_lib, include_directories: src, dependencies: [stream, languages, render, net_http, net_post])

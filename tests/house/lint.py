@@ -21,7 +21,7 @@ from sources import CODE, NAMED, ROOT, files, includes, is_named, lines, uncommi
 
 # The layer of each folder. A folder may include only its own headers and those of lower layers.
 FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "oauth": 2, "render": 2,
-          "cluster": 3, "auth": 4, "stream": 5, "notify": 6, "http": 7, "ldap": 7, "daemon": 8}
+          "cluster": 3, "languages": 3, "auth": 4, "stream": 5, "notify": 6, "http": 7, "ldap": 7, "daemon": 8}
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "render", "client", "ask"}}
 # The layers within a folder, where "" is the folder itself. main.c may include all of them.

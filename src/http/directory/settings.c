@@ -7,6 +7,7 @@
 #include "http/handlers.h"
 #include "http/json_entries.h"
 #include "http/server_private.h"
+#include "languages/languages.h"
 #include "wire/known_settings.h"
 #include "wire/value.h"
 
@@ -143,7 +144,12 @@ static bool is_understood(struct call *call, const struct change *change) {
 // response.
 static bool translate_value(struct call *call, struct change *change) {
     const struct known_setting *known = known_setting_find(str_of(change->setting));
-    char detail[160];
+    char detail[512];
+    if (strcmp(change->setting, LANGUAGE_SETTING) == 0 && language_find(change->value) == NULL) {
+        (void)snprintf(detail, sizeof detail, LANGUAGE_SETTING " must be one of: %s", language_tags);
+        call_problem(call, PROBLEM_FIELD, detail, "value");
+        return false;
+    }
     if (!known || known_setting_accept(known, change->value, call->edit->spelling, &change->value))
         return true;
     (void)snprintf(detail, sizeof detail, "%s must be %s", known->key, known->values);

@@ -8,6 +8,7 @@
 #include "cluster/members/member.h"
 #include "http/server_private.h"
 #include "http/webhooks/webhook_problems.h"
+#include "languages/languages.h"
 #include "notify/push.h"
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
@@ -66,8 +67,10 @@ static bool has_lasted(struct problem_checks *checks, enum listed_id id, bool ho
 static bool is_invalid(struct store *store, const struct known_setting *known) {
     struct setting setting;
     struct buf value = {0};
-    bool invalid = store_setting(store, known->key, &setting, &value, NULL) == 1 &&
-                   !known_setting_is_valid(known, buf_str(&value));
+    bool invalid =
+        store_setting(store, known->key, &setting, &value, NULL) == 1 &&
+        (strcmp(known->key, LANGUAGE_SETTING) == 0 ? language_find(buf_str(&value)) == NULL
+                                                   : !known_setting_is_valid(known, buf_str(&value)));
     buf_free(&value);
     return invalid;
 }

@@ -7,6 +7,7 @@
 #include "http/handlers.h"
 #include "http/ops/site_name.h"
 #include "http/server_private.h"
+#include "languages/languages.h"
 #include "store/signin/apps.h"
 #include "wire/value.h"
 
@@ -27,6 +28,7 @@
 #define LOGIN_PAGE     "authorize.html"
 #define MANIFEST       "manifest.webmanifest"
 #define SERVICE_WORKER "sw.js"
+#define SITE_CATALOG   "site_language.json"
 
 static const struct web_file *find(struct str name) {
     if (name.len == 0) return web_files;
@@ -131,8 +133,15 @@ static void send_manifest(struct call *call, const struct web_file *embedded) {
     buf_free(&json);
 }
 
+static const struct web_file *find_site_catalog(struct call *call) {
+    char name[32];
+    (void)snprintf(name, sizeof name, "%s.json", language_of_site(worker_store(call->worker))->tag);
+    return find(str_of(name));
+}
+
 void web_get(struct call *call) {
-    const struct web_file *file = find(call->conn->params[0]);
+    struct str name = call->conn->params[0];
+    const struct web_file *file = str_equal_text(name, SITE_CATALOG) ? find_site_catalog(call) : find(name);
     if (file != NULL && strcmp(file->name, MANIFEST) == 0)
         send_manifest(call, file);
     else
