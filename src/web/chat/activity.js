@@ -5,6 +5,7 @@
 //
 // A note shows only its content. Other activities show their type and subject, or their JSON if they have
 // neither. JSON of an unknown type shows its fields.
+import { locale, t, tn } from "../language.js";
 
 /** @typedef {any} Value A parsed JSON value. */
 
@@ -15,6 +16,8 @@ const DEEPEST = 3;
 // Maximum length of content that is shown in place of a missing name.
 const LONG = 100;
 const LATELY_MS = 10 * 60_000;
+// Users' files have these types. Other types come from programs, and stay English together with the words that join their parts.
+const FILE_KINDS = new Map(Object.entries({ Image: t("Image"), Video: t("Video"), Audio: t("Audio"), Document: t("Document") }));
 
 /** @param {Value} value @returns {string} */
 const textOf = (value) =>
@@ -183,13 +186,12 @@ const addressOf = (object) =>
 function describe(object, depth = 0) {
   if (depth > DEEPEST) return "…";
   if (Array.isArray(object)) {
-    const more = object.length > SEVERAL ? ` and ${object.length - SEVERAL} more` : "";
-    return (
-      object
+    const items = object
         .slice(0, SEVERAL)
         .map((one) => describe(one, depth + 1))
-        .join(", ") + more
-    );
+        .join(", "),
+      more = object.length - SEVERAL;
+    return more > 0 ? tn("{items} and {count} more", "{items} and {count} more", more, { items, count: `${more}` }) : items;
   }
   if (!isObject(object)) return flat(textOf(object));
   const media = isA(object, "document") && first(object, "mediaType").match(/^(image|video|audio)\//i);
@@ -199,7 +201,7 @@ function describe(object, depth = 0) {
   const text = Array.from(flat(contentOf(object)));
   const other = text.length > LONG ? `${text.slice(0, LONG).join("")}…` : text.join("");
   const about = name ? `“${name}”` : other || describe(object.object, depth + 1) || flat(addressOf(object));
-  return [shown, about].filter(Boolean).join(" ") || kind;
+  return [FILE_KINDS.get(shown) ?? shown, about].filter(Boolean).join(" ") || kind;
 }
 
 // Describes a GitHub event, such as: opened “No scale” in bo/map.
@@ -315,7 +317,7 @@ function partsOf(activity) {
 function publishedOf(activity, now) {
   const at = Date.parse(first(activity, "published", "created_at"));
   if (!(Math.abs(now - at) >= LATELY_MS)) return "";
-  return ` (of ${new Date(at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" })})`;
+  return " " + t("(of {date})", { date: new Date(at).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" }) });
 }
 
 /**

@@ -13,10 +13,11 @@ import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
-import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
+import { countLabel, findConversation, Sidebar, unreadCount } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
 import { explainImport, fill, icon, isComposing, isStrayTyping, make, name, shortcutLetter, toast } from "../dom.js";
+import { t, tn, withNodes } from "../language.js";
 import { tabStorage } from "../session.js";
 
 // Rendering takes at most about this share of the time, so that a flood of messages cannot freeze the page.
@@ -25,8 +26,14 @@ const RENDER_MIN_MS = 16;
 const RENDER_MAX_MS = 1000;
 const UUID = /^[0-9a-f-]{36}$/;
 
-const PANEL_TITLES = { "": "", members: "Members", search: "Search results", pins: "Pinned messages" };
-const MENTIONS_TITLE = "Mentions and replies";
+// Each panel's title, and the label of the button that closes it.
+const PANEL_TITLES = {
+  "": ["", ""],
+  members: [t("Members"), t("Close members")],
+  search: [t("Search results"), t("Close search results")],
+  pins: [t("Pinned messages"), t("Close pinned messages")],
+};
+const MENTIONS_TITLE = t("Mentions and replies");
 
 // From this width on, the side panel stands beside the messages instead of covering them. chat.css has the same value.
 const wide = matchMedia("(min-width: 68rem)");
@@ -46,13 +53,16 @@ function requestedKey(query, own = "") {
 /** @param {Room} room */
 function whyUnavailable({ key, isPublic, isDirect }) {
   if (key === NO_ROOM)
-    return ["No conversation is open", "Rooms appear in your list of conversations when you join them or are added to them."];
-  if (isPublic) return ["The public stream is off", "An admin has turned it off for this site."];
+    return [
+      t("No conversation is open"),
+      t("Rooms appear in your list of conversations when you join them or are added to them."),
+    ];
+  if (isPublic) return [t("The public stream is off"), t("An admin has turned it off for this site.")];
   return [
-    "This conversation is not available",
+    t("This conversation is not available"),
     isDirect && key !== "with=unknown"
-      ? "The user does not exist, or you cannot write to them."
-      : "You are not a member of this room, or it was deleted.",
+      ? t("The user does not exist, or you cannot write to them.")
+      : t("You are not a member of this room, or it was deleted."),
   ];
 }
 
@@ -85,13 +95,13 @@ class ChatView {
   #search;
 
   #menuCount = make("span", { className: "badge", hidden: true });
-  #menu = iconButton("menu", "Conversations", () => this.#showDrawer(!this.#root.classList.contains("drawer-open")), {
+  #menu = iconButton("menu", t("Conversations"), () => this.#showDrawer(!this.#root.classList.contains("drawer-open")), {
     className: "icon-button chat-menu",
   });
   #searchField = make("input", {
     type: "search",
-    placeholder: "Search",
-    "aria-label": "Search messages",
+    placeholder: t("Search"),
+    "aria-label": t("Search messages"),
     maxLength: 120,
     enterKeyHint: "search",
   });
@@ -100,7 +110,7 @@ class ChatView {
     className: "bare",
     onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()),
   });
-  #membersButton = iconButton("people", "Members", () => this.#toggleMembers());
+  #membersButton = iconButton("people", t("Members"), () => this.#toggleMembers());
   #mentionsCount = make("span", { className: "badge urgent", hidden: true });
   #mentionsButton = make(
     "button",
@@ -112,9 +122,9 @@ class ChatView {
   #offline = make(
     "p",
     { className: "chat-notice warning", role: "status", hidden: true },
-    "Reconnecting… Your messages will be sent when the connection is back.",
+    t("Reconnecting… Your messages will be sent when the connection is back."),
   );
-  #body = make("div", "chat-body", make("p", "gate soft loading", "Cannot load your conversations yet. Retrying…"));
+  #body = make("div", "chat-body", make("p", "gate soft loading", t("Cannot load your conversations yet. Retrying…")));
   #main = make("main", "chat-main");
   #aside = make("aside", { className: "chat-panel", hidden: true });
 
@@ -156,11 +166,17 @@ class ChatView {
         this.#open?.timeline.joins?.apply(details);
       },
       refused: ({ room, error, state }) => {
-        const title = name(this.#state.room(room).title);
+        const values = { conversation: name(this.#state.room(room).title), reason: `${error}` };
         if (state === "cancelled")
-          toast(make("span", {}, "Your message to ", title, " had already been sent, and cannot be deleted."));
+          toast(
+            make(
+              "span",
+              {},
+              ...withNodes(t("Your message to {conversation} had already been sent, and cannot be deleted."), values),
+            ),
+          );
         else if (room !== this.#open?.room.key || root.hidden)
-          toast(make("span", {}, "Your message to ", title, ` was not sent: ${error}`));
+          toast(make("span", {}, ...withNodes(t("Your message to {conversation} was not sent: {reason}"), values)));
       },
     });
     this.#notifier = new Notifier(this.#state, this.#closed.signal);
@@ -168,19 +184,19 @@ class ChatView {
     this.#sidebar = new Sidebar(this.#state, this.#mentionsButton, this.#notifier.button);
     this.#header = new RoomHeader(this.#state, this.#menu, this.#searchForm, this.#pause, this.#membersButton);
     this.#header.add({
-      label: "View members",
+      label: t("View members"),
       offered: ({ info, isDirect }) => info && !isDirect,
       run: () => (this.#panel === "members" ? this.#showPanel("members", true) : this.#toggleMembers()),
     });
     this.#header.add(
       {
-        label: "Pinned messages",
+        label: t("Pinned messages"),
         symbol: "pin",
         offered: ({ info }) => info?.history && this.#state.features.has("rooms"),
         run: (room) => this.#showPins(room),
       },
       {
-        label: "Notification preferences",
+        label: t("Notification preferences"),
         offered: ({ info }) => info && this.#state.features.has("rooms"),
         run: async (room) => (await loadNotificationDialogs()).chooseLevel(this.#state, room),
       },
@@ -325,8 +341,8 @@ class ChatView {
         make(
           "div",
           "composer row",
-          make("p", "grow soft", "You are reading as a guest."),
-          make("button", { className: "main", onclick: this.#page.signIn }, "Sign in"),
+          make("p", "grow soft", t("You are reading as a guest.")),
+          make("button", { className: "main", onclick: this.#page.signIn }, t("Sign in")),
         ),
     );
     composer?.render();
@@ -412,10 +428,11 @@ class ChatView {
 
   /** @param {keyof typeof PANEL_TITLES} panel @param {boolean} [moveFocus] */
   #showPanel(panel, moveFocus = false) {
-    let title = PANEL_TITLES[panel];
-    if (panel === "members" && this.#open?.room.isPublic) title = "Senders";
-    if (panel === "search" && this.#search?.showsMentions) title = MENTIONS_TITLE;
-    const close = iconButton("close", `Close ${title.toLowerCase()}`, () => this.#closePanel());
+    let [title, closeLabel] = PANEL_TITLES[panel];
+    if (panel === "members" && this.#open?.room.isPublic) [title, closeLabel] = [t("Senders"), t("Close senders")];
+    if (panel === "search" && this.#search?.showsMentions)
+      [title, closeLabel] = [MENTIONS_TITLE, t("Close mentions and replies")];
+    const close = iconButton("close", closeLabel, () => this.#closePanel());
     if (panel !== "search") this.#search?.hide();
     if (panel !== "pins") this.#pins = undefined;
     this.#panel = panel;
@@ -567,7 +584,7 @@ class ChatView {
   /** @param {Room} room */
   #returnRefused(room) {
     const refused = this.#state.outbox.of(room.key).filter(({ state }) => state === "failed");
-    if (refused.length > 0) toast("Not sent, because you are no longer in this room. The text is back in the message field.");
+    if (refused.length > 0) toast(t("Not sent, because you are no longer in this room. The text is back in the message field."));
     for (const pending of refused.reverse()) this.takeBack(pending);
   }
 
@@ -578,12 +595,12 @@ class ChatView {
     const look = JSON.stringify([room.key, !info, isPublic, paused]);
     if (look === this.#toolsLook) return;
     this.#toolsLook = look;
-    fill(this.#pause, icon(paused ? "down" : "pause"), make("span", "pause-label", paused ? "Resume" : "Pause"));
+    fill(this.#pause, icon(paused ? "down" : "pause"), make("span", "pause-label", paused ? t("Resume") : t("Pause")));
     this.#pause.hidden = !isPublic;
     this.#membersButton.hidden = isDirect || !(info || isPublic);
     this.#searchForm.hidden = room.isPublic && !isPublic;
-    this.#searchField.placeholder = isPublic ? "Filter" : "Search";
-    this.#searchField.ariaLabel = isPublic ? "Filter recent messages" : "Search messages";
+    this.#searchField.placeholder = isPublic ? t("Filter") : t("Search");
+    this.#searchField.ariaLabel = isPublic ? t("Filter recent messages") : t("Search messages");
   }
 
   #renderCounts() {
@@ -594,14 +611,16 @@ class ChatView {
     this.#page.setStatus(this.#open?.room.title ?? "", label, this.#state.use);
     showCountInIcon(count, urgent);
     Object.assign(this.#menuCount, { hidden: !count, textContent: label, className: urgent ? "badge urgent" : "badge" });
-    this.#menu.ariaLabel = count ? `Conversations, ${label} unread` : "Conversations";
+    this.#menu.ariaLabel = count
+      ? tn("Conversations, {count} unread", "Conversations, {count} unread", count, { count: label })
+      : t("Conversations");
     // Direct conversations are left out, because the page does not search them for earlier mentions.
     const mentions = [...this.#state.rooms.values()].reduce(
       (sum, room) => sum + (room.info && !room.isDirect ? room.unreadMentions : 0),
       0,
     );
     this.#mentionsCount.hidden = !mentions;
-    fill(this.#mentionsCount, ...(mentions ? [countLabel(mentions), make("span", "unseen", " unread")] : []));
+    fill(this.#mentionsCount, ...(mentions ? unreadCount(mentions) : []));
     this.#notifier.render();
   }
 }

@@ -4,6 +4,7 @@ import { messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { countLabel } from "./chat_sidebar.js";
 import { explainImport, fill, icon, isAppleApp, make, toast } from "../dom.js";
+import { t } from "../language.js";
 import { keptStorage } from "../session.js";
 
 // The leading tab waits this long for any tab to report that it shows the message.
@@ -197,7 +198,7 @@ export class Notifier {
     // The notification may have been withdrawn meanwhile.
     if (!this.#due.delete(key) || isBlocked || this.#isCovered(room, message)) return;
     const author = displayName(people.authorOf(message)),
-      title = room.isDirect ? author : `${author} in ${room.title}`;
+      title = room.isDirect ? author : t("{author} in {room}", { author, room: room.title });
     const hash = id ? `${room.href}&message=${id}` : room.href,
       options = { body: messageExcerpt(message, people), icon: NOTIFICATION_ICON };
     // A room has one notification at a time.
@@ -233,11 +234,11 @@ export class Notifier {
   // The label says "on" only if this device can notify.
   #label() {
     const { herald, features } = this.#state;
-    if (!isEnabled()) return "Turn on notifications";
-    if (pushChoice(herald).get()) return pushWorks(herald) ? "Notifications are on" : "Push is not working";
-    if (features.has("push")) return "Push notifications are off";
-    if (features.size === 0) return "Notifications";
-    return needsPush() ? "Notifications are unavailable" : "Notifications are on";
+    if (!isEnabled()) return t("Turn on notifications");
+    if (pushChoice(herald).get()) return pushWorks(herald) ? t("Notifications are on") : t("Push is not working");
+    if (features.has("push")) return t("Push notifications are off");
+    if (features.size === 0) return t("Notifications");
+    return needsPush() ? t("Notifications are unavailable") : t("Notifications are on");
   }
 
   #drawButton() {

@@ -9,6 +9,7 @@ import { drawTray, pendingItems } from "./chat_tray.js";
 import { Uploads } from "./chat_uploads.js";
 import { Viewer } from "./chat_viewer.js";
 import { make, name } from "../dom.js";
+import { t, withNodes } from "../language.js";
 
 // A browser repeats `dragover` at least every 550 ms, and does not always report that a drag has ended.
 const DRAG_MS = 1000;
@@ -32,10 +33,10 @@ export class Attachments {
   // Returns why the user cannot send files to a room, or an empty string.
   /** @param {Room} room */
   #obstacle({ info, isPublic }) {
-    if (!this.#state.features.has("files")) return "Files cannot be sent, because uploads are off on this site. Ask an admin.";
-    if (isPublic) return "Files cannot be sent to the public stream. Send them to a room or a user.";
-    if (!info?.can_post) return "Files cannot be sent, because you cannot post here.";
-    return info.history ? "" : "Files cannot be sent, because this room keeps no history.";
+    if (!this.#state.features.has("files")) return t("Files cannot be sent, because uploads are off on this site. Ask an admin.");
+    if (isPublic) return t("Files cannot be sent to the public stream. Send them to a room or a user.");
+    if (!info?.can_post) return t("Files cannot be sent, because you cannot post here.");
+    return info.history ? "" : t("Files cannot be sent, because this room keeps no history.");
   }
 
   /**
@@ -45,8 +46,8 @@ export class Attachments {
   add(room, files, hasFolder, isEditing) {
     return (
       this.#obstacle(room) ||
-      (isEditing && "An edit cannot add files. Finish the edit, and send them in a new message.") ||
-      (hasFolder && "A folder cannot be sent. Add the files in it, or a ZIP archive of it.") ||
+      (isEditing && t("An edit cannot add files. Finish the edit, and send them in a new message.")) ||
+      (hasFolder && t("A folder cannot be sent. Add the files in it, or a ZIP archive of it.")) ||
       this.uploads.add(room.key, files)
     );
   }
@@ -61,7 +62,11 @@ export class Attachments {
     if (target.isConnected) return;
     const obstacle = this.#obstacle(room);
     target.classList.toggle("refused", obstacle !== "");
-    target.replaceChildren(obstacle ? make("p", {}, obstacle) : make("p", {}, "Drop files to share them in ", name(room.title)));
+    target.replaceChildren(
+      obstacle
+        ? make("p", {}, obstacle)
+        : make("p", {}, ...withNodes(t("Drop files to share them in {conversation}"), { conversation: name(room.title) })),
+    );
     place.append(target);
   }
 

@@ -6,6 +6,7 @@ import { displayName, matchesUser } from "./chat_people.js";
 import { importEmoji } from "./chat_reactions.js";
 import { fill, icon, isComposing, make, name, pause, shortcutLetter, toast } from "../dom.js";
 import { note } from "../herald.js";
+import { t, withNodes } from "../language.js";
 import { tabStorage } from "../session.js";
 
 const SUGGESTIONS_MAX = 8;
@@ -164,7 +165,7 @@ export class Composer {
   #host;
 
   #field = make("textarea", { rows: 1, dir: "auto" });
-  #suggestions = new Suggestions(this.#field, "Suggestions");
+  #suggestions = new Suggestions(this.#field, t("Suggestions"));
   #banner = make("div", { className: "composer-banner", hidden: true });
   #problem = make("p", { className: "wrong small", role: "alert" });
   #unreached = make("p", { className: "composer-unreached small names", role: "status" });
@@ -173,7 +174,7 @@ export class Composer {
   #typists = make("p", "typists cut-short");
   #submit = make("button", "main");
   #picker = make("input", { type: "file", multiple: true, hidden: true });
-  #attach = iconButton("clip", "Attach files", () => this.#picker.click());
+  #attach = iconButton("clip", t("Attach files"), () => this.#picker.click());
   #tray = make("div");
   #form = make(
     "form",
@@ -191,7 +192,7 @@ export class Composer {
     this.#problem,
     this.#unreached,
     this.#form,
-    make("p", "composer-hint", "**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line"),
+    make("p", "composer-hint", t("**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line")),
   );
 
   /**
@@ -239,15 +240,17 @@ export class Composer {
       ? ""
       : !info
         ? isPublic
-          ? "You cannot post here while the public stream is off."
-          : "You cannot post here."
+          ? t("You cannot post here while the public stream is off.")
+          : t("You cannot post here.")
         : info.muted
-          ? "A moderator has muted you in this room. You can still read it."
+          ? t("A moderator has muted you in this room. You can still read it.")
           : isDirect
-            ? "You cannot send messages to this user. They have blocked you, their account is inactive, or the site forbids it."
+            ? t(
+                "You cannot send messages to this user. They have blocked you, their account is inactive, or the site forbids it.",
+              )
             : info.archived
-              ? "This room is archived, so it is read-only."
-              : "This room is read-only for you.";
+              ? t("This room is archived, so it is read-only.")
+              : t("This room is read-only for you.");
     if (this.#restriction.textContent !== reason) this.#restriction.textContent = reason;
     this.#restriction.hidden = allowed;
     this.#typists.textContent = this.#state.typing.describe(this.#room);
@@ -255,7 +258,9 @@ export class Composer {
     this.#tray.hidden = this.#editing !== null;
     this.#state.attachments?.drawTray(this.#tray, this.#room);
     this.#form.hidden = !allowed && !this.#field.value && !this.#tray.firstChild;
-    this.#field.placeholder = this.#field.ariaLabel = isPublic ? "Message the public stream" : `Message ${title}`;
+    this.#field.placeholder = this.#field.ariaLabel = isPublic
+      ? t("Message the public stream")
+      : t("Message {conversation}", { conversation: title });
   }
 
   // Messages that are not stored cannot be referenced, so their text is quoted instead, with a mention of the author.
@@ -284,7 +289,7 @@ export class Composer {
   restore(text) {
     this.#draft.text = [text, this.#draft.text].filter(Boolean).join("\n");
     this.#show(this.#editing ? this.#field.value : this.#draft.text);
-    if (this.#editing) toast("The message returns to the field when you finish editing.");
+    if (this.#editing) toast(t("The message returns to the field when you finish editing."));
     this.focus();
   }
 
@@ -294,7 +299,8 @@ export class Composer {
     this.#adding = this.#state.loadAttachments().then(() => {
       this.#adding = null;
       this.#problem.textContent =
-        this.#state.attachments?.add(this.#room, files, hasFolder, this.#editing !== null) ?? "Reload the page to attach files.";
+        this.#state.attachments?.add(this.#room, files, hasFolder, this.#editing !== null) ??
+        t("Reload the page to attach files.");
       if (!hasTouchKeyboard()) this.focus();
     });
   }
@@ -313,14 +319,17 @@ export class Composer {
         "span",
         "grow cut-short",
         ...(editing
-          ? [make("b", {}, "Editing message")]
+          ? [make("b", {}, t("Editing message"))]
           : reply
-            ? ["Replying to ", make("b", {}, name(reply.author)), ": ", name(reply.excerpt)]
+            ? withNodes(t("Replying to {author}: {excerpt}"), {
+                author: make("b", {}, name(reply.author)),
+                excerpt: name(reply.excerpt),
+              })
             : []),
       ),
-      iconButton("close", editing ? "Cancel editing" : "Cancel reply", () => this.#cancel()),
+      iconButton("close", editing ? t("Cancel editing") : t("Cancel reply"), () => this.#cancel()),
     );
-    this.#submit.textContent = editing ? "Save" : "Send";
+    this.#submit.textContent = editing ? t("Save") : t("Send");
     this.#typed();
     this.render();
   }
@@ -418,7 +427,7 @@ export class Composer {
       const everyone = choice(word, [
         icon("people"),
         make("b", {}, `@${word}`),
-        make("span", "soft cut-short", "Notify everyone in this room"),
+        make("span", "soft cut-short", t("Notify everyone in this room")),
       ]);
       choices.splice(isEveryone(typed) ? 0 : this.#visibleChoices - 1 || 1, 0, everyone);
     }
@@ -439,7 +448,10 @@ export class Composer {
   /** @param {{content: Content, choose: () => void}[]} choices @param {boolean} preselect */
   #offer(choices, preselect) {
     const count = choices.length && this.#visibleChoices;
-    this.#suggestions.element.setAttribute("aria-description", choices.length > count ? "Keep typing to see more matches." : "");
+    this.#suggestions.element.setAttribute(
+      "aria-description",
+      choices.length > count ? t("Keep typing to see more matches.") : "",
+    );
     this.#suggestions.show(choices.slice(0, count), preselect);
   }
 
@@ -544,7 +556,7 @@ export class Composer {
       { herald, outbox, marks, attachments } = this.#state;
     const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#room.key))?.length;
     if (!text && !fileCount) {
-      if (this.#editing) this.#problem.textContent = "A message cannot be empty. Delete it instead, or press Esc to cancel.";
+      if (this.#editing) this.#problem.textContent = t("A message cannot be empty. Delete it instead, or press Esc to cancel.");
       return;
     }
     const activity = note(text, herald.me?.login ?? ""),
@@ -552,7 +564,9 @@ export class Composer {
     if (reply) activity.object.inReplyTo = `log.rooms/${reply.id}`;
     if (reply?.login) activity.object.tag = [{ type: "Mention", name: `@${reply.login}` }];
     if (new Blob([JSON.stringify(activity)]).size + ENVELOPE_BYTES > this.#host.maxBytes) {
-      this.#problem.textContent = `This message is too long. The limit is about ${(this.#host.maxBytes - 2 * ENVELOPE_BYTES).toLocaleString()} bytes, so split or shorten it.`;
+      this.#problem.textContent = t("This message is too long. The limit is about {number} bytes, so split or shorten it.", {
+        number: this.#host.maxBytes - 2 * ENVELOPE_BYTES,
+      });
       return;
     }
     this.#reportUnreached(text);
@@ -580,7 +594,7 @@ export class Composer {
     const attempt = async () => {
       const isOutdated = hasFailed && (await this.#wasEditedElsewhere(message, text));
       if (!isWanted()) return;
-      if (isOutdated) return this.#report("Not saved: The message was edited elsewhere. Choose Save to replace that edit.");
+      if (isOutdated) return this.#report(t("Not saved: The message was edited elsewhere. Choose Save to replace that edit."));
       this.#saving = true;
       await herald
         .attempt("PUT", `/v1/activities/${message.key}`, { ...edited, authenticated_user: undefined })
@@ -591,12 +605,14 @@ export class Composer {
     const failed = (why) => {
       hasFailed = true;
       if (isWanted())
-        this.#report(`${why.message} The edit will be saved when the connection is back, if you stay in this conversation.`);
+        this.#report(
+          why.message + " " + t("The edit will be saved when the connection is back, if you stay in this conversation."),
+        );
       throw why;
     };
     await herald
       .persist(async () => isWanted() && attempt().catch(failed))
-      .catch((why) => this.#report(`Not saved: ${why.message}`));
+      .catch((why) => this.#report(t("Not saved: {reason}", { reason: why.message })));
   }
 
   // Returns whether the server has a text that is neither the original nor this edit.

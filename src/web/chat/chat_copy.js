@@ -1,4 +1,5 @@
 // Copies text where the Clipboard API is unavailable, as it is without HTTPS.
+import { t } from "../language.js";
 
 // Throws if the browser refuses.
 /** @param {string} text */
@@ -11,5 +12,5 @@ export function copyByCommand(text) {
   document.addEventListener("copy", supply);
   const copied = document.execCommand("copy");
   document.removeEventListener("copy", supply);
-  if (!copied) throw new Error("The browser does not allow copying. Select the text, or right-click the time for the link.");
+  if (!copied) throw new Error(t("The browser does not allow copying. Select the text, or right-click the time for the link."));
 }

@@ -1,12 +1,13 @@
 // The dialog that deletes a message.
 import { messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
-import { box, focusedCloser, form, make, name } from "../dom.js";
+import { box, destructive, focusedCloser, form, make, name } from "../dom.js";
+import { t } from "../language.js";
 
 /** @param {ChatState} state @param {ChatMessage} message */
 export function confirmDeletion({ herald, people }, message) {
   const dialog = box(
-    "Delete message?",
+    t("Delete message?"),
     make(
       "p",
       "message-quote",
@@ -14,16 +15,18 @@ export function confirmDeletion({ herald, people }, message) {
       " ",
       name(messageExcerpt(message, people)),
     ),
-    make("p", "soft", "The message is deleted for everyone. This cannot be undone."),
-    form(
-      [],
-      "Delete",
-      async () => {
-        const [, origin, number] = /^(.*)\/(\d+)$/s.exec(message.key) ?? [];
-        await herald.ask("DELETE", `/v1/activities/${encodeURIComponent(origin)}/${number}`);
-        dialog.close();
-      },
-      focusedCloser("Cancel"),
+    make("p", "soft", t("The message is deleted for everyone. This cannot be undone.")),
+    destructive(
+      form(
+        [],
+        t("Delete"),
+        async () => {
+          const [, origin, number] = /^(.*)\/(\d+)$/s.exec(message.key) ?? [];
+          await herald.ask("DELETE", `/v1/activities/${encodeURIComponent(origin)}/${number}`);
+          dialog.close();
+        },
+        focusedCloser(t("Cancel")),
+      ),
     ),
   );
 }

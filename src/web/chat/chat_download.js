@@ -1,6 +1,7 @@
 // The name of a file, and the link that downloads it.
 import { draw, make, name, toast } from "../dom.js";
 import { fileLink } from "../download.js";
+import { t, withNodes } from "../language.js";
 
 // Replaces the characters that change the direction of text, with which "photo‹override›gnp.exe" would read as "photoexe.png".
 /** @param {string} text */
@@ -30,8 +31,12 @@ export const whyUnavailable = (herald, { id, size }) =>
 function showToast(file, why, retry) {
   const onclick = () => (notice.remove(), retry());
   const notice = toast(
-    make("span", "names", name(visibleName(file.name)), ` was not downloaded: ${why.message}`),
-    why.status !== 404 && make("button", { onclick }, "Retry"),
+    make(
+      "span",
+      "names",
+      ...withNodes(t("{file} was not downloaded: {reason}"), { file: name(visibleName(file.name)), reason: why.message }),
+    ),
+    why.status !== 404 && make("button", { onclick }, t("Retry")),
   );
 }
 

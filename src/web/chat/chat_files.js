@@ -6,6 +6,7 @@ import { byteSize } from "../byte_size.js";
 import { downloadLink, fileIcon, fileLabel, visibleName, whyUnavailable } from "./chat_download.js";
 import { player, playerTag } from "./chat_player.js";
 import { fill, icon, make } from "../dom.js";
+import { t } from "../language.js";
 
 // The timeline loads no larger image. Without a preview, such an image is a card.
 export const AUTOMATIC_MAX_BYTES = 5 * 2 ** 20;
@@ -64,7 +65,7 @@ function shape({ style }, { width = WIDTH_MAX, height = HEIGHT_MAX }) {
  */
 export function loadImage(herald, file, place, notice, props) {
   const text = make("span"),
-    retry = make("button", { className: "link", onclick: () => load() }, "Retry");
+    retry = make("button", { className: "link", onclick: () => load() }, t("Retry"));
   let wasAvailable = false;
   const onload = () => {
     if (notice.contains(document.activeElement)) place.focus({ preventScroll: true });
@@ -78,7 +79,7 @@ export function loadImage(herald, file, place, notice, props) {
     wasAvailable = !why;
     if (isUncertain) return void load();
     const isGone = why?.status === 404;
-    text.textContent = !why ? "Cannot be shown" : isGone ? "No longer available" : "Unavailable for now";
+    text.textContent = !why ? t("Cannot be shown") : isGone ? t("No longer available") : t("Unavailable for now");
     notice.title = why?.message ?? "";
     // Each recovery clicks the buttons of this class.
     retry.classList.toggle("retry", why !== null && !(why.status < 500));
@@ -94,9 +95,11 @@ export function loadImage(herald, file, place, notice, props) {
 function tile(herald, image, open) {
   const title = visibleName(image.name),
     notice = make("p", "image-notice");
-  const button = make("button", { title, ariaLabel: `View ${title}`, ariaHasPopup: "dialog", onclick: open });
+  const button = make("button", { title, ariaLabel: t("View {file}", { file: title }), ariaHasPopup: "dialog", onclick: open });
   loadImage(herald, image.preview ?? image, button, notice, { alt: "", loading: "lazy", decoding: "async", draggable: false });
-  notice.prepend(downloadLink(herald, image, { ariaLabel: `Download ${title}` }, fileLabel(image.name), icon("down")));
+  notice.prepend(
+    downloadLink(herald, image, { ariaLabel: t("Download {file}", { file: title }) }, fileLabel(image.name), icon("down")),
+  );
   return make("li", { className: "file-tile", "data-file": image.id }, button, notice);
 }
 
@@ -106,7 +109,7 @@ function card(herald, file) {
     herald,
     file,
     { className: "file-card" },
-    make("span", "unseen", "Download"),
+    make("span", "unseen", t("Download")),
     make("span", "file-symbol", fileIcon()),
     make("span", "grow", fileLabel(file.name), make("span", "file-details", byteSize(file.size))),
     icon("down"),

@@ -4,6 +4,7 @@ import { loadRoomBrowser } from "./chat_room_menu.js";
 import { statusSymbol } from "./chat_sidebar.js";
 import { searchUsers } from "./chat_user_search.js";
 import { icon, make, name } from "../dom.js";
+import { t } from "../language.js";
 
 const PAGE = 20;
 // The server's limit for the parameter `users`.
@@ -36,9 +37,9 @@ export class Finder {
   #rooms = new Map();
   /** @type {Map<string, ChatUser> | undefined} It exists while the user selects several users. */
   #selected;
-  #several = make("button", { onclick: () => this.#startSelecting() }, "Select several users");
-  #continue = make("button", { className: "main", onclick: () => this.#open() }, "Continue");
-  #chips = make("div", { className: "row", role: "group", "aria-label": "Selected users" });
+  #several = make("button", { onclick: () => this.#startSelecting() }, t("Select several users"));
+  #continue = make("button", { className: "main", onclick: () => this.#open() }, t("Continue"));
+  #chips = make("div", { className: "row", role: "group", "aria-label": t("Selected users") });
   #problem = make("p", { className: "wrong", role: "alert" });
   #state;
   #view;
@@ -85,7 +86,7 @@ export class Finder {
       .filter((room) => text && fold(room.name).includes(text))
       .map((room) => ({
         exact: fold(room.name) === text,
-        content: [statusSymbol(room), make("b", "cut-short", name(room.to)), make("span", "soft cut-short", "Not joined")],
+        content: [statusSymbol(room), make("b", "cut-short", name(room.to)), make("span", "soft cut-short", t("Not joined"))],
         choose: go(`#stream?room=${room.uuid}`),
       }));
   }
@@ -164,7 +165,7 @@ export class Finder {
       };
       const chip = make(
         "button",
-        { "aria-label": `Remove ${displayName(user)}`, title: `@${user.login}`, onclick: remove },
+        { "aria-label": t("Remove {name}", { name: displayName(user) }), title: `@${user.login}`, onclick: remove },
         make("span", "cut-short", name(displayName(user))),
         icon("close"),
       );

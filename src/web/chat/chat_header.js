@@ -1,9 +1,11 @@
 // The header of the open conversation: its name, its topic and other details, and the menu that opens from the name.
 import { formatInline } from "./chat_format.js";
+import { PRESENCE_LABELS } from "./chat_members.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { roomSymbol } from "./chat_sidebar.js";
 import { fill, icon, make, name } from "../dom.js";
+import { t, tn } from "../language.js";
 
 /**
  * @typedef {object} MenuItem
@@ -14,7 +16,7 @@ import { fill, icon, make, name } from "../dom.js";
  */
 
 /** @param {number} count */
-export const memberCount = (count) => `${count.toLocaleString()} ${count === 1 ? "member" : "members"}`;
+export const memberCount = (count) => tn("{count} member", "{count} members", count);
 
 /** @param {string} topic */
 export const formatTopic = (topic) => make("bdi", { className: "topic", translate: false }, ...formatInline(topic));
@@ -22,15 +24,20 @@ export const formatTopic = (topic) => make("bdi", { className: "topic", translat
 // Returns the short facts that follow the name. Falsy values stand for facts that do not apply.
 /** @param {Room} room @param {About} about @param {string} presence */
 function detailsOf({ info, isDirect, isPublic }, about, presence) {
-  if (isPublic) return [about.anonymous === "accept" ? "Visible to everyone, also without an account" : "Visible to all users"];
+  if (isPublic)
+    return [about.anonymous === "accept" ? t("Visible to everyone, also without an account") : t("Visible to all users")];
   if (!info) return [];
-  if (isDirect) return [info.name && `@${info.with}`, presence, info.blocked && "Blocked"];
+  if (isDirect) return [info.name && `@${info.with}`, PRESENCE_LABELS[presence], info.blocked && t("Blocked")];
   return [
     info.members && memberCount(info.members),
-    info.archived && "Archived",
-    info.speakers && "Read-only",
-    !info.history && "No history",
-    info.history && info.max_age && `Messages are kept for ${info.max_age.replace(/^1d$/, "1 day").replace(/d$/, " days")}`,
+    info.archived && t("Archived"),
+    info.speakers && t("Read-only"),
+    !info.history && t("No history"),
+    info.history &&
+      info.max_age &&
+      (info.max_age.endsWith("d")
+        ? tn("Messages are kept for {count} day", "Messages are kept for {count} days", parseInt(info.max_age))
+        : t("Messages are kept for {duration}", { duration: info.max_age })),
   ];
 }
 
@@ -41,9 +48,9 @@ const audienceOf = ({ info, isGeneral }, about) =>
     isGeneral &&
       info &&
       about.registration === "open" &&
-      "Registration is open, so anyone can create an account and read General.",
-    info?.blocked && "You have blocked this user, who cannot send you direct messages.",
-    info?.webhooks?.length && `Webhooks connect this room to other services: ${info.webhooks.join(", ")}`,
+      t("Registration is open, so anyone can create an account and read General."),
+    info?.blocked && t("You have blocked this user, who cannot send you direct messages."),
+    info?.webhooks?.length && t("Webhooks connect this room to other services: {names}", { names: info.webhooks.join(", ") }),
   ]
     .filter(Boolean)
     .join(" ");
@@ -58,7 +65,7 @@ export class RoomHeader {
   #heading = make("h1");
   #symbol = make("span", "room-symbol");
   #details = make("p", "soft small cut-short");
-  #opener = make("button", { className: "bare", title: "Room menu" });
+  #opener = make("button", { className: "bare", title: t("Room menu") });
   #menu = new Menu(this.#opener);
   #buttons = make("div", "chat-tools");
   notice = make("p", { className: "chat-notice names", hidden: true });

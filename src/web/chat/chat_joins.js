@@ -1,5 +1,6 @@
 // The lines between the messages of a user room that show who was added and by whom, and which admins have joined a private room.
 import { make, name, pause } from "../dom.js";
+import { locale, t, withNodes } from "../language.js";
 
 const PAGE = 100;
 // After an event, only the newest entries are usually missing.
@@ -10,7 +11,7 @@ const RUN_MAX = 20;
 // All members get an event at once, so each waits for a random part of this time for each member.
 const SPREAD_MS_PER_MEMBER = 3;
 
-const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const timeFormat = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
 
 /** @typedef {{kind: string, at: number, user?: ChatUser, by?: ChatUser}} Join */
 /** @typedef {(key: string, inputs: unknown[], create: () => HTMLElement) => void} PutRow */
@@ -18,25 +19,19 @@ const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", tim
 // Users choose their own full names, so the username follows.
 /** @param {ChatUser | undefined} user @returns {Content} */
 const label = (user) =>
-  !user ? ["Deleted user"] : user.name ? [name(user.name), " (", name(`@${user.login}`), ")"] : [name(`@${user.login}`)];
+  !user ? [t("Deleted user")] : user.name ? [name(user.name), " (", name(`@${user.login}`), ")"] : [name(`@${user.login}`)];
 
 /** @param {Join} join */
 function sentence({ kind, by }) {
-  if (kind === "joined") return "{users} joined as an admin.";
-  return kind === "added_by_admin" && !by ? "An admin added {users}." : "{by} added {users}.";
+  if (kind === "joined") return t("{user} joined as an admin.");
+  return kind === "added_by_admin" && !by ? t("An admin added {users}.") : t("{member} added {users}.");
 }
 
 /** @param {Join[]} run */
 function line(run) {
-  const [first] = run;
-  /** @type {Record<string, Content>} */
-  const values = {
-    "{by}": label(first.by),
-    "{users}": run.flatMap(({ user }, index) => [index > 0 && ", ", ...label(user)]),
-  };
-  const parts = sentence(first)
-    .split(/(\{\w+\})/)
-    .flatMap((part) => values[part] ?? part);
+  const [first] = run,
+    users = make("span", {}, ...run.flatMap(({ user }, index) => [index > 0 && ", ", ...label(user)]));
+  const parts = withNodes(sentence(first), { member: make("span", {}, ...label(first.by)), user: users, users });
   return make("li", "join soft small", make("span", {}, ...parts), " ", make("time", {}, timeFormat.format(first.at)));
 }
 

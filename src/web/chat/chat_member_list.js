@@ -1,8 +1,10 @@
 // Draws a room's member list. A row stays as it is until its member changes.
 import { avatarOf, called } from "../avatar.js";
+import { PRESENCE_LABELS } from "./chat_members.js";
 import { byDisplayName, displayName } from "./chat_people.js";
 import { arrange } from "./chat_timeline.js";
 import { button, make, name } from "../dom.js";
+import { t } from "../language.js";
 
 // No group has this UUID. As a room's `speakers`, it lets only moderators post.
 const NO_GROUP = "00000000-0000-0000-0000-000000000001";
@@ -14,9 +16,9 @@ export class MemberList {
   #room;
   #members;
   #actions;
-  #field = make("input", { type: "search", placeholder: "Find a member", "aria-label": "Find a member", maxLength: 120 });
+  #field = make("input", { type: "search", placeholder: t("Find a member"), "aria-label": t("Find a member"), maxLength: 120 });
   #status = make("p", { className: "soft", role: "status" });
-  #more = make("button", { className: "bare", onclick: () => this.#members.loadMore() }, "Show more");
+  #more = make("button", { className: "bare", onclick: () => this.#members.loadMore() }, t("Show more"));
   element = make("div", "member-list");
 
   /** @param {ChatState} state @param {Room} room @param {Members} members @param {ChatActions} actions */
@@ -43,15 +45,15 @@ export class MemberList {
       rows = [...members.rows.values()];
     if (isPublic) {
       const senders = new Map(recent.map((message) => [message.login, this.#state.people.authorOf(message)]));
-      return [["Recent senders", [...senders.values()].sort(byDisplayName)]];
+      return [[t("Recent senders"), [...senders.values()].sort(byDisplayName)]];
     }
     // A part of the members in alphabetical order would look complete.
-    if (isLarge && members.text) return [["Matching members", rows]];
-    if (isLarge) return [["In order of joining", rows.sort((a, b) => (a.position ?? 0) - (b.position ?? 0))]];
+    if (isLarge && members.text) return [[t("Matching members"), rows]];
+    if (isLarge) return [[t("In order of joining"), rows.sort((a, b) => (a.position ?? 0) - (b.position ?? 0))]];
     rows.sort(byDisplayName);
-    return ["Online", "Offline", "Disabled"].map((title) => [
+    return Object.entries({ ...PRESENCE_LABELS, disabled: t("Disabled") }).map(([status, title]) => [
       title,
-      rows.filter((row) => title === (row.disabled ? "Disabled" : members.presence(row))),
+      rows.filter((row) => status === (row.disabled ? "disabled" : members.presence(row))),
     ]);
   }
 
@@ -71,17 +73,17 @@ export class MemberList {
     };
     /** @param {ChatMember} user */
     const row = (user) => {
-      const online = !isPublic && members.presence(user) === "Online",
+      const online = !isPublic && members.presence(user) === "online",
         showsLogin = (isLarge && user.name !== "") || people.hasNamesake(user);
       return keep([{ ...user, online }, showsLogin, isLarge], () => this.#row(user, online, showsLogin));
     };
-    const sections = this.#sections().flatMap(([title, users]) => {
+    const sections = this.#sections().flatMap(([title, users], index) => {
       const heading = isLarge ? title : `${title} · ${users.length}`,
-        list = keep([title], () => make("ul"));
+        list = keep([title, index], () => make("ul"));
       arrange(list, users.map(row));
-      return users.length > 0 ? [keep(heading, () => make("h3", {}, heading)), list] : [];
+      return users.length > 0 ? [keep({ heading, index }, () => make("h3", {}, heading)), list] : [];
     });
-    const status = members.problem || (members.text && !members.isBusy && !sections[0] ? "No member has this name." : "");
+    const status = members.problem || (members.text && !members.isBusy && !sections[0] ? t("No member has this name.") : "");
     if (this.#status.textContent !== status) this.#status.textContent = status;
     const parts = [
       members.hasDetails && (isLarge || members.text) && this.#field,
@@ -118,10 +120,10 @@ export class MemberList {
           called(displayName(user)),
           showsLogin && make("small", "soft cut-short", name(`@${user.login}`)),
         ),
-        isLarge && online && make("span", "unseen", "Online"),
-        isLarge && user.disabled && make("span", "role", "Disabled"),
-        user.moderator && make("span", "role", "Moderator"),
-        user.muted && make("span", "role", "Muted"),
+        isLarge && online && make("span", "unseen", t("Online")),
+        isLarge && user.disabled && make("span", "role", t("Disabled")),
+        user.moderator && make("span", "role", t("Moderator")),
+        user.muted && make("span", "role", t("Muted")),
       ),
     );
   }
@@ -140,8 +142,8 @@ export class MemberList {
       // The button could not restore a rule that names a group, so only the room's settings change such a rule.
       !info?.user_room &&
         [undefined, NO_GROUP].includes(info?.speakers) &&
-        button(info?.speakers ? "Allow everyone to post" : "Make read-only", toggle, { "data-control": "speakers" }),
-      make("a", { href: `#${info?.user_room ? "rooms" : "groups"}?open=${uuid}` }, "Room settings"),
+        button(info?.speakers ? t("Allow everyone to post") : t("Make read-only"), toggle, { "data-control": "speakers" }),
+      make("a", { href: `#${info?.user_room ? "rooms" : "groups"}?open=${uuid}` }, t("Room settings")),
     );
   }
 }

@@ -6,12 +6,15 @@
 //   a conversation   the other user's row of General, because presence is visible only within a room
 import { beginsQuery, memberPage, usersQuery } from "./chat_people.js";
 import { GENERAL, SMALL_ROOM_MAX } from "./chat_room.js";
+import { t } from "../language.js";
 
 const POLL_MS = 30_000;
 const PAGE = 40;
 // The server's limits for a page and for the parameter `users`.
 const PAGE_MAX = 1000;
 const USERS_MAX = 100;
+/** @type {Record<string, string>} */
+export const PRESENCE_LABELS = { online: t("Online"), offline: t("Offline") };
 
 export class Members {
   /** @type {Map<string, ChatMember>} The loaded members by UUID. */
@@ -79,10 +82,10 @@ export class Members {
     return `${this.#source.isLarge} ${this.hasDetails} ${this.#filter}`;
   }
 
-  // Returns "Online", "Offline", or an empty string if that is unknown.
+  // Returns "online", "offline", or an empty string if that is unknown.
   /** @param {ChatMember | undefined} member */
   presence(member) {
-    return !member ? "" : member.online || member.uuid === this.#state.herald.me?.uuid ? "Online" : "Offline";
+    return !member ? "" : member.online || member.uuid === this.#state.herald.me?.uuid ? "online" : "offline";
   }
 
   // --- loading ---
@@ -151,7 +154,7 @@ export class Members {
     } catch (why) {
       const { status, message } = /** @type {Refused} */ (why);
       if (status === 403 || this.text) [this.rows, this.next] = [new Map(), null];
-      this.problem = status === 403 ? "Only admins can list all users on this server." : message;
+      this.problem = status === 403 ? t("Only admins can list all users on this server.") : message;
     }
   }
 

@@ -4,6 +4,7 @@ import { format, isEveryone, messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { day, explainImport, fill, hour, icon, make, name, toast } from "../dom.js";
+import { locale, t, tn, withNodes } from "../language.js";
 
 // A longer message is collapsed, so that it cannot push the rest of the room out of sight.
 const COLLAPSED_LINES = 14;
@@ -11,8 +12,8 @@ const COLLAPSED_LENGTH = 1200;
 // This much text fills a collapsed message. Thousands of hidden elements would stall the page.
 const DRAWN_LENGTH = 2000;
 
-const yearFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "full" });
-const fullFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
+const yearFormat = new Intl.DateTimeFormat(locale, { dateStyle: "full" });
+const fullFormat = new Intl.DateTimeFormat(locale, { dateStyle: "full", timeStyle: "medium" });
 
 // Returns "Today", "Yesterday" or the date, with its year unless that is the current one.
 /** @param {number} ms */
@@ -20,8 +21,8 @@ export function dayLabel(ms) {
   const date = new Date(ms),
     today = new Date(),
     yesterday = new Date(today.getFullYear(), today.getMonth(), today.getDate() - 1);
-  if (date.toDateString() === today.toDateString()) return "Today";
-  if (date.toDateString() === yesterday.toDateString()) return "Yesterday";
+  if (date.toDateString() === today.toDateString()) return t("Today");
+  if (date.toDateString() === yesterday.toDateString()) return t("Yesterday");
   return date.getFullYear() === today.getFullYear() ? day(ms) : yearFormat.format(ms);
 }
 
@@ -92,11 +93,12 @@ function body(message, { state, room, actions, expanded }) {
     const label = kind && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
     fill(content, label && !label.parentNode && label, ...blocks);
-    toggle.textContent = collapsed ? "Show more" : "Show less";
+    toggle.textContent = collapsed ? t("Show more") : t("Show less");
   };
   draw();
   const edited =
-    message.editedAt > 0 && make("span", { className: "edited", title: fullFormat.format(message.editedAt) }, " (edited)");
+    message.editedAt > 0 &&
+    make("span", { className: "edited", title: fullFormat.format(message.editedAt) }, " " + t("(edited)"));
   if (isLong) return [content, toggle, edited];
   if (edited) (content.querySelector(":scope > p:last-child") ?? content).append(edited);
   return [content];
@@ -106,17 +108,17 @@ function body(message, { state, room, actions, expanded }) {
 /** @param {ChatMessage} message @param {MessageContext} context */
 function files(message, { state }) {
   const stored = state.marks.files(message.id);
-  if (stored.length === 0) return message.caption !== message.text && make("p", "soft", "The files were deleted.");
+  if (stored.length === 0) return message.caption !== message.text && make("p", "soft", t("The files were deleted."));
   state.loadAttachments();
   return state.attachments?.gallery(message, stored) ?? make("p", "names", ...stored.map((file) => name(`${file.name} `)));
 }
 
 /** @param {ChatMessage | null | undefined} original Null if it is unavailable, and undefined while it loads. @param {MessageContext} context */
 function quote(original, { state: { people }, room }) {
-  if (!original) return make("p", "message-quote", original === null ? "The original message is not available." : "…");
+  if (!original) return make("p", "message-quote", original === null ? t("The original message is not available.") : "…");
   return make(
     "a",
-    { className: "message-quote", href: `${room.href}&message=${original.id}`, title: "Go to the original message" },
+    { className: "message-quote", href: `${room.href}&message=${original.id}`, title: t("Go to the original message") },
     make("b", {}, name(displayName(people.authorOf(original)))),
     " ",
     name(messageExcerpt(original, people)),
@@ -144,22 +146,22 @@ function toolbar(message, context) {
     pinned = state.marks.isPinned(message.id);
   /** @param {string} emoji */
   const quick = (emoji) => {
-    const title = `React with ${emoji}`,
+    const title = t("React with {emoji}", { emoji }),
       onclick = () => toggleReaction(state, message, emoji);
     return make("button", { className: "icon-button quick", title, ariaLabel: title, tabIndex: -1, onclick }, emoji);
   };
   const buttons = [
     ...(reacts
-      ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", (event) => openPicker(state, room, message, event))]
+      ? [...QUICK_EMOJI.map(quick), iconButton("smile", t("Add reaction"), (event) => openPicker(state, room, message, event))]
       : []),
-    (room.isPublic ? me : open) && iconButton("reply", "Reply", () => actions.reply(message)),
-    iconButton("copy", "Copy", () => copy(message.text, "The text was copied.")),
-    stored && iconButton("link", "Copy link", () => copy(addressOf(message, context), "The link was copied.")),
-    reacts && open && iconButton("pin", pinned ? "Unpin" : "Pin", () => setPinned(state, message, !pinned)),
-    own && stored && open && !message.kind && iconButton("edit", "Edit", () => actions.edit(message)),
+    (room.isPublic ? me : open) && iconButton("reply", t("Reply"), () => actions.reply(message)),
+    iconButton("copy", t("Copy"), () => copy(message.text, t("The text was copied."))),
+    stored && iconButton("link", t("Copy link"), () => copy(addressOf(message, context), t("The link was copied."))),
+    reacts && open && iconButton("pin", pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned)),
+    own && stored && open && !message.kind && iconButton("edit", t("Edit"), () => actions.edit(message)),
     (own || moderates) &&
       (stored || room.isPublic) &&
-      iconButton("bin", "Delete", () => actions.remove(message), { "aria-keyshortcuts": "Delete" }),
+      iconButton("bin", t("Delete"), () => actions.remove(message), { "aria-keyshortcuts": "Delete" }),
   ];
   return make("div", "message-actions", ...buttons);
 }
@@ -174,7 +176,7 @@ function sender(user, { state, room, actions }, ...details) {
       "div",
       "message-heading",
       make("button", { className: "message-author", title: `@${user.login}`, onclick }, called(displayName(user))),
-      user.bot && make("span", "role", "Bot"),
+      user.bot && make("span", "role", t("Bot")),
       ((room.showsUsernames && user.name) || state.people.hasNamesake(user)) && make("span", {}, name(`@${user.login}`)),
       ...details,
     ),
@@ -208,18 +210,23 @@ export function messageRow(message, context, { first, original, earlier }) {
           ),
         ),
     },
-    `and ${earlier.length} earlier`,
+    tn("and {count} earlier", "and {count} earlier", earlier.length),
   );
   const row = make(
     "li",
     { className: "message", tabIndex: -1, "data-key": message.key },
     ...(first
-      ? sender(user, context, message.actor && make("span", {}, "as ", name(message.actor)), time(message, context))
+      ? sender(
+          user,
+          context,
+          message.actor && make("span", {}, ...withNodes(t("as {name}"), { name: name(message.actor) })),
+          time(message, context),
+        )
       : [time(message, context), make("span", "unseen", name(displayName(user)))]),
     make(
       "div",
       "message-body",
-      state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), "Pinned"),
+      state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), t("Pinned")),
       repliedId(message) > 0 && quote(original, context),
       ...body(message, context),
       files(message, context),
@@ -244,17 +251,21 @@ export function pendingRow(pending, context, first) {
       ? make(
           "p",
           { className: "message-status wrong", role: "alert" },
-          make("span", {}, pending.error ? `Not sent: ${pending.error}` : "Not confirmed. Others may have received it."),
-          link("Retry", () => state.outbox.retry(pending)),
-          link("Edit", () => actions.takeBack(pending)),
-          link("Discard", () => (state.attachments?.uploads.discard(pending), state.cancel(pending.activity.id))),
+          make(
+            "span",
+            {},
+            pending.error ? t("Not sent: {reason}", { reason: pending.error }) : t("Not confirmed. Others may have received it."),
+          ),
+          link(t("Retry"), () => state.outbox.retry(pending)),
+          link(t("Edit"), () => actions.takeBack(pending)),
+          link(t("Discard"), () => (state.attachments?.uploads.discard(pending), state.cancel(pending.activity.id))),
         )
       : pending.state !== "sent" &&
         make(
           "p",
           "message-status soft delayed",
-          "Sending…",
-          link("Cancel", () => actions.takeBack(pending)),
+          t("Sending…"),
+          link(t("Cancel"), () => actions.takeBack(pending)),
         );
   if (pending.files) state.loadAttachments();
   return make(

@@ -3,22 +3,23 @@ import { reauthenticationForm } from "../account/signin.js";
 import { isEnabled, needsPush, permission, pushChoice, pushWorks } from "./chat_alerts.js";
 import { notificationObstacle, pushObstacle, turnPushOff, turnPushOn } from "./chat_push.js";
 import { box, closer, form, inRow, make, name } from "../dom.js";
+import { t } from "../language.js";
 
 const LEVELS = [
-  ["all", "All messages", "Every new message notifies you."],
-  ["mentions", "Mentions", "Only your name, @all and replies to you notify you."],
-  ["none", "Nothing", "Unread messages are counted only in the list of conversations."],
+  ["all", t("All messages"), t("Every new message notifies you.")],
+  ["mentions", t("Mentions"), t("Only your name, @all and replies to you notify you.")],
+  ["none", t("Nothing"), t("Unread messages are counted only in the list of conversations.")],
 ];
-const TEST_SENT = "The test was sent. If it does not appear, check the notification settings of your device.";
-const LOST = "This device has lost its registration with the push service, and could not renew it yet.";
-const NO_PUSH = "This device needs push notifications, which are turned off on this server. Ask an admin to turn them on.";
+const TEST_SENT = t("The test was sent. If it does not appear, check the notification settings of your device.");
+const LOST = t("This device has lost its registration with the push service, and could not renew it yet.");
+const NO_PUSH = t("This device needs push notifications, which are turned off on this server. Ask an admin to turn them on.");
 
 /** @param {ChatState} state @param {Room} room */
 export function chooseLevel(state, room) {
   const inputs = LEVELS.map(([value]) => make("input", { type: "radio", name: "level", value, checked: value === room.level }));
   const choices = make(
     "div",
-    { className: "form levels", role: "radiogroup", "aria-label": "Notify me about" },
+    { className: "form levels", role: "radiogroup", "aria-label": t("Notify me about") },
     ...LEVELS.map(([, label, hint], index) =>
       make("label", "tick", inputs[index], make("span", {}, label, make("small", "soft", hint))),
     ),
@@ -30,9 +31,9 @@ export function chooseLevel(state, room) {
     state.lookUp(room);
   };
   const dialog = box(
-    "Notification preferences",
-    make("p", "soft names", make("b", {}, name(room.title)), " · This choice applies on all your devices."),
-    form([choices], "Save", save, closer("Cancel")),
+    t("Notification preferences"),
+    make("p", "soft names", make("b", {}, name(room.title)), " · ", t("This choice applies on all your devices.")),
+    form([choices], t("Save"), save, closer(t("Cancel"))),
   );
   inputs.find(({ checked }) => checked)?.focus();
 }
@@ -43,16 +44,16 @@ export function offerToKeep(herald) {
   const closed = new AbortController(),
     close = () => dialog.close();
   const dialog = box(
-    "Stay signed in?",
-    make("p", {}, "To notify you while the page is closed, this device must stay signed in."),
+    t("Stay signed in?"),
+    make("p", {}, t("To notify you while the page is closed, this device must stay signed in.")),
     make(
       "p",
       {},
-      make("b", {}, "On a shared computer, choose “Not now”."),
+      make("b", {}, t("On a shared computer, choose “Not now”.")),
       " ",
-      "Until you sign out, anyone who uses this browser can read your messages and act as you.",
+      t("Until you sign out, anyone who uses this browser can read your messages and act as you."),
     ),
-    reauthenticationForm({ herald, about: herald.about }, true, close, closer("Not now")),
+    reauthenticationForm({ herald, about: herald.about }, true, close, closer(t("Not now"))),
   );
   // The user can also sign in elsewhere meanwhile, such as in another tab.
   herald.on("change", () => herald.kept && close(), closed.signal);
@@ -66,8 +67,8 @@ class DeviceDialog {
   #switch = make("input", { type: "checkbox", role: "switch", onchange: () => this.#run(() => this.#toggle()) });
   #status = make("p", { className: "soft", role: "status" });
   #problem = make("p", { className: "wrong", role: "alert" });
-  #retry = make("button", { onclick: () => this.#run(() => this.#turnPushOn()) }, "Turn on push notifications");
-  #test = make("button", { onclick: () => this.#run(() => this.#sendTest(), TEST_SENT) }, "Send a test notification");
+  #retry = make("button", { onclick: () => this.#run(() => this.#turnPushOn()) }, t("Turn on push notifications"));
+  #test = make("button", { onclick: () => this.#run(() => this.#sendTest(), TEST_SENT) }, t("Send a test notification"));
 
   /** @param {ChatState} state @param {() => void} changed */
   constructor(state, changed) {
@@ -75,11 +76,11 @@ class DeviceDialog {
     this.#changed = changed;
     this.#draw("");
     box(
-      "Notifications",
-      make("label", "tick", this.#switch, "Notifications on this device"),
+      t("Notifications"),
+      make("label", "tick", this.#switch, t("Notifications on this device")),
       this.#status,
       this.#problem,
-      inRow(this.#retry, this.#test, closer("Close")),
+      inRow(this.#retry, this.#test, closer(t("Close"))),
     );
   }
 
@@ -89,7 +90,7 @@ class DeviceDialog {
     if (this.#busy) return;
     this.#busy = true;
     this.#problem.textContent = "";
-    this.#status.textContent = "Please wait…";
+    this.#status.textContent = t("Please wait…");
     const problem = await task().catch((why) => why.message);
     this.#busy = false;
     this.#draw(problem);
@@ -103,7 +104,7 @@ class DeviceDialog {
     localStorage.setItem("notifications", on ? "on" : "off");
     if (on && permission() === "default") await Notification.requestPermission();
     if (!on) await turnPushOff(herald);
-    else if (!isEnabled()) return notificationObstacle() || "The browser needs your permission. Try again, and choose Allow.";
+    else if (!isEnabled()) return notificationObstacle() || t("The browser needs your permission. Try again, and choose Allow.");
     return on && features.has("push") ? this.#turnPushOn() : "";
   }
 
@@ -120,16 +121,18 @@ class DeviceDialog {
         .request("POST", "/v1/push/test")
         .catch((why) => (mayRepair && why.code === "subscription_absent" ? why : Promise.reject(why)));
     if (mayRepair && [404, 410].includes(status)) return (await turnPushOn(herald, true)) || this.#sendTest(false);
-    if (error || status >= 300)
-      return `The server could not deliver the test: ${error ?? `the push service responded with ${status}`}`;
+    if (error) return t("The server could not deliver the test: {reason}", { reason: error });
+    if (status >= 300) return t("The server could not deliver the test: the push service responded with {status}", { status });
     return "";
   }
 
   /** @param {boolean} pushes */
   #summary(pushes) {
-    if (pushes) return "This device notifies you even while the page is closed.";
-    if (!isEnabled()) return "Get notified of mentions and direct messages.";
-    return needsPush() ? "This device cannot notify you without push." : "This device notifies you only while a tab is open.";
+    if (pushes) return t("This device notifies you even while the page is closed.");
+    if (!isEnabled()) return t("Get notified of mentions and direct messages.");
+    return needsPush()
+      ? t("This device cannot notify you without push.")
+      : t("This device notifies you only while a tab is open.");
   }
 
   /** @param {string} problem */

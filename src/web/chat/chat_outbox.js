@@ -12,6 +12,7 @@
 // A message whose files are still uploading lets later messages pass, and stays in its tab. chat_uploads.js queues it again when
 // the files are complete.
 import { roomQuery } from "./chat_room.js";
+import { t } from "../language.js";
 import { keptStorage, tabStorage } from "../session.js";
 
 // If the subscription has not delivered an accepted message after this time, its connection is presumed dead.
@@ -217,7 +218,7 @@ export class Outbox {
     // The server's text advises checking the spelling of a name, which the user has not typed.
     const error =
       why.code === "identity_absent"
-        ? "this user’s account is disabled or deleted, or the site forbids direct messages to them"
+        ? t("this user’s account is disabled or deleted, or the site forbids direct messages to them")
         : why.message;
     Object.assign(pending, { state: "failed", error });
     this.#save();

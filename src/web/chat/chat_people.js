@@ -1,4 +1,5 @@
 // A cache of users' names. History pages and member lists fill it, and other users are looked up when they are first shown.
+import { locale } from "../language.js";
 
 // Lookups beyond this many at a time are dropped, so that a flood from many senders causes no flood of requests.
 const LOOKUPS_MAX = 50;
@@ -47,7 +48,7 @@ export const fold = (text) =>
 /** @param {ChatUser} user */
 export const displayName = ({ name, login }) => name || login;
 
-const collator = new Intl.Collator(undefined, { numeric: true });
+const collator = new Intl.Collator(locale, { numeric: true });
 /** @param {ChatUser} a @param {ChatUser} b */
 export const byDisplayName = (a, b) => collator.compare(displayName(a), displayName(b)) || collator.compare(a.login, b.login);
 

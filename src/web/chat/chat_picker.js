@@ -4,6 +4,7 @@ import { hasTouchKeyboard } from "./chat_composer.js";
 import { popup } from "./chat_popup.js";
 import { toggleReaction, whoReacted } from "./chat_reactions.js";
 import { button, closer, fill, isComposing, make } from "../dom.js";
+import { t } from "../language.js";
 
 // The grid grows by this many emoji when the user scrolls or moves near its end.
 const PAGE = 120;
@@ -33,10 +34,13 @@ function listOfReactions(state, reactions, remove) {
       "row",
       texts[index],
       remove &&
-        button("Remove for everyone", () => remove(emoji), { className: "bare", ariaLabel: `Remove for everyone: ${emoji}` }),
+        button(t("Remove for everyone"), () => remove(emoji), {
+          className: "bare",
+          ariaLabel: t("Remove for everyone: {emoji}", { emoji }),
+        }),
     ),
   );
-  const list = make("ul", { className: "small soft names", "aria-label": "Reactions so far" }, ...rows);
+  const list = make("ul", { className: "small soft names", "aria-label": t("Reactions so far") }, ...rows);
   const draw = () => reactions.forEach((one, index) => fill(texts[index], `${one.emoji} ${whoReacted(state, one, true)}`));
   draw();
   state.people.lookups.then(draw);
@@ -52,13 +56,13 @@ export function pickReaction(state, room, message, click, { findEmoji }) {
   if (document.querySelector("dialog[open]")) return;
   const reactions = state.marks.reactions(message.id);
   const field = make("input", {
-    "aria-label": "Search emoji",
-    placeholder: "Search emoji",
+    "aria-label": t("Search emoji"),
+    placeholder: t("Search emoji"),
     autocomplete: "off",
     autocapitalize: "none",
     spellcheck: false,
   });
-  const grid = make("div", { className: "emoji emoji-grid", role: "toolbar", "aria-label": "Emoji" }),
+  const grid = make("div", { className: "emoji emoji-grid", role: "toolbar", "aria-label": t("Emoji") }),
     none = make("p", { className: "soft small", role: "status" }),
     scroller = make("div", "emoji-choices", none, grid);
   let found = findEmoji("");
@@ -84,7 +88,7 @@ export function pickReaction(state, room, message, click, { findEmoji }) {
     fill(grid);
     extend();
     scroller.scrollTop = 0;
-    none.textContent = grid.firstChild ? "" : "No emoji has this name. You can also paste any emoji.";
+    none.textContent = grid.firstChild ? "" : t("No emoji has this name. You can also paste any emoji.");
   };
   field.oninput = draw;
   field.onkeydown = (event) => {
@@ -102,11 +106,11 @@ export function pickReaction(state, room, message, click, { findEmoji }) {
   const dialog = popup(
     click,
     "emoji-picker",
-    "Add reaction",
+    t("Add reaction"),
     field,
     scroller,
     reactions.length > 0 && listOfReactions(state, reactions, room.isModerator && state.features.has("moderation") && remove),
-    closer("Cancel"),
+    closer(t("Cancel")),
   );
   // The keyboard of a phone would cover the emoji.
   if (hasTouchKeyboard()) grid.querySelector("button")?.focus();

@@ -4,11 +4,12 @@ import { dayLabel } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { arrange } from "./chat_timeline.js";
 import { fill, hour, loadFailure, make, name } from "../dom.js";
+import { t } from "../language.js";
 
 // A room has at most this many pins, so one page holds all of them.
 const PINS_MAX = 100;
 const EXCERPT_LENGTH = 220;
-const NO_PINS = "This conversation has no pinned messages. To pin a message, point at it or tap it, and choose Pin.";
+const NO_PINS = t("This conversation has no pinned messages. To pin a message, point at it or tap it, and choose Pin.");
 
 export class PinList {
   /** @type {Map<string, {item: HTMLElement, editedAt: number}>} By message key. */
@@ -19,7 +20,7 @@ export class PinList {
   #state;
   #room;
   #list = make("ol", "search-results");
-  #status = make("div", { className: "search-status soft", role: "status" }, "Loading…");
+  #status = make("div", { className: "search-status soft", role: "status" }, t("Loading…"));
   element = make("div", {}, this.#list, this.#status);
 
   /** @param {ChatState} state @param {Room} room */

@@ -3,9 +3,10 @@
 import { visibleName, whyUnavailable } from "./chat_download.js";
 import { arrange } from "./chat_timeline.js";
 import { fill, make } from "../dom.js";
+import { t } from "../language.js";
 
-const UNPLAYABLE = "This browser cannot play the file. Download it instead.";
-const ONLY_SOUND = "This browser plays only the sound. If the file has a picture, download it to watch it.";
+const UNPLAYABLE = t("This browser cannot play the file. Download it instead.");
+const ONLY_SOUND = t("This browser plays only the sound. If the file has a picture, download it to watch it.");
 
 // Returns the name of the element that can play a file, if there is one.
 /** @param {string} name @param {unknown} mediaType The sender's claim. */
@@ -58,9 +59,14 @@ export function player(herald, file, tag, card) {
     // The server may have returned since the request failed, so only a second failure shows that the file is at fault.
     const isUncertain = !why && !wasAvailable;
     wasAvailable = !why;
-    if (why?.status === 404) fill(notice, "This file is no longer available.");
+    if (why?.status === 404) fill(notice, t("This file is no longer available."));
     else if (why || isNetworkError)
-      fill(notice, "This file is unavailable for now.", " ", make("button", { className: "link", onclick: resume }, "Retry"));
+      fill(
+        notice,
+        t("This file is unavailable for now."),
+        " ",
+        make("button", { className: "link", onclick: resume }, t("Retry")),
+      );
     else if (isUncertain && media === current && media.isConnected) resume();
     else fill(notice, UNPLAYABLE);
   };

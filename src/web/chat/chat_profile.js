@@ -1,10 +1,12 @@
 // The profile of a user, with the actions that the viewer may take: writing, blocking and moderating.
 import { avatarOf, called } from "../avatar.js";
+import { PRESENCE_LABELS } from "./chat_members.js";
 import { displayName } from "./chat_people.js";
 import { popup } from "./chat_popup.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
 import { isMember } from "./chat_user_search.js";
 import { button, closer, focusedCloser, inRow, make, name, pause, toast } from "../dom.js";
+import { t, withNodes } from "../language.js";
 
 // The dialog waits this long for the user's role and presence.
 const LOOKUP_MS = 2000;
@@ -22,7 +24,7 @@ function moderation({ state: { herald }, room, members, user, close }, member) {
   /** @param {string} result */
   const report = (result) => {
     close();
-    toast(make("span", {}, name(displayName(user)), ` ${result}`));
+    toast(make("span", {}, ...withNodes(result, { name: name(displayName(user)) })));
     return members.fetch([user.uuid]).catch(() => {});
   };
   /** @param {string} text @param {Record<string, boolean>} flags @param {string} result */
@@ -30,25 +32,25 @@ function moderation({ state: { herald }, room, members, user, close }, member) {
     button(text, async () => {
       const stillMember = room.isGeneral || (await isMember(herald, path, user.uuid));
       if (stillMember) await herald.request("PUT", `${path}/members/${user.uuid}`, flags);
-      await report(stillMember ? result : "is no longer a member, so nothing was changed.");
+      await report(stillMember ? result : t("{name} is no longer a member, so nothing was changed."));
     });
   const remove = async () => {
     close();
     if (!(await (await loadRoomDialogs()).confirmRemoval(herald, displayName(user), { name: room.title }))) return;
     await herald.removeRoomMember(room.uuid, user.uuid);
-    await report("was removed from this room.");
+    await report(t("{name} was removed from this room."));
   };
-  const removal = isUserRoom && button("Remove from room…", remove);
+  const removal = isUserRoom && button(t("Remove from room…"), remove);
   // A private directory hides the member list of a user room, whose moderators can then only remove users.
   if (!member && !room.isGeneral) return [member === undefined && removal];
   // Without access to General's member list, a moderator cannot see who is muted, so both actions are offered.
   return [
-    !member?.muted && change("Mute", { muted: true }, "is muted in this room."),
-    (!member || member.muted) && change("Unmute", { muted: false }, "can post again."),
+    !member?.muted && change(t("Mute"), { muted: true }, t("{name} is muted in this room.")),
+    (!member || member.muted) && change(t("Unmute"), { muted: false }, t("{name} can post again.")),
     (herald.me?.admin || isUserRoom) &&
       (member?.moderator
-        ? change("Remove moderator", { moderator: false }, "is no longer a moderator.")
-        : change("Make moderator", { moderator: true }, "is now a moderator of this room.")),
+        ? change(t("Remove moderator"), { moderator: false }, t("{name} is no longer a moderator."))
+        : change(t("Make moderator"), { moderator: true }, t("{name} is now a moderator of this room."))),
     removal,
   ];
 }
@@ -59,7 +61,7 @@ function sendButton({ state: { herald }, user, close }) {
     close();
     location.hash = `#stream?with=${user.uuid}`;
   };
-  const send = make("button", { className: "main", onclick: open }, "Send message");
+  const send = make("button", { className: "main", onclick: open }, t("Send message"));
   // Only the server knows whether the user still exists, and whether the setting herald.direct allows a conversation.
   herald.request("GET", `/v1/read?with=${user.uuid}`).then(
     ({ rooms: [info] }) => (send.hidden = !info.can_post),
@@ -80,7 +82,7 @@ function blockButton({ state, user, close }) {
   state.herald.blocks().then(
     (users) => {
       blocked = users.some(({ uuid }) => uuid === user.uuid);
-      Object.assign(block, { textContent: blocked ? "Unblock" : "Block…", hidden: false });
+      Object.assign(block, { textContent: blocked ? t("Unblock") : t("Block…"), hidden: false });
     },
     () => {},
   );
@@ -106,11 +108,11 @@ export async function showProfile(state, room, members, user, click, isWanted) {
     status = make("span");
   /** @param {ChatMember | null | undefined} current */
   const drawStatus = (current) => {
-    const presence = current?.disabled ? "Account disabled" : members.presence(current ?? undefined);
+    const presence = current?.disabled ? "disabled" : members.presence(current ?? undefined);
     Object.assign(status, {
-      textContent: presence,
+      textContent: current?.disabled ? t("Account disabled") : PRESENCE_LABELS[presence],
       hidden: !presence,
-      className: presence === "Online" ? "status online" : "status",
+      className: presence === "online" ? "status online" : "status",
     });
   };
   const send = isOther && state.direct !== "off" && !member?.disabled && sendButton(profile);
@@ -122,16 +124,16 @@ export async function showProfile(state, room, members, user, click, isWanted) {
     make(
       "p",
       "profile-details",
-      user.login === "anonymous" ? "A guest without an account" : called(`@${user.login}`),
+      user.login === "anonymous" ? t("A guest without an account") : called(`@${user.login}`),
       status,
-      member?.moderator && make("span", "role", "Moderator"),
-      member?.muted && make("span", "role", "Muted"),
+      member?.moderator && make("span", "role", t("Moderator")),
+      member?.muted && make("span", "role", t("Muted")),
     ),
     inRow(
       send,
       ...(isOther ? moderation(profile, member) : []),
       isOther && state.features.has("rooms") && blockButton(profile),
-      (send ? closer : focusedCloser)("Close"),
+      (send ? closer : focusedCloser)(t("Close")),
     ),
   );
   drawStatus(row);

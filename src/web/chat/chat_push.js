@@ -7,14 +7,18 @@
 import { findWorker, loadNotificationDialogs, permission, PUSH_LOST, pushChoice } from "./chat_alerts.js";
 import { toast } from "../dom.js";
 import { Refused } from "../herald.js";
+import { t } from "../language.js";
 import { keptStorage } from "../session.js";
 
-const NO_HTTPS = "Browsers allow notifications only over HTTPS. Ask an admin to set it up.";
-const NOT_INSTALLED =
-  "On an iPhone or iPad, only an installed page can notify you. Choose Share, then Add to Home Screen, and open the new icon.";
-const DENIED = "Your browser blocks notifications from this site. Allow them in its site settings.";
-const NOT_KEPT = "They work only while you stay signed in, and you signed in without “Keep me signed in”.";
-const NO_SERVICE = "The browser could not register with its push service. Check the network and the browser's privacy settings.";
+const NO_HTTPS = t("Browsers allow notifications only over HTTPS. Ask an admin to set it up.");
+const NOT_INSTALLED = t(
+  "On an iPhone or iPad, only an installed page can notify you. Choose Share, then Add to Home Screen, and open the new icon.",
+);
+const DENIED = t("Your browser blocks notifications from this site. Allow them in its site settings.");
+const NOT_KEPT = t("They work only while you stay signed in, and you signed in without “Keep me signed in”.");
+const NO_SERVICE = t(
+  "The browser could not register with its push service. Check the network and the browser's privacy settings.",
+);
 
 // The Content-Security-Policy allows only this one policy, and the policy allows only the address of the worker.
 // The worker reads its user from the parameter `_`, which servers of all releases ignore.
@@ -37,13 +41,13 @@ export function notificationObstacle() {
   if (permission() === "denied") return DENIED;
   if (permission() !== "unavailable") return "";
   // Only Safari has this property.
-  return /** @type {any} */ (navigator).standalone === false ? NOT_INSTALLED : "This browser does not offer notifications.";
+  return /** @type {any} */ (navigator).standalone === false ? NOT_INSTALLED : t("This browser does not offer notifications.");
 }
 
 // Returns why this browser cannot show notifications while the page is closed, or an empty string.
 export function pushObstacle() {
   const hasPush = "serviceWorker" in navigator && "PushManager" in window;
-  return notificationObstacle() || (hasPush ? "" : "This browser does not offer push notifications.");
+  return notificationObstacle() || (hasPush ? "" : t("This browser does not offer push notifications."));
 }
 
 /** @param {string} key In base64url. */
@@ -110,7 +114,8 @@ async function unsubscribe(herald) {
 }
 
 /** @param {Error} why */
-const explain = (why) => (why instanceof Refused ? `The server has refused this device: ${why.message}` : why.message);
+const explain = (why) =>
+  why instanceof Refused ? t("The server has refused this device: {reason}", { reason: why.message }) : why.message;
 
 // Turns push notifications on, or repairs them. Resolves to the reason why that failed, or to an empty string.
 /** @param {SessionClient} herald @param {boolean} [isDead] */
@@ -165,6 +170,7 @@ export async function syncPush(herald, changed) {
   const problem = await herald.persist(() => inTurn(herald, attempt, signal).finally(changed), signal).catch(reasonOf);
   // A user who follows the reminder to sign in would otherwise turn push off by accident. The new session starts the next call.
   if (problem === NOT_KEPT && (await askToKeep(herald))) return;
-  if (problem && (await turnPushOff(herald))) toast(`Push notifications were turned off on this device. ${problem}`);
+  if (problem && (await turnPushOff(herald)))
+    toast(t("Push notifications were turned off on this device. {reason}", { reason: problem }));
   changed();
 }

@@ -1,6 +1,7 @@
 // The reactions below a message, and the requests that change a message's reactions and its pin.
 import { displayName } from "./chat_people.js";
 import { explainImport, fill, make, toast } from "../dom.js";
+import { language, t, tn } from "../language.js";
 
 // The reactions that the toolbar of a message offers without the picker.
 export const QUICK_EMOJI = ["👍", "✅", "👀"];
@@ -25,7 +26,7 @@ function setMark({ herald, connection }, { id, key }, emoji, me, count = 0) {
     .then(() => show(true))
     .catch((why) => {
       show(false);
-      toast(`Not saved: ${why.message}`);
+      toast(t("Not saved: {reason}", { reason: why.message }));
     });
 }
 
@@ -54,10 +55,11 @@ export function whoReacted({ herald, people }, { count, users, me }, lookUp = fa
     .filter((author) => author !== herald.me?.uuid)
     .flatMap((author) => (lookUp ? people.authorOf({ author, login: "?" }) : (people.known(author) ?? [])))
     .filter(({ login }) => login !== "?");
-  const names = [...(me ? ["You"] : []), ...known.map(displayName)],
+  const names = [...(me ? [t("You")] : []), ...known.map(displayName)],
     rest = count - names.length;
-  if (rest > 0) names.push(`${rest} ${names.length > 0 ? "other" : "user"}${rest > 1 ? "s" : ""}`);
-  return new Intl.ListFormat("en-GB").format(names);
+  if (rest > 0)
+    names.push(names.length > 0 ? tn("{count} other", "{count} others", rest) : tn("{count} user", "{count} users", rest));
+  return new Intl.ListFormat(language === "en" ? "en-GB" : language).format(names);
 }
 
 /**
@@ -74,7 +76,13 @@ export function drawReactions(row, message, { state, room }) {
   const chips = new Map(Array.from(place.querySelectorAll("button"), (chip) => [chip.value, chip]));
   for (const reaction of reactions) {
     const { emoji, count, me } = reaction,
-      title = `${whoReacted(state, reaction)} reacted with ${emoji}`,
+      title =
+        me && count === 1
+          ? t("You reacted with {emoji}", { emoji })
+          : tn("{names} reacted with {emoji}", "{names} reacted with {emoji}", count, {
+              names: whoReacted(state, reaction),
+              emoji,
+            }),
       lookUp = () => whoReacted(state, reaction, true);
     const chip =
       chips.get(emoji) ?? place.appendChild(make("button", { value: emoji, tabIndex: row.matches(":focus-within") ? 0 : -1 }));

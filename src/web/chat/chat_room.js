@@ -1,6 +1,7 @@
 // One conversation: General, a group's room, a user room, a direct conversation or the public stream. It knows its unread count
 // and its newest messages, but nothing about the DOM.
 import { isWordless, mentioningPart, read } from "./activity.js";
+import { t } from "../language.js";
 
 export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 export const PUBLIC = "room=public";
@@ -102,11 +103,11 @@ export class Room {
   }
 
   get title() {
-    if (this.isPublic) return "Public stream";
-    if (this.key === NO_ROOM) return "Chat";
+    if (this.isPublic) return t("Public stream");
+    if (this.key === NO_ROOM) return t("Chat");
     // The mark keeps a user room from passing for General or a group's room.
     if (this.info?.user_room) return `@${this.info.name}`;
-    return this.info ? this.info.name || "Deleted user" : this.knownName || "Unavailable room";
+    return this.info ? this.info.name || t("Deleted user") : this.knownName || t("Unavailable room");
   }
 
   // The address of the user room or the group in the API.

@@ -5,6 +5,7 @@ import { displayName } from "./chat_people.js";
 import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
 import { statusSymbol } from "./chat_sidebar.js";
 import { box, closer, fill, form, inRow, make, name, reopen, toast } from "../dom.js";
+import { language, t } from "../language.js";
 import { list, rowButton, search } from "../list.js";
 import { confirmAction } from "../panel.js";
 import { tabStorage } from "../session.js";
@@ -32,8 +33,8 @@ async function join(state, uuid, dialog) {
 
 /** @param {ChatState} state @param {string} [suggested] */
 export function create(state, suggested = "") {
-  const hint = "Only its members can find a private room, and it always stays private.",
-    fields = [nameField(suggested), topicField(""), { name: "private", label: "Private", type: "checkbox", hint }];
+  const hint = t("Only its members can find a private room, and it always stays private."),
+    fields = [nameField(suggested), topicField(""), { name: "private", label: t("Private"), type: "checkbox", hint }];
   /** @param {Record<string, any>} values */
   const send = async (values) => {
     const room = await state.herald.createRoom(cleanName(values.name), {
@@ -45,11 +46,11 @@ export function create(state, suggested = "") {
     // Opening the room again gives the focus to its message field.
     addPeople(state.herald, room, () => state.refresh()).addEventListener("close", reopen);
   };
-  const dialog = box("Create a room", form(fields, "Create room", send, closer("Cancel")));
+  const dialog = box(t("Create a room"), form(fields, t("Create room"), send, closer(t("Cancel"))));
 }
 
 /** @param {ChatUser[]} users */
-const listNames = (users) => new Intl.ListFormat("en").format(users.map((user) => `\u2068${displayName(user)}\u2069`));
+const listNames = (users) => new Intl.ListFormat(language).format(users.map((user) => `\u2068${displayName(user)}\u2069`));
 
 /** @param {ChatState} state @param {ChatUser[]} users @param {string} suggested */
 function createWith(state, users, suggested) {
@@ -58,16 +59,18 @@ function createWith(state, users, suggested) {
   const send = async (values) => {
     const { uuid } = await herald.createRoom(cleanName(values.name), { topic: values.topic.trim(), private: true });
     for (const user of users)
-      await herald.addRoomMember(uuid, user.uuid).catch((why) => toast(`${listNames([user])} was not added: ${why.message}`));
+      await herald
+        .addRoomMember(uuid, user.uuid)
+        .catch((why) => toast(t("{name} was not added: {reason}", { name: listNames([user]), reason: why.message })));
     draftOf(herald, state.room(`room=${uuid}`)).set({ text: "@all " });
     await enter(state, uuid, dialog);
   };
   const dialog = box(
-    "Create a private room",
-    make("p", "names", `You will talk to ${listNames(users)} in a private room.`),
-    make("p", "soft", "Admins can join it. They and any later members can read its whole history."),
-    make("p", "soft", "By default, a room notifies its members only of mentions. Write @all to notify everyone."),
-    form([nameField(suggested), topicField("")], "Create room", send, closer("Cancel")),
+    t("Create a private room"),
+    make("p", "names", t("You will talk to {names} in a private room.", { names: listNames(users) })),
+    make("p", "soft", t("Admins can join it. They and any later members can read its whole history.")),
+    make("p", "soft", t("By default, a room notifies its members only of mentions. Write @all to notify everyone.")),
+    form([nameField(suggested), topicField("")], t("Create room"), send, closer(t("Cancel"))),
   );
   dialog.querySelector("input")?.select();
 }
@@ -79,15 +82,16 @@ function createWith(state, users, suggested) {
  */
 export async function talkTo(state, users, dialog) {
   const { herald } = state;
-  if (users.length > SELECTED_MAX) throw new Error(`Select at most ${SELECTED_MAX} users. You can add others to the room later.`);
+  if (users.length > SELECTED_MAX)
+    throw new Error(t("Select at most {number} users. You can add others to the room later.", { number: SELECTED_MAX }));
   /** @type {{rooms: UserRoom[], can_create: boolean, free_name?: string}} */
   const found = await herald.request("GET", `/v1/rooms?members=${users.map(({ uuid }) => uuid).join("+")}`).catch((why) => {
-    throw why.status === 400 ? new Error("This server has not been upgraded yet. Use “Create a room” instead.") : why;
+    throw why.status === 400 ? new Error(t("This server has not been upgraded yet. Use “Create a room” instead.")) : why;
   });
   const [latest] = found.rooms.map(({ uuid }) => state.room(`room=${uuid}`)).sort((a, b) => b.last - a.last);
   if (!dialog.open) return;
   if (latest) return enter(state, latest.uuid, dialog);
-  if (!found.can_create) throw new Error("You have no room with exactly these users. Ask an admin to create one.");
+  if (!found.can_create) throw new Error(t("You have no room with exactly these users. Ask an admin to create one."));
   const accepts = await Promise.all(
     users.map(({ uuid }) =>
       herald.request("GET", `/v1/read?with=${uuid}`).then(
@@ -97,7 +101,8 @@ export async function talkTo(state, users, dialog) {
     ),
   );
   const refusing = users.filter((_, index) => !accepts[index]);
-  if (refusing.length > 0) throw new Error(`You cannot send messages to ${listNames(refusing)}. Remove them to continue.`);
+  if (refusing.length > 0)
+    throw new Error(t("You cannot send messages to {names}. Remove them to continue.", { names: listNames(refusing) }));
   if (!dialog.open) return;
   dialog.close();
   createWith(state, users, found.free_name ?? "");
@@ -106,7 +111,7 @@ export async function talkTo(state, users, dialog) {
 /** @param {UserRoom} room */
 const summary = ({ members, archived, topic }) => [
   memberCount(members),
-  archived && " · Archived",
+  archived && " · " + t("Archived"),
   topic && " · ",
   topic && formatTopic(topic),
 ];
@@ -136,16 +141,23 @@ export function browse(state) {
         make("a", { href: `#stream?room=${room.uuid}`, onclick: () => dialog.close() }, name(room.name)),
         make("p", "soft small", ...summary(room)),
       ),
-      room.joined ? make("span", "soft", "Joined") : rowButton("Join", room.name, () => join(state, room.uuid, dialog)),
+      room.joined ? make("span", "soft", t("Joined")) : rowButton(t("Join"), room.name, () => join(state, room.uuid, dialog)),
     );
-  const rooms = list(rows, page, row, (count) => [!count && (field.input.value.trim() ? "No matching rooms." : "No rooms yet.")]);
-  const field = search("Search rooms", "Name…", rows, rooms.load);
+  const rooms = list(rows, page, row, (count) => [
+    !count && (field.input.value.trim() ? t("No matching rooms.") : t("No rooms yet.")),
+  ]);
+  const field = search(t("Search rooms"), t("Name…"), rows, rooms.load);
   const startCreating = () => {
     dialog.close();
     create(state, cleanName(field.input.value));
   };
-  const creator = make("button", { onclick: startCreating, hidden: true }, "Create a room");
-  const dialog = box("Browse rooms", field.whole, make("div", "choices-box", rows, rooms.foot), inRow(creator, closer("Close")));
+  const creator = make("button", { onclick: startCreating, hidden: true }, t("Create a room"));
+  const dialog = box(
+    t("Browse rooms"),
+    field.whole,
+    make("div", "choices-box", rows, rooms.foot),
+    inRow(creator, closer(t("Close"))),
+  );
   dialog.classList.add("finder");
   rooms.load();
 }
@@ -164,22 +176,30 @@ export function offerToJoin(state, room, place, wasMember) {
       show(make("p", { className: "wrong", role: "alert" }, why.message));
     });
   const offer = room.private
-    ? "This room is private. As an admin you can join it, which its members will see."
+    ? t("This room is private. As an admin you can join it, which its members will see.")
     : room.archived
-      ? "This room is archived. Join it to read its messages."
-      : "You are not a member of this room. Join it to read and write messages.";
+      ? t("This room is archived. Join it to read its messages.")
+      : t("You are not a member of this room. Join it to read and write messages.");
   place.className = "chat-unavailable room-offer";
-  if (wasMember) show(make("p", { role: "status" }, "You are no longer a member of this room."));
-  else show(make("p", {}, offer), form([make("span")], "Join room", send));
+  if (wasMember) show(make("p", { role: "status" }, t("You are no longer a member of this room.")));
+  else show(make("p", {}, offer), form([make("span")], t("Join room"), send));
 }
 
 /** @param {ChatState} state @param {Room} room */
 export async function leave(state, room) {
   const consequence = room.info?.private
-    ? "The room is private, so you can return only if a member adds you."
-    : "You can join it again later.";
-  const role = room.info?.moderator && " You will no longer be a moderator.";
-  if (!(await confirmAction(`Leave ${room.title}?`, [consequence, role], "Leave room", Boolean(room.info?.private)))) return;
+    ? t("The room is private, so you can return only if a member adds you.")
+    : t("You can join it again later.");
+  const role = room.info?.moderator && " " + t("You will no longer be a moderator.");
+  if (
+    !(await confirmAction(
+      t("Leave {room}?", { room: room.title }),
+      [consequence, role],
+      t("Leave room"),
+      Boolean(room.info?.private),
+    ))
+  )
+    return;
   await state.herald.leaveRoom(room.uuid);
   room.info = null;
   state.refresh();

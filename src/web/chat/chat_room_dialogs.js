@@ -5,6 +5,7 @@ import { formatTopic } from "./chat_header.js";
 import { beginsQuery, displayName, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
 import { GENERAL } from "./chat_room.js";
 import { box, closer, form, inRow, make, name, toast } from "../dom.js";
+import { t, withNodes } from "../language.js";
 import { list, rowButton, search } from "../list.js";
 import { confirmAction } from "../panel.js";
 
@@ -14,12 +15,12 @@ const PAGE_SIZE = 20;
 /** @typedef {(herald: Herald, room: RoomSummary, changed: () => void) => void} RoomDialog */
 
 /** @param {string} value @returns {Field} */
-export const nameField = (value) => ({ name: "name", label: "Name", value, hint: "For example, lunch or project-x" });
+export const nameField = (value) => ({ name: "name", label: t("Name"), value, hint: t("For example, lunch or project-x") });
 
 /** @param {string} value @returns {Field} */
 export const topicField = (value) => ({
   name: "topic",
-  label: "Topic (optional)",
+  label: t("Topic (optional)"),
   value,
   required: false,
   dir: "auto",
@@ -42,24 +43,27 @@ function editField(title, field, save, changed) {
     dialog.close();
     changed();
   };
-  const dialog = box(title, form([field], "Save", send, closer("Cancel")));
+  const dialog = box(title, form([field], t("Save"), send, closer(t("Cancel"))));
   dialog.querySelector("input")?.select();
 }
 
 /** @type {RoomDialog} */
 export const editTopic = (herald, { uuid, topic = "" }, changed) =>
-  editField("Edit topic", topicField(topic), (text) => herald.setTopic({ to: uuid }, text.trim()), changed);
+  editField(t("Edit topic"), topicField(topic), (text) => herald.setTopic({ to: uuid }, text.trim()), changed);
 
 /** @type {RoomDialog} */
 export function rename(herald, room, changed) {
-  const field = { ...nameField(room.name), hint: "Links keep working. The old name stays reserved until an admin releases it." };
-  editField("Rename room", field, (text) => herald.updateRoom(room.uuid, { name: cleanName(text) }), changed);
+  const field = {
+    ...nameField(room.name),
+    hint: t("Links keep working. The old name stays reserved until an admin releases it."),
+  };
+  editField(t("Rename room"), field, (text) => herald.updateRoom(room.uuid, { name: cleanName(text) }), changed);
 }
 
 /** @type {RoomDialog} */
 export async function makePrivate(herald, room, changed) {
-  const consequence = "Only its members will find the room, and they can add other users. This cannot be undone.";
-  if (!(await confirmAction(`Make ${room.name} private?`, [consequence], "Make private"))) return;
+  const consequence = t("Only its members will find the room, and they can add other users. This cannot be undone.");
+  if (!(await confirmAction(t("Make {room} private?", { room: room.name }), [consequence], t("Make private")))) return;
   await herald.updateRoom(room.uuid, { private: true });
   changed();
 }
@@ -67,9 +71,13 @@ export async function makePrivate(herald, room, changed) {
 /** @type {RoomDialog} */
 export async function archive(herald, room, changed) {
   const consequence = herald.me?.admin
-    ? "The room becomes read-only and leaves the sidebar. Its members can still read and search it. Only admins can then delete its messages or unarchive it."
-    : "The room becomes read-only and leaves the sidebar. Its members can still read and search it, and a moderator can unarchive it.";
-  if (!(await confirmAction(`Archive ${room.name}?`, [consequence], "Archive", false))) return;
+    ? t(
+        "The room becomes read-only and leaves the sidebar. Its members can still read and search it. Only admins can then delete its messages or unarchive it.",
+      )
+    : t(
+        "The room becomes read-only and leaves the sidebar. Its members can still read and search it, and a moderator can unarchive it.",
+      );
+  if (!(await confirmAction(t("Archive {room}?", { room: room.name }), [consequence], t("Archive"), false))) return;
   await herald.updateRoom(room.uuid, { archived: true });
   changed();
 }
@@ -77,7 +85,7 @@ export async function archive(herald, room, changed) {
 /** @type {RoomDialog} */
 export async function unarchive(herald, room, changed) {
   await herald.updateRoom(room.uuid, { archived: false });
-  toast(make("span", {}, name(room.name), " is no longer archived."));
+  toast(make("span", {}, ...withNodes(t("{room} is no longer archived."), { room: name(room.name) })));
   changed();
 }
 
@@ -85,32 +93,35 @@ export async function unarchive(herald, room, changed) {
 /** @param {Herald} herald @param {string} member @param {{name: string}} room */
 export const confirmRemoval = (herald, member, room) =>
   confirmAction(
-    `Remove ${member} from ${room.name}?`,
-    [herald.me?.admin ? "They can return only if an admin adds them." : "They can return only if a moderator adds them."],
-    "Remove from room",
+    t("Remove {name} from {room}?", { name: member, room: room.name }),
+    [herald.me?.admin ? t("They can return only if an admin adds them.") : t("They can return only if a moderator adds them.")],
+    t("Remove from room"),
   );
 
 /** @param {RoomSummary} room */
 function audience({ to, user_room: isUserRoom, private: isPrivate }) {
-  if (!isUserRoom) return to === "@general" ? "Every user" : "The members of the group. Admins add and remove them.";
-  return isPrivate ? "Only its members. The room is private, but admins can join it." : "Every user can find and join this room.";
+  if (!isUserRoom) return to === "@general" ? t("Every user") : t("The members of the group. Admins add and remove them.");
+  return isPrivate
+    ? t("Only its members. The room is private, but admins can join it.")
+    : t("Every user can find and join this room.");
 }
 
 /** @type {RoomDialog} */
 export function showDetails(_, room) {
-  const facts = {
-    Topic: room.topic ? formatTopic(room.topic) : "None",
-    "Who can read it": audience(room),
-    "Address for programs": room.to && make("code", { translate: false }, room.to),
-    Webhooks: room.webhooks?.length && name(room.webhooks.join(", ")),
-  };
-  const rows = Object.entries(facts).flatMap(([term, value]) => (value ? [make("dt", {}, term), make("dd", {}, value)] : []));
+  /** @type {Content[]} */
+  const facts = [
+    [t("Topic"), room.topic ? formatTopic(room.topic) : t("None")],
+    [t("Who can read it"), audience(room)],
+    [t("Address for programs"), room.to && make("code", { translate: false }, room.to)],
+    [t("Webhooks"), room.webhooks?.length && name(room.webhooks.join(", "))],
+  ];
+  const rows = facts.flatMap(([term, value]) => (value ? [make("dt", {}, term), make("dd", {}, value)] : []));
   box(
     room.user_room ? `@${room.name}` : room.name,
     make("dl", "room-facts", ...rows),
     room.webhooks?.length &&
-      make("p", "soft small", "A webhook lets another service post here, or sends it this room’s messages."),
-    inRow(closer("Close")),
+      make("p", "soft small", t("A webhook lets another service post here, or sends it this room’s messages.")),
+    inRow(closer(t("Close"))),
   );
 }
 
@@ -160,7 +171,7 @@ export function addPeople(herald, room, changed) {
     const add = async () => {
       await herald.addRoomMember(room.uuid, user.uuid);
       members.add(user.uuid);
-      item.lastChild?.replaceWith(make("span", "soft", "Added"));
+      item.lastChild?.replaceWith(make("span", "soft", t("Added")));
       field.input.select();
       field.input.focus();
       changed();
@@ -170,18 +181,18 @@ export function addPeople(herald, room, changed) {
       {},
       avatarOf(user),
       make("div", "grow", called(displayName(user)), make("span", "soft small line", called(`@${user.login}`))),
-      members.has(user.uuid) ? make("span", "soft", "Member") : rowButton("Add", user.login, add),
+      members.has(user.uuid) ? make("span", "soft", t("Member")) : rowButton(t("Add"), user.login, add),
     );
     return item;
   };
-  const users = list(rows, find, row, (count) => [!count && "No matching users."]);
-  const field = search("Search users", "Name…", rows, users.load);
+  const users = list(rows, find, row, (count) => [!count && t("No matching users.")]);
+  const field = search(t("Search users"), t("Name…"), rows, users.load);
   const dialog = box(
-    `Add people to ${room.name}`,
-    make("p", "soft", "New members can read the room’s whole history."),
+    t("Add people to {room}", { room: room.name }),
+    make("p", "soft", t("New members can read the room’s whole history.")),
     field.whole,
     make("div", "choices-box", rows, users.foot),
-    inRow(closer("Done")),
+    inRow(closer(t("Done"))),
   );
   dialog.classList.add("finder");
   users.load();

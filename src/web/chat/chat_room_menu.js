@@ -1,5 +1,6 @@
 // The items of the room menu that manage a room or block a user. Their dialogs are loaded on first use.
 import { explainImport } from "../dom.js";
+import { t } from "../language.js";
 
 export const loadRoomDialogs = () => import("./chat_room_dialogs.js").catch(explainImport);
 export const loadRoomBrowser = () => import("./chat_room_browser.js").catch(explainImport);
@@ -28,19 +29,19 @@ export function roomMenuItems(state) {
   /** @param {RoomInfo} info @param {Room} room */
   const manages = (info, room) => info.user_room && room.isModerator && !info.archived;
   return [
-    item("Room details", (_, room) => !room.isDirect, open("showDetails")),
-    item("Add people…", (info) => info.user_room && !info.archived, open("addPeople")),
-    item("Edit topic…", (info, room) => room.isModerator && !info.archived, open("editTopic")),
-    item("Rename…", manages, open("rename")),
-    item("Make private…", (info, room) => manages(info, room) && !info.private, open("makePrivate")),
-    item("Archive…", manages, open("archive")),
-    item("Unarchive", (info, room) => info.archived && room.isModerator, open("unarchive")),
+    item(t("Room details"), (_, room) => !room.isDirect, open("showDetails")),
+    item(t("Add people…"), (info) => info.user_room && !info.archived, open("addPeople")),
+    item(t("Edit topic…"), (info, room) => room.isModerator && !info.archived, open("editTopic")),
+    item(t("Rename…"), manages, open("rename")),
+    item(t("Make private…"), (info, room) => manages(info, room) && !info.private, open("makePrivate")),
+    item(t("Archive…"), manages, open("archive")),
+    item(t("Unarchive"), (info, room) => info.archived && room.isModerator, open("unarchive")),
     item(
-      "Leave room…",
+      t("Leave room…"),
       (info) => info.user_room,
       async (room) => (await loadRoomBrowser()).leave(state, room),
     ),
-    item("Block user…", (info, room) => room.isDirect && info.name && !info.blocked, block(true)),
-    item("Unblock user", (info) => info.blocked, block(false)),
+    item(t("Block user…"), (info, room) => room.isDirect && info.name && !info.blocked, block(true)),
+    item(t("Unblock user"), (info) => info.blocked, block(false)),
   ];
 }

@@ -5,6 +5,7 @@ import { displayName, fold } from "./chat_people.js";
 import { isEveryone, mentionedLogins, messageExcerpt } from "./chat_format.js";
 import { searchesByName, splitAuthor } from "./chat_search_names.js";
 import { fill, hour, make, name } from "../dom.js";
+import { t, tn, withNodes } from "../language.js";
 
 const PAGE = 20;
 // The search stops here, so that the results and the open room together stay within 500 messages.
@@ -12,11 +13,12 @@ const RESULTS_MAX = 100;
 // A result shows this many characters, starting a little before the first match.
 const SNIPPET_LENGTH = 220;
 const SNIPPET_LEAD = 50;
-const NO_RESULTS =
-  "No messages match. Try fewer or shorter words, or from:name for the messages of one user. Search covers only your own rooms and direct messages.";
-const NO_MENTIONS = "Messages that mention you or reply to you appear here.";
-const NO_AUTHOR = "No user has the name after “from:”. Check its spelling.";
-const SEVERAL_AUTHORS = "Several users have this name. Choose one, or type more of the name.";
+const NO_RESULTS = t(
+  "No messages match. Try fewer or shorter words, or from:name for the messages of one user. Search covers only your own rooms and direct messages.",
+);
+const NO_MENTIONS = t("Messages that mention you or reply to you appear here.");
+const NO_AUTHOR = t("No user has the name after “from:”. Check its spelling.");
+const SEVERAL_AUTHORS = t("Several users have this name. Choose one, or type more of the name.");
 
 // Returns the folded words and quoted phrases of a query.
 /** @param {string} query */
@@ -93,7 +95,15 @@ export class Search {
   /** @param {string} text @param {Room} room */
   start(text, room) {
     [this.#text, this.#room] = [text, room];
-    fill(this.#scope, this.#only, make("span", "cut-short", room.isDirect ? "Only with " : "Only in ", name(room.title)));
+    fill(
+      this.#scope,
+      this.#only,
+      make(
+        "span",
+        "cut-short",
+        ...withNodes(room.isDirect ? t("Only with {name}") : t("Only in {name}"), { name: name(room.title) }),
+      ),
+    );
     this.#scope.hidden = !room.info || this.showsMentions;
     this.#restart();
   }
@@ -180,7 +190,7 @@ export class Search {
     this.#terms = [];
     if (this.showsMentions) return this.#load("mentions=true", null);
     const run = this.#run;
-    fill(this.#status, "Searching…");
+    fill(this.#status, t("Searching…"));
     const split = await splitAuthor(this.#state, this.#text).catch((why) => this.#showFailure(why.message));
     if (run !== this.#run || !split) return;
     const { words, by, choices } = split;
@@ -207,7 +217,11 @@ export class Search {
 
   /** @param {string} reason @param {() => void} [retry] */
   #showFailure(reason, retry) {
-    fill(this.#status, make("p", "wrong", reason), retry && make("button", { className: "retry", onclick: retry }, "Try again"));
+    fill(
+      this.#status,
+      make("p", "wrong", reason),
+      retry && make("button", { className: "retry", onclick: retry }, t("Try again")),
+    );
   }
 
   // The server searches for a limited time per request, so the requests continue until a page is full or the history ends.
@@ -217,7 +231,7 @@ export class Search {
       list = this.#list,
       shown = list.children.length,
       hadFocus = this.#status.contains(document.activeElement);
-    fill(this.#status, "Searching…");
+    fill(this.#status, t("Searching…"));
     try {
       do {
         const limit = Math.max(1, Math.min(PAGE, RESULTS_MAX - list.children.length));
@@ -230,9 +244,9 @@ export class Search {
       const count = list.children.length,
         full = count >= RESULTS_MAX;
       const more = () => (full && this.#clear(), this.#load(query, before));
-      if (before) fill(this.#status, make("button", { onclick: more }, full ? "Show older results" : "Show more results"));
+      if (before) fill(this.#status, make("button", { onclick: more }, full ? t("Show older results") : t("Show more results")));
       else if (this.showsMentions) fill(this.#status, count === 0 && NO_MENTIONS);
-      else fill(this.#status, count ? `${count} ${count === 1 ? "result" : "results"}` : NO_RESULTS);
+      else fill(this.#status, count ? tn("{count} result", "{count} results", count) : NO_RESULTS);
       if (hadFocus) list.children[shown]?.querySelector("a")?.focus();
     } catch (why) {
       if (run !== this.#run) return;
@@ -256,7 +270,7 @@ export class Search {
 
   /** @param {Room} room @param {ChatMessage} message */
   #result(room, message) {
-    const badge = make("span", { className: "badge urgent", hidden: true }, "Unread");
+    const badge = make("span", { className: "badge urgent", hidden: true }, t("Unread"));
     const item = make(
       "li",
       {},
@@ -269,8 +283,7 @@ export class Search {
         make(
           "span",
           "soft small",
-          room.isDirect ? "With " : "In ",
-          name(room.title),
+          ...withNodes(room.isDirect ? t("With {name}") : t("In {name}"), { name: name(room.title) }),
           ` · ${dayLabel(message.at)}, ${hour(message.at)}`,
         ),
         make("b", {}, name(displayName(this.#state.people.authorOf(message))), badge),

@@ -1,6 +1,7 @@
 // Finds the users that a search of messages names, with `from:` or among its words.
 import { fold, matchesUser } from "./chat_people.js";
 import { searchUsers } from "./chat_user_search.js";
+import { t } from "../language.js";
 
 // The groups are a name in quotes, and a single word. A pasted "From: Ann" stays text.
 const FROM = /(?<!\S)from:(?:@?["“„]([^"“”]+)["“”]?|(@?[^\s@]\S*))/gi;
@@ -16,7 +17,10 @@ const wordsOf = (text) => text.match(/\S+/g) ?? [];
 const fullLabel = ({ name, login }) => (name ? `${name} (@${login})` : `@${login}`);
 
 /** @param {ChatUser} user @param {string} words @returns {OtherSearch} */
-const searchFrom = (user, words) => ({ label: `From ${fullLabel(user)}`, text: `from:@${user.login} ${words}`.trim() });
+const searchFrom = (user, words) => ({
+  label: t("From {name}", { name: fullLabel(user) }),
+  text: `from:@${user.login} ${words}`.trim(),
+});
 
 // Returns the users who match a name, disabled ones too. The page also knows users whom a private directory does not list.
 /** @param {ChatState} state @param {string} name @returns {Promise<ChatUser[]>} */
@@ -44,8 +48,8 @@ function longestNames(users, words) {
 export async function splitAuthor(state, text) {
   const [found, second] = text.matchAll(FROM);
   if (!found) return { words: text };
-  if (second) throw new Error("A search can have only one “from:”. Search for each author separately.");
-  if (!state.features.has("mentions")) throw new Error("“from:” works once every server of this site has been upgraded.");
+  if (second) throw new Error(t("A search can have only one “from:”. Search for each author separately."));
+  if (!state.features.has("mentions")) throw new Error(t("“from:” works once every server of this site has been upgraded."));
   const [whole, quoted, word = ""] = found,
     name = quoted ?? word.replace(/^@/, ""),
     before = text.slice(0, found.index),
@@ -75,7 +79,7 @@ export async function searchesByName(state, text) {
     .slice(0, SUGGESTED_MAX)
     .flatMap((user) => [
       searchFrom(user, rest),
-      { label: `Mentions of ${fullLabel(user)}`, text: `@${user.login} ${rest}`.trim() },
+      { label: t("Mentions of {name}", { name: fullLabel(user) }), text: `@${user.login} ${rest}`.trim() },
     ])
     .filter((other) => other.text !== text);
 }

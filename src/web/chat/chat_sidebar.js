@@ -8,11 +8,12 @@ import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_timeline.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
+import { locale, t, tn } from "../language.js";
 
 // Older direct conversations without unread messages are reached through the dialog.
 const DIRECT_LISTED_MAX = 30;
 const CHOICES_MAX = 8;
-const byName = new Intl.Collator(undefined, { numeric: true }).compare;
+const byName = new Intl.Collator(locale, { numeric: true }).compare;
 
 // User rooms come last, so that no user can place a room among the official ones.
 /** @param {Room} room */
@@ -21,9 +22,16 @@ const rank = ({ isGeneral, info }) => (isGeneral ? 0 : info?.user_room ? 2 : 1);
 /** @param {number} count */
 export const countLabel = (count) => (count >= UNREAD_MAX ? "99+" : `${count}`);
 
+// Returns the content of a badge. Only screen readers get the words around the number.
+/** @param {number} count */
+export const unreadCount = (count) => {
+  const [before, after] = tn("{count} unread", "{count} unread", count, { count: "\n" }).split("\n");
+  return [before && make("span", "unseen", before), countLabel(count), after && make("span", "unseen", after)];
+};
+
 /** @param {{private?: boolean, archived?: boolean} | null} room */
 export function statusSymbol(room) {
-  const [symbol, label] = room?.archived ? ["archive", "Archived"] : ["lock", room?.private && "Private"];
+  const [symbol, label] = room?.archived ? ["archive", t("Archived")] : ["lock", room?.private && t("Private")];
   return label ? make("span", { className: "room-status", role: "img", "aria-label": label }, icon(symbol)) : icon("hash");
 }
 
@@ -37,7 +45,9 @@ export function roomSymbol({ isPublic, isDirect, info }) {
 /** @param {Room} room */
 function levelMark({ level, isDirect }) {
   if (level === (isDirect ? "all" : "mentions")) return null;
-  const title = { all: "Notifies of all messages", mentions: "Notifies of mentions", none: "Notifications are off" }[level];
+  const title = { all: t("Notifies of all messages"), mentions: t("Notifies of mentions"), none: t("Notifications are off") }[
+    level
+  ];
   return make("span", { title }, icon(level === "none" ? "silent" : "bell"), make("span", "unseen", title));
 }
 
@@ -51,7 +61,7 @@ export class Sidebar {
   #direct = make("ul");
   #public = make("ul");
   #publicSection = make("section", {}, this.#public);
-  #add = iconButton("add", "Add rooms", () => {});
+  #add = iconButton("add", t("Add rooms"), () => {});
   /** @type {HTMLElement[]} The items of the menu that need user rooms on every node. */
   #roomItems = [];
   #groupSection;
@@ -64,7 +74,7 @@ export class Sidebar {
     this.#groupSection = make(
       "section",
       {},
-      make("div", "sidebar-heading", make("h2", {}, "Rooms"), this.#add, this.#addMenu()),
+      make("div", "sidebar-heading", make("h2", {}, t("Rooms")), this.#add, this.#addMenu()),
       this.#groups,
     );
     this.#directSection = make(
@@ -73,21 +83,21 @@ export class Sidebar {
       make(
         "div",
         "sidebar-heading",
-        make("h2", {}, "Direct messages"),
-        iconButton("add", "New direct message", () => findConversation(state, true)),
+        make("h2", {}, t("Direct messages")),
+        iconButton("add", t("New direct message"), () => findConversation(state, true)),
       ),
       this.#direct,
     );
     this.element = make(
       "nav",
-      { className: "sidebar", "aria-label": "Conversations" },
+      { className: "sidebar", "aria-label": t("Conversations") },
       me &&
         make(
           "button",
           { className: "sidebar-find", "aria-keyshortcuts": "Control+K", onclick: () => findConversation(state, false) },
           icon("search"),
-          make("span", "grow", "Go to…"),
-          make("kbd", { "aria-hidden": "true" }, "Ctrl K"),
+          make("span", "grow", t("Go to…")),
+          make("kbd", { "aria-hidden": "true" }, t("Ctrl K")),
         ),
       mentions,
       make("div", "sidebar-lists", this.#groupSection, this.#directSection, this.#publicSection),
@@ -99,11 +109,11 @@ export class Sidebar {
     const state = this.#state,
       { herald } = state,
       menu = new Menu(this.#add);
-    this.#roomItems.push(menu.add("Browse rooms", async () => (await loadRoomBrowser()).browse(state)));
-    const create = menu.add("Create a room", async () => (await loadRoomBrowser()).create(state));
+    this.#roomItems.push(menu.add(t("Browse rooms"), async () => (await loadRoomBrowser()).browse(state)));
+    const create = menu.add(t("Create a room"), async () => (await loadRoomBrowser()).create(state));
     if (herald.me?.admin) {
-      this.#roomItems.push(menu.add("Manage user rooms", () => (location.hash = "rooms")));
-      menu.add("Manage groups", () => (location.hash = "groups"));
+      this.#roomItems.push(menu.add(t("Manage user rooms"), () => (location.hash = "rooms")));
+      menu.add(t("Manage groups"), () => (location.hash = "groups"));
     }
     // An admin gets the item at once, so that the items below it do not move while the menu is open.
     create.hidden = !herald.me?.admin;
@@ -179,18 +189,12 @@ export class Sidebar {
       entry.link,
       roomSymbol(room),
       make("span", "room-name grow cut-short", name(title)),
-      unsent && make("span", { title: "Draft" }, icon("edit"), make("span", "unseen", "draft")),
+      unsent && make("span", { title: t("Draft") }, icon("edit"), make("span", "unseen", t("draft"))),
       levelMark(room),
       mentions > 0 &&
-        make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", "mentions you")),
-      unread > 0 &&
-        make(
-          "span",
-          room.isDirect && level === "all" ? "badge count urgent" : "badge count",
-          countLabel(unread),
-          make("span", "unseen", " unread"),
-        ),
-      !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", "new activity")),
+        make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", t("mentions you"))),
+      unread > 0 && make("span", room.isDirect && level === "all" ? "badge count urgent" : "badge count", ...unreadCount(unread)),
+      !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", t("new activity"))),
     );
     return entry.item;
   }
@@ -201,7 +205,7 @@ export class Sidebar {
 /** @param {ChatState} state @param {boolean} usersOnly */
 export function findConversation(state, usersOnly) {
   const { herald, people } = state,
-    label = usersOnly ? "Find a user" : "Find a room or a user";
+    label = usersOnly ? t("Find a user") : t("Find a room or a user");
   const field = make("input", {
     role: "combobox",
     "aria-label": label,
@@ -210,7 +214,7 @@ export function findConversation(state, usersOnly) {
     spellcheck: false,
     autocapitalize: "none",
   });
-  const suggestions = new Suggestions(field, "Results"),
+  const suggestions = new Suggestions(field, t("Results")),
     status = make("p", { className: "soft", role: "status" });
   /** @type {import("./chat_finder.js").Finder | undefined} */
   let finder;
@@ -251,17 +255,17 @@ export function findConversation(state, usersOnly) {
     field.ariaExpanded = `${choices.length > 0}`;
     status.textContent =
       choices.length > CHOICES_MAX || finder?.hasMore
-        ? "Type to find more."
+        ? t("Type to find more.")
         : choices[0]
           ? ""
           : text
-            ? "Nothing matches this name."
-            : "Type a name.";
+            ? t("Nothing matches this name.")
+            : t("Type a name.");
   };
   field.oninput = draw;
   field.onkeydown = (event) => void suggestions.handle(event);
-  const buttons = inRow(closer("Cancel")),
-    dialog = box(usersOnly ? "New direct message" : "Go to", field, suggestions.element, status, buttons);
+  const buttons = inRow(closer(t("Cancel"))),
+    dialog = box(usersOnly ? t("New direct message") : t("Go to"), field, suggestions.element, status, buttons);
   dialog.classList.add("finder");
   draw();
   import("./chat_finder.js").then(

@@ -8,6 +8,7 @@ import { People } from "./chat_people.js";
 import { GENERAL, merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
+import { t, tn } from "../language.js";
 import { tabStorage } from "../session.js";
 
 // The number of message keys that are remembered to drop duplicates and deleted messages.
@@ -541,7 +542,9 @@ export class ChatState {
         this.#catchUp("all", false);
         break;
       case "missedPublic":
-        this.publicGap = `${event.count || "Some"} public ${event.count === 1 ? "message was" : "messages were"} missed.`;
+        this.publicGap = event.count
+          ? tn("{count} public message was missed.", "{count} public messages were missed.", event.count)
+          : t("Some public messages were missed.");
         break;
       case "connected":
         this.#connect(event);

@@ -11,6 +11,7 @@ import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
 import { merge, UNREAD_MAX } from "./chat_room.js";
 import { fill, icon, loadFailure, make, name, toast } from "../dom.js";
+import { t, tn } from "../language.js";
 
 const WINDOW = 400;
 const PAGE = 50;
@@ -90,15 +91,15 @@ export class Timeline {
   #announcer = make("p", { className: "unseen", role: "status" });
   #scroller = make(
     "div",
-    { className: "timeline-scroller", tabIndex: 0, role: "log", "aria-live": "off", "aria-label": "Messages" },
+    { className: "timeline-scroller", tabIndex: 0, role: "log", "aria-live": "off", "aria-label": t("Messages") },
     make("div", "timeline-content", this.#top, this.#list, this.#bottom),
   );
   #jump = make("button", { className: "jump", hidden: true, onclick: () => this.jumpToLatest() });
   #unreadAbove = make(
     "div",
     { className: "unread-above", hidden: true },
-    make("button", { onclick: () => (this.#scroller.focus(), this.open()) }, "↑ Unread messages"),
-    make("button", { onclick: () => (this.#scroller.focus(), this.markAllRead()) }, "Mark as read"),
+    make("button", { onclick: () => (this.#scroller.focus(), this.open()) }, "↑ " + t("Unread messages")),
+    make("button", { onclick: () => (this.#scroller.focus(), this.markAllRead()) }, t("Mark as read")),
   );
   #resizes = new ResizeObserver(() => this.#following && this.#follow());
   element = make("div", "timeline", this.#unreadAbove, this.#scroller, this.#jump, this.#announcer);
@@ -147,7 +148,7 @@ export class Timeline {
       this.#draw();
       const found = this.#messages.find((message) => message.id >= id),
         target = id ? this.#rows.get(found?.key ?? "") : this.#rows.get("new");
-      if (id && found?.id !== id) toast("This message was deleted, or you cannot read it.");
+      if (id && found?.id !== id) toast(t("This message was deleted, or you cannot read it."));
       if (target && (id || unread)) this.#scrollTo(target.element, id ? this.#scroller.clientHeight / 3 : 48);
       else if (id || unread) this.#scrollToBottom();
       for (const { element } of this.#rows.values())
@@ -334,7 +335,7 @@ export class Timeline {
     if (news.length === 0) return;
     this.#announcer.textContent =
       news.length > ANNOUNCED_MAX
-        ? "Several new messages"
+        ? t("Several new messages")
         : news.map((message) => `${people.authorOf(message).name || message.login}: ${message.text.slice(0, 300)}`).join("\n");
   }
 
@@ -384,15 +385,15 @@ export class Timeline {
     const room = this.#room,
       empty = this.#messages.length === 0 && !this.#hasOlder;
     const kind = this.#error || (!this.#ready || this.#hasOlder ? "loading" : `${room.title} ${empty} ${introduction(room)}`);
-    this.#bottom.textContent = this.#hasNewer && !this.#paused ? this.#error || "Loading…" : "";
+    this.#bottom.textContent = this.#hasNewer && !this.#paused ? this.#error || t("Loading…") : "";
     if (this.#top.dataset.kind === kind) return;
     this.#top.dataset.kind = kind;
     if (this.#error)
       fill(
         this.#top,
-        loadFailure(new Error(`Cannot load messages: ${this.#error}`), () => this.recover(false)),
+        loadFailure(new Error(t("Cannot load messages: {reason}", { reason: this.#error })), () => this.recover(false)),
       );
-    else if (kind === "loading") fill(this.#top, "Loading…");
+    else if (kind === "loading") fill(this.#top, t("Loading…"));
     else
       fill(
         this.#top,
@@ -400,7 +401,7 @@ export class Timeline {
           "div",
           "timeline-start",
           make("h2", {}, name(room.title)),
-          make("p", {}, empty && !room.hidesPast && "No messages yet. ", introduction(room)),
+          make("p", {}, empty && !room.hidesPast && t("No messages yet.") + " ", introduction(room)),
         ),
       );
   }
@@ -426,7 +427,7 @@ export class Timeline {
       putJoins?.(Date.parse(date));
       if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
       const followsJoin = putJoins?.(message.at);
-      if (isFirstNew) put("new", [message.key], () => separator("New messages", "new"));
+      if (isFirstNew) put("new", [message.key], () => separator(t("New messages"), "new"));
       const first =
         followsJoin ||
         !before ||
@@ -470,7 +471,7 @@ export class Timeline {
       drawReactions(rows.get(message.key).element, message, context);
       before = message;
     }
-    if (this.#filter && !before) put("none", [], () => separator("No recent message matches your search.", "day"));
+    if (this.#filter && !before) put("none", [], () => separator(t("No recent message matches your search."), "day"));
     const endsWithJoin = !this.#hasNewer && putJoins?.(Infinity);
     let continues = !endsWithJoin && before !== undefined && this.#state.isOwn(before) && Date.now() - before.at < RUN_MS;
     for (const pending of this.#hasNewer ? [] : this.#state.outbox.of(this.#room.key)) {
@@ -569,7 +570,9 @@ export class Timeline {
     this.#unreadAbove.hidden = !skipped;
     if (isWatched(this.element)) this.#glance();
     const count = room.isPublic || !room.info?.history ? this.#arrived : skipped ? 0 : room.unread;
-    const label = count ? `${count >= UNREAD_MAX ? "99+" : count} new ${count === 1 ? "message" : "messages"}` : "Jump to latest";
+    const label = count
+      ? tn("{count} new message", "{count} new messages", count, { count: count >= UNREAD_MAX ? "99+" : count })
+      : t("Jump to latest");
     this.#jump.hidden = this.#following || (!count && !this.#hasNewer && !this.#paused && below < clientHeight / 2);
     if (this.#jump.textContent !== label) fill(this.#jump, icon("down"), label);
   }
@@ -645,13 +648,14 @@ export class Timeline {
 // Returns the text at the start of a room, which says who can read it.
 /** @param {Room} room */
 function introduction({ isPublic, isDirect, isGeneral, info }) {
-  if (isPublic) return "The public stream shows only recent messages. It is not private.";
-  if (isDirect) return "Only the two of you can see this conversation.";
-  if (!info?.history) return "This room keeps no history. Members see only the messages that arrive while they are connected.";
-  if (isGeneral) return "Every user can see this room.";
-  if (info.private) return "Only members can see this room. Admins can join it.";
-  if (info.user_room) return "Every user can join this room and read its history.";
-  return `Only members can see this room.${info.past === "joined" ? " You see the messages that were sent since you joined." : ""}`;
+  if (isPublic) return t("The public stream shows only recent messages. It is not private.");
+  if (isDirect) return t("Only the two of you can see this conversation.");
+  if (!info?.history) return t("This room keeps no history. Members see only the messages that arrive while they are connected.");
+  if (isGeneral) return t("Every user can see this room.");
+  if (info.private) return t("Only members can see this room. Admins can join it.");
+  if (info.user_room) return t("Every user can join this room and read its history.");
+  if (info.past === "joined") return t("Only members can see this room. You see the messages that were sent since you joined.");
+  return t("Only members can see this room.");
 }
 
 /**

@@ -4,6 +4,7 @@ import { fileIcon, fileLabel, visibleName } from "./chat_download.js";
 import { iconButton } from "./chat_message.js";
 import { arrange } from "./chat_timeline.js";
 import { fill, make } from "../dom.js";
+import { t } from "../language.js";
 
 /** @typedef {import("./chat_upload.js").Upload} Upload */
 
@@ -16,16 +17,16 @@ class TrayItem {
   #size = make("span");
   #progress = make("progress");
   #error = make("p", { className: "wrong small", role: "alert" });
-  #metadata = make("p", "soft small", "Sent with its metadata, which may include the location.");
+  #metadata = make("p", "soft small", t("Sent with its metadata, which may include the location."));
   #original = make("input", { type: "checkbox" });
-  #choice = make("label", { className: "tick", title: "Keep the full size and the metadata" }, this.#original, "Original");
-  #retry = make("button", { type: "button", className: "link" }, "Retry");
+  #choice = make("label", { className: "tick", title: t("Keep the full size and the metadata") }, this.#original, t("Original"));
+  #retry = make("button", { type: "button", className: "link" }, t("Retry"));
   #remove;
 
   /** @param {Upload} upload @param {() => void} [remove] Only a file in the composer has controls. */
   constructor(upload, remove) {
     this.#upload = upload;
-    this.#remove = iconButton("close", "Remove", () => {
+    this.#remove = iconButton("close", t("Remove"), () => {
       this.#leave();
       remove?.();
     });
@@ -70,13 +71,13 @@ class TrayItem {
     fill(this.#name, fileLabel(record.name));
     this.#size.textContent = byteSize(record.size);
     this.#error.textContent = error;
-    if (error && needsSpace) this.#error.append(" ", make("a", { href: "#account?files" }, "Your files"));
-    Object.assign(this.#progress, { hidden: isDone || error !== "", ariaLabel: `Uploading ${name}` });
-    Object.assign(this.#original, { checked: keepsOriginal, ariaLabel: `Original of ${name}` });
-    Object.assign(this.#retry, { hidden: !error || !canRestart, ariaLabel: `Retry ${name}` });
+    if (error && needsSpace) this.#error.append(" ", make("a", { href: "#account?files" }, t("Your files")));
+    Object.assign(this.#progress, { hidden: isDone || error !== "", ariaLabel: t("Uploading {file}", { file: name }) });
+    Object.assign(this.#original, { checked: keepsOriginal, ariaLabel: t("Original of {file}", { file: name }) });
+    Object.assign(this.#retry, { hidden: !error || !canRestart, ariaLabel: t("Retry {file}", { file: name }) });
     this.#choice.hidden = !offersOriginal;
     this.#metadata.hidden = !record.hasMetadata;
-    this.#remove.ariaLabel = `Remove ${name}`;
+    this.#remove.ariaLabel = t("Remove {name}", { name });
     return this.element;
   }
 }
@@ -97,7 +98,7 @@ function drawItem(items, upload, remove) {
 /** @param {HTMLElement} place @param {Upload[]} uploads @param {(upload: Upload) => void} remove */
 export function drawTray(place, uploads, remove) {
   if (uploads.length === 0) return fill(place);
-  const list = place.firstElementChild ?? place.appendChild(make("ul", { className: "tray", ariaLabel: "Files to send" }));
+  const list = place.firstElementChild ?? place.appendChild(make("ul", { className: "tray", ariaLabel: t("Files to send") }));
   const newlyFailed = uploads.findIndex((upload) => upload.error && !inComposer.get(upload)?.showsError);
   const items = uploads.map((upload) => drawItem(inComposer, upload, () => remove(upload))),
     isNew = !items.at(-1)?.isConnected;

@@ -1,5 +1,6 @@
 // Tells a room that the user is typing, and knows who else is typing.
 import { displayName } from "./chat_people.js";
+import { t } from "../language.js";
 
 // The server forwards one notice in this time for each user and room.
 const NOTICE_MS = 3000;
@@ -50,11 +51,15 @@ export class Typing {
   /** @param {Room} room */
   describe(room) {
     const authors = [...this.#notices.keys()].filter((key) => key.startsWith(room.key)).map((key) => key.split(" ")[1]);
-    if (authors.length > 2) return "Several people are typing…";
+    if (authors.length > 2) return t("Several people are typing…");
     // The isolating marks keep a right-to-left name from reordering the sentence.
     const [first, second] = authors.map(
-      (author) => `\u2068${displayName(this.#state.people.authorOf({ author, login: "Someone" }))}\u2069`,
+      (author) => `\u2068${displayName(this.#state.people.authorOf({ author, login: t("Someone") }))}\u2069`,
     );
-    return second ? `${first} and ${second} are typing…` : first ? `${first} is typing…` : "";
+    return second
+      ? t("{name} and {other} are typing…", { name: first, other: second })
+      : first
+        ? t("{name} is typing…", { name: first })
+        : "";
   }
 }

@@ -1,13 +1,14 @@
 // Tells a sender which mentions in a message have notified nobody. It never reveals a user's blocks or notification levels.
 import { format, isEveryone, mentionedLogins } from "./chat_format.js";
 import { displayName, selectMembers, usersQuery } from "./chat_people.js";
+import { language, t, tn } from "../language.js";
 
 // At most this many names of a message are looked up among the members, and at most this many in the directory.
 const CHECKED_MAX = 100;
 const LOOKUPS_MAX = 10;
 
 /** @param {string[]} names */
-const list = (names) => new Intl.ListFormat("en").format(names);
+const list = (names) => new Intl.ListFormat(language).format(names);
 
 // Returns the words after an @ sign that start with no known name.
 /** @param {string} text @param {(login: string) => unknown} isKnown */
@@ -78,13 +79,26 @@ export async function describeUnreached(state, room, { rows }, text, original) {
   }
   if (!found && original !== undefined) added.push(...unknown);
   return [
-    absent.length === 1 && `${absent[0]} is not in this conversation and cannot see your message.`,
-    absent.length > 1 && `${list(absent)} are not in this conversation and cannot see your message.`,
-    disabled.length === 1 && `${disabled[0]} was not notified, because the account is disabled.`,
-    disabled.length > 1 && `${list(disabled)} were not notified, because their accounts are disabled.`,
-    found && unknown.length > 0 && `${list(unknown)} notified nobody. To mention a user, type @ and choose from the list.`,
-    inPublic.length > 0 && `${list(inPublic)} notified nobody, because the public stream has no members.`,
-    added.length > 0 && `An edit notifies nobody. To notify ${list(added)}, send a new message.`,
+    absent.length === 1 && t("{name} is not in this conversation and cannot see your message.", { name: absent[0] }),
+    absent.length > 1 && t("{names} are not in this conversation and cannot see your message.", { names: list(absent) }),
+    disabled.length === 1 && t("{name} was not notified, because the account is disabled.", { name: disabled[0] }),
+    disabled.length > 1 && t("{names} were not notified, because their accounts are disabled.", { names: list(disabled) }),
+    found &&
+      unknown.length > 0 &&
+      tn(
+        "{mentions} notified nobody. To mention a user, type @ and choose from the list.",
+        "{mentions} notified nobody. To mention a user, type @ and choose from the list.",
+        unknown.length,
+        { mentions: list(unknown) },
+      ),
+    inPublic.length > 0 &&
+      tn(
+        "{mentions} notified nobody, because the public stream has no members.",
+        "{mentions} notified nobody, because the public stream has no members.",
+        inPublic.length,
+        { mentions: list(inPublic) },
+      ),
+    added.length > 0 && t("An edit notifies nobody. To notify {names}, send a new message.", { names: list(added) }),
   ]
     .filter(Boolean)
     .join(" ");

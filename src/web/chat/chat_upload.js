@@ -2,11 +2,12 @@
 // an upload after network failures, so an error here is a refusal or an unreadable file.
 import { byteSize } from "../byte_size.js";
 import { contentOf } from "./chat_upload_content.js";
+import { t } from "../language.js";
 
 // A browser has six connections to a server, and messages need some of them.
 const PARALLEL_UPLOADS = 3;
-const INTERRUPTED = "The page was reloaded during the upload. Remove the file, and add it again.";
-const UNREADABLE = "The file cannot be read. It may have been moved or changed. Remove it, and add it again.";
+const INTERRUPTED = t("The page was reloaded during the upload. Remove the file, and add it again.");
+const UNREADABLE = t("The file cannot be read. It may have been moved or changed. Remove it, and add it again.");
 
 /**
  * Explains a failure to a user. The server's texts about its limits are meant for programmers and admins.
@@ -15,17 +16,22 @@ const UNREADABLE = "The file cannot be read. It may have been moved or changed. 
  */
 async function explain(herald, why, size) {
   if (why instanceof DOMException) return { text: UNREADABLE };
-  if (why.code === "full") return { text: "You have too many files. Delete some, and retry.", needsSpace: true };
+  if (why.code === "full") return { text: t("You have too many files. Delete some, and retry."), needsSpace: true };
   if (why.code !== "storage_full" && why.field !== "size") return { text: why.message };
   const limits = await herald.request("GET", "/v1/files?limit=1").catch(() => null);
-  if (!limits) return { text: "This file exceeds a storage limit. Retry to see which one." };
+  if (!limits) return { text: t("This file exceeds a storage limit. Retry to see which one.") };
   const { used, quota, max } = limits;
-  if (max === 0) return { text: "Uploads are off on this site. Ask an admin." };
-  if (why.field === "size") return { text: `This file is larger than the limit of ${byteSize(max)}. Send a smaller file.` };
-  if (used + size <= quota) return { text: "The server cannot store this file. Ask an admin." };
-  if (size > quota) return { text: `This file is larger than your storage of ${byteSize(quota)}. Send a smaller file.` };
+  if (max === 0) return { text: t("Uploads are off on this site. Ask an admin.") };
+  if (why.field === "size")
+    return { text: t("This file is larger than the limit of {size}. Send a smaller file.", { size: byteSize(max) }) };
+  if (used + size <= quota) return { text: t("The server cannot store this file. Ask an admin.") };
+  if (size > quota)
+    return { text: t("This file is larger than your storage of {size}. Send a smaller file.", { size: byteSize(quota) }) };
   return {
-    text: `You have used ${byteSize(used)} of your ${byteSize(quota)}, so this file does not fit. Delete some files, and retry.`,
+    text: t("You have used {used} of your {quota}, so this file does not fit. Delete some files, and retry.", {
+      used: byteSize(used),
+      quota: byteSize(quota),
+    }),
     needsSpace: true,
   };
 }

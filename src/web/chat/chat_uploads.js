@@ -9,6 +9,7 @@ import { visibleName } from "./chat_download.js";
 import { isUploading } from "./chat_outbox.js";
 import { Upload } from "./chat_upload.js";
 import { note } from "../herald.js";
+import { t, tn } from "../language.js";
 import { tabStorage } from "../session.js";
 
 // The server's limit for one message. It includes previews, so the files of a full tray can take two messages. Released clients
@@ -91,9 +92,12 @@ export class Uploads {
       rest = files.slice(free);
     for (const file of files.slice(0, free)) this.#create(room, file).start();
     if (rest.length === 0) return "";
-    const first = visibleName(rest[0].name);
-    const left = rest.length === 1 ? `${first} was` : `${first} and ${rest.length - 1} more were`;
-    return `A message can have at most ${MESSAGE_FILES_MAX} files. ${left} not added.`;
+    const file = visibleName(rest[0].name);
+    const left =
+      rest.length === 1
+        ? t("{file} was not added.", { file })
+        : tn("{file} and {count} more were not added.", "{file} and {count} more were not added.", rest.length - 1, { file });
+    return t("A message can have at most {number} files.", { number: MESSAGE_FILES_MAX }) + " " + left;
   }
 
   /** @param {Upload} upload */
@@ -154,7 +158,8 @@ export class Uploads {
       for (const upload of uploads) if (upload.error) upload.start();
     }
     const failed = uploads.find(({ error }) => error);
-    if (failed) return outbox.fail(pending, { message: `${visibleName(failed.record.name)} could not be uploaded.` });
+    if (failed)
+      return outbox.fail(pending, { message: t("{file} could not be uploaded.", { file: visibleName(failed.record.name) }) });
     if (!uploads.every(({ isDone }) => isDone)) return;
     let count = 0;
     const fitting = uploads.filter(({ record }) => (count += record.ids.length) <= MESSAGE_FILES_MAX);

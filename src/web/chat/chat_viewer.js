@@ -5,6 +5,7 @@ import { downloadLink, fileLabel, visibleName } from "./chat_download.js";
 import { loadImage } from "./chat_files.js";
 import { iconButton } from "./chat_message.js";
 import { fill, icon, make } from "../dom.js";
+import { t } from "../language.js";
 
 // Returns the button of an image in the timeline, or null if the image is no longer there.
 /** @param {ShownFile} image */
@@ -20,10 +21,10 @@ export class Viewer {
   #problem = make("p", { className: "wrong", role: "alert" });
   #preview = make("p", "file-details");
   #stage = make("div", "viewer-stage");
-  #zoom = iconButton("search", "Actual size", () => this.#setZoom(this.#zoom.ariaPressed !== "true"));
-  #previous = iconButton("expand", "Previous image", () => this.#step(-1), { className: "icon-button viewer-previous" });
-  #next = iconButton("expand", "Next image", () => this.#step(1), { className: "icon-button viewer-next" });
-  #close = iconButton("close", "Close", () => this.#dialog.close(), { autofocus: true });
+  #zoom = iconButton("search", t("Actual size"), () => this.#setZoom(this.#zoom.ariaPressed !== "true"));
+  #previous = iconButton("expand", t("Previous image"), () => this.#step(-1), { className: "icon-button viewer-previous" });
+  #next = iconButton("expand", t("Next image"), () => this.#step(1), { className: "icon-button viewer-next" });
+  #close = iconButton("close", t("Close"), () => this.#dialog.close(), { autofocus: true });
   /** @type {HTMLDialogElement} */
   #dialog = make(
     "dialog",
@@ -76,16 +77,27 @@ export class Viewer {
     /** @param {StoredFile} _ @param {Refused} why @param {() => void} retry */
     const failed = (_, why, retry) => {
       const onclick = () => (fill(this.#problem), this.#close.focus(), retry());
-      fill(this.#problem, `Not downloaded: ${why.message} `, make("button", { className: "link", onclick }, "Retry"));
+      fill(
+        this.#problem,
+        t("Not downloaded: {reason}", { reason: why.message }),
+        " ",
+        make("button", { className: "link", onclick }, t("Retry")),
+      );
     };
-    const picture = make("div", { className: "viewer-picture", tabIndex: 0, role: "group", ariaLabel: "Image" }),
+    const picture = make("div", { className: "viewer-picture", tabIndex: 0, role: "group", ariaLabel: t("Image") }),
       notice = make("p", { className: "image-notice", role: "alert" });
     loadImage(herald, image, picture, notice, { alt: visibleName(image.name) });
     fill(this.#stage, picture, notice);
     fill(this.#problem);
     fill(this.#title, fileLabel(image.name));
-    fill(this.#download, downloadLink(herald, image, { className: "icon-button", ariaLabel: "Download", failed }, icon("down")));
-    fill(this.#preview, preview && downloadLink(herald, preview, { failed }, `Download the preview (${byteSize(preview.size)})`));
+    fill(
+      this.#download,
+      downloadLink(herald, image, { className: "icon-button", ariaLabel: t("Download"), failed }, icon("down")),
+    );
+    fill(
+      this.#preview,
+      preview && downloadLink(herald, preview, { failed }, t("Download the preview ({size})", { size: byteSize(preview.size) })),
+    );
     this.#setZoom(false);
     this.#drawPosition();
     if (hadFocus) picture.focus();
@@ -93,7 +105,8 @@ export class Viewer {
 
   #drawPosition() {
     const { length } = this.#images,
-      position = length > 1 ? `${this.#images.indexOf(this.#image) + 1} of ${length} · ` : "";
+      position =
+        length > 1 ? t("{position} of {total}", { position: this.#images.indexOf(this.#image) + 1, total: length }) + " · " : "";
     this.#details.textContent = position + byteSize(this.#image.size);
     this.#previous.hidden = this.#next.hidden = length < 2;
   }
