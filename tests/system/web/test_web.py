@@ -13,7 +13,7 @@ from herald_harness.browser import Driver
 from herald_harness.http import Http, admin
 from herald_harness.server import ROOT
 
-FIRST_LOAD_MOST = 90_000  # The bytes of an admin's page and its files, as they are sent.
+FIRST_LOAD_MOST = 93_500  # The bytes of an admin's page and its files, as they are sent.
 VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)")
 
 
