@@ -42,6 +42,14 @@ static unsigned contents_of(enum change_kind kind) {
     return 0;
 }
 
+// An SSH key can be added again under the same ID, so a merge must know which key a removal was for. The API removes
+// one credential at a time.
+static const void *logged_id(const struct change *change, const struct answer *answer) {
+    if (change->kind == CHANGE_CREDENTIAL_REMOVE && answer->before.removed_kind == CREDENTIAL_SSH_KEY)
+        return change->value.ptr;
+    return change->uuid.bytes;
+}
+
 int changes_note(struct store *store, const struct change *change, const struct answer *answer,
                  struct err *err) {
     unsigned contents = contents_of(change->kind);
@@ -54,7 +62,7 @@ int changes_note(struct store *store, const struct change *change, const struct 
     if (contents & HOLDS_KEY)
         row_put_nothing(&row);
     else
-        row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
+        row_put_bytes(&row, logged_id(change, answer), sizeof change->uuid.bytes);
     if (contents & HOLDS_NAMES) {
         row_put_fold(&row, answer->account.login);
         row_put_text(&row, answer->account.name);

@@ -63,8 +63,8 @@ static bool note_end(const struct logged *logged, void *context) {
     if (change_deletes(kind) || kind == CHANGE_MEMBER_REMOVE || kind == CHANGE_ROOM_MEMBER_LEAVE)
         return note_thing(context, name_thing(logged));
     if (kind == CHANGE_CREDENTIAL_ADD && !note_thing(context, name_event(kind, logged->member))) return false;
-    bool notable = kind == CHANGE_CREDENTIAL_ADD || kind == CHANGE_APP_MODIFY ||
-                   (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET);
+    bool notable = kind == CHANGE_CREDENTIAL_ADD || kind == CHANGE_CREDENTIAL_REMOVE ||
+                   kind == CHANGE_APP_MODIFY || (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET);
     return !notable || note_thing(context, name_event(kind, logged->uuid));
 }
 

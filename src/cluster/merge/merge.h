@@ -43,7 +43,8 @@ int merge_ends_read(struct merge_ends *ends, struct store *store, uint64_t after
 bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged);
 // Returns true if the log has one of these events, which are read together with the deletions:
 //   MODIFY of the password of the account `uuid`; APP_MODIFY of the application `uuid`;
-//   CREDENTIAL_ADD of the credential `uuid`, or of any credential to the account `uuid`.
+//   CREDENTIAL_ADD of the credential `uuid`, or of any credential to the account `uuid`;
+//   CREDENTIAL_REMOVE of the SSH key `uuid`.
 bool merge_has_event(const struct merge_ends *ends, enum change_kind kind, const struct uuid *uuid);
 void merge_ends_free(struct merge_ends *ends);
 

@@ -149,9 +149,9 @@ static bool list_id(const struct stored_credential *credential, void *context) {
 static bool list_revoked(const struct stored_credential *credential, void *context) {
     struct credential_walk *walk = context;
     bool new_password = walk->logged->kind == CHANGE_MODIFY;
-    bool added_on_both_sides =
+    bool same_ssh_key =
         credential->kind == CREDENTIAL_SSH_KEY && uuid_equal(&credential->id, &walk->logged->uuid); // rule 5
-    if (credential->created > walk->merge->shared && !new_password && !added_on_both_sides) return true;
+    if (credential->created > walk->merge->shared && !new_password && !same_ssh_key) return true;
     int kept = store_credential(walk->merge->had, &credential->id, NULL, walk->err);
     walk->failed = kept < 0;
     return kept == 0 ? list_id(credential, walk) : kept > 0;
@@ -229,7 +229,8 @@ static int advise_added(struct credential_walk *walk) {
     if (present < 0) return -1;
     // New recovery codes revoke the old ones, even if the new ones are gone too. A credential that an earlier pass
     // has merged must not come back after its removal.
-    if (!walk->found || present || merge_has_event(&merge->ends, CHANGE_CREDENTIAL_ADD, &logged->uuid))
+    if (!walk->found || present || merge_has_event(&merge->ends, CHANGE_CREDENTIAL_ADD, &logged->uuid) ||
+        merge_has_event(&merge->ends, CHANGE_CREDENTIAL_REMOVE, &logged->uuid))
         return propose_removal(walk, &logged->member);
     change->kind = CHANGE_CREDENTIAL_ADD;
     change->uuid = logged->uuid;

@@ -7,7 +7,8 @@
 //  3. A credential is not merged if the other side gave its account a new password, or deleted its application.
 //  4. If a password reset on the abandoned side has left a passkey suspended, the merge suspends all passkeys of
 //     that account.
-//  5. An account's SSH key has the same ID whenever it is added. If both sides added it, a removal on either wins.
+//  5. An account's SSH key has the same ID whenever it is added. A removal on one side wins even if the other
+//     side added the key, or removed it and added it again.
 #pragma once
 
 #include "cluster/merge/merge.h"

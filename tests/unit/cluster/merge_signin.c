@@ -319,15 +319,18 @@ static struct change own_password(bool removes_ssh_keys) {
     return change;
 }
 
-// Moves the split behind two keys. The cluster's new epoch took a revision, so the other side needs one too.
+// Moves the split behind two keys. The cluster's new epoch skipped revisions, so the other side must skip them too.
 static void share_two_ssh_keys(struct split *split) {
+    struct store_meta had, has;
     found_next(split->abandoned);
-    split->merge.shared++;
     for (unsigned key = NEW; key < NEW + 2; key++) {
         apply(split->abandoned, ssh_key(key));
         apply(split->cluster, ssh_key(key));
-        split->merge.shared++;
     }
+    assert_int_equal(store_meta(split->abandoned, &had, NULL), 0);
+    assert_int_equal(store_meta(split->cluster, &has, NULL), 0);
+    assert_int_equal(had.clock, has.clock);
+    split->merge.shared = has.clock;
 }
 
 static void an_ssh_key_that_both_sides_added_stays_only_if_neither_removed_it(void **state) {
@@ -359,6 +362,31 @@ static void an_ssh_key_that_was_removed_and_added_again_is_no_conflict(void **st
     apply(split->abandoned, ssh_key(NEW + 2));
     assert_int_equal(merge(split), 0);
     assert_string_equal(credentials_of(split->cluster, BOB), "KKK");
+}
+
+static void remove_and_relabel_an_ssh_key(struct split *split, struct store *removes,
+                                          struct store *relabels) {
+    share_two_ssh_keys(split);
+    apply(removes, change_removing(id_of(NEW), BOB));
+    apply(relabels, change_removing(id_of(NEW), BOB));
+    apply(relabels, ssh_key(NEW));
+    apply(relabels, ssh_key(NEW + 2));
+    struct uuid removed = id_of(NEW);
+    for (int pass = 0; pass < 2; pass++) { // A merge can be restarted.
+        assert_int_equal(merge(split), 0);
+        assert_string_equal(credentials_of(split->cluster, BOB), "KK");
+        assert_int_equal(store_credential(split->cluster, &removed, NULL, NULL), 0);
+    }
+}
+
+static void a_removal_in_the_cluster_wins_over_adding_the_ssh_key_again(void **state) {
+    struct split *split = *state;
+    remove_and_relabel_an_ssh_key(split, split->cluster, split->abandoned);
+}
+
+static void a_merged_removal_wins_over_adding_the_ssh_key_again(void **state) {
+    struct split *split = *state;
+    remove_and_relabel_an_ssh_key(split, split->abandoned, split->cluster);
 }
 
 static void a_merged_own_password_keeps_only_the_ssh_keys_that_the_user_saw(void **state) {
@@ -407,6 +435,8 @@ int main(void) {
         TEST(an_ssh_key_that_both_sides_added_stays_only_if_neither_removed_it),
         TEST(the_removal_of_an_older_ssh_key_wins_from_either_side),
         TEST(an_ssh_key_that_was_removed_and_added_again_is_no_conflict),
+        TEST(a_removal_in_the_cluster_wins_over_adding_the_ssh_key_again),
+        TEST(a_merged_removal_wins_over_adding_the_ssh_key_again),
         TEST(a_merged_own_password_keeps_only_the_ssh_keys_that_the_user_saw),
         TEST(a_merged_own_password_repeats_its_removal_of_ssh_keys),
         TEST(a_new_password_in_the_cluster_keeps_a_new_ssh_key_out),
