@@ -109,8 +109,7 @@ static const char *check_format(struct str text) {
     if (contains(text, "PRIVATE KEY-") || contains(text, "PRIVATE KEY -") ||
         contains(text, "PuTTY-User-Key-File"))
         return "this is a private key, which must stay on your computer; use the public key, from the file "
-               "that "
-               "ends in .pub or from the top of PuTTYgen's window";
+               "that ends in .pub or from the top of PuTTYgen's window";
     if (str_starts_with(text, "---- BEGIN SSH2 PUBLIC KEY"))
         return "the key is in the SSH2 format (RFC 4716); convert it with: ssh-keygen -i -f FILE";
     if (contains(text, "\n") || contains(text, "\r"))

@@ -241,6 +241,10 @@ static bool check_settings(const struct app_reading *reading) {
         return app_refuse(refusal, PROBLEM_FIELD, "second_factor",
                           "a Linux login cannot ask for a second factor; use only one of --second-factor and "
                           "--unix, and turn the other off with --unset");
+    if (flags & APP_UNIX && flags & APP_PASSWORDS)
+        return app_refuse(refusal, PROBLEM_FIELD, "app_passwords",
+                          "the site would receive app passwords that also open the Linux hosts; use separate "
+                          "applications for --unix and --app-passwords");
     if (flags & APP_UNIX && flags & APP_PUBLIC)
         return app_refuse(refusal, PROBLEM_FIELD, "public",
                           "--unix needs a client secret, which a public client lacks; leave out --public");

@@ -116,7 +116,7 @@ static bool limit_to_app(struct call *call, struct enrolment *enrolment, struct 
     if (usable == 0)
         return refuse(call,
                       "no site of this name admits you with an app password; check the application's name, "
-                      "or ask an admin to turn on --app-passwords and to add you to the site's group",
+                      "or ask an admin whether it has --app-passwords or --unix and admits your group",
                       "app");
     if (usable < 0) call_broken(call, &err);
     return usable == 1 && has_memory(call, buf_append(&enrolment->value, &app.uuid, sizeof app.uuid) == 0);

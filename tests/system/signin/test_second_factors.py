@@ -20,6 +20,7 @@ from herald_harness.factors import (ADDRESS, BACKED_UP, HOST, USER_PRESENT, USER
                                     cookie_of, credentials_of, current_step, refusal)
 from herald_harness.http import encode_request
 from herald_harness.openid import SAME_ORIGIN, User, b64, tampered, unb64
+from herald_harness.ssh_keys import new_key
 from herald_harness.websocket import WebSocket
 from herald_harness.window import Window
 
@@ -367,6 +368,20 @@ def test_changes_need_a_recent_sign_in_with_a_factor_if_the_account_has_one(site
     strong = cookie_of(site.use_passkey(passkey))
     assert site.send(strong, *changes[3]).status == site.send(strong, *changes[4]).status == 200
     assert site.kinds(user) == ["passkey"]
+
+
+def test_an_ssh_key_needs_a_recent_sign_in_with_any_factor_and_is_no_factor_itself(site):
+    user = site.add_user()
+    addition = "POST", credentials_of(user), {"kind": "ssh_key", "key": new_key()}
+    old = site.sign_in(user)
+    site.add(user, old, "ssh_key", key=new_key())
+    age_latest_session(site)
+    assert refusal(site.send(old, *addition)) == SIGN_IN_AGAIN
+    passkey = site.add_passkey(user)  # The password alone still suffices.
+    weak, old = site.sign_in(user), cookie_of(site.use_passkey(passkey))
+    age_latest_session(site)
+    assert refusal(site.send(weak, *addition)) == refusal(site.send(old, *addition)) == SIGN_IN_AGAIN
+    assert site.send(cookie_of(site.use_passkey(passkey)), *addition).status == 201
 
 
 def test_deleting_an_account_with_a_factor_needs_a_recent_sign_in_with_it(site):

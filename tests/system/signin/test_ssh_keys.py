@@ -93,6 +93,7 @@ def test_a_bad_key_is_refused_with_its_cause(site, user, tmp_path):
             response = add(site, user, key)
             assert (response.status, response.json.get("field")) == (422, "key") and cause in response.json["detail"], key
     assert refusal(add(site, user, KEY, kind="app_password"))[::2] == (422, "key")
+    assert refusal(site.request("POST", credentials_of(user), {"kind": "ssh_key"}, user=user.basic))[::2] == (422, "key")
     assert keys_of(site, user) == []
 
 
@@ -113,6 +114,18 @@ def test_only_the_user_adds_a_key_and_needs_the_second_factor(site, user):
         assert site.request("POST", credentials_of(user), body, **caller).status == 403
     site.add_passkey(user)
     assert add(site, user, KEY).status == 401 and "ssh_key" not in site.kinds(user)
+
+
+def test_an_application_cannot_add_a_key_with_the_users_access_token(site, user):
+    token = site.tokens(site.add_app(stream=True), site.sign_in(user), scope="openid stream")["access_token"]
+    assert site.request("POST", credentials_of(user), {"kind": "ssh_key", "key": KEY}, token=token).status == 403
+
+
+@pytest.mark.parametrize("body", [{"password": "chosen by the admin"}, {"password": None}], ids=["set", "removed"])
+def test_a_signed_in_admin_who_changes_the_password_removes_the_keys(site, user, body):
+    assert add(site, user, KEY).status == 201
+    assert site.request("PATCH", f"/v1/identities/{user.uuid}", body, user=site.add_admin().basic).status == 200
+    assert keys_of(site, user) == []
 
 
 def test_the_command_adds_files_from_any_system_and_lists_and_removes_keys(site, user, home, tmp_path):
@@ -172,7 +185,8 @@ def test_an_admitted_user_creates_an_app_password_for_linux_hosts(site, user, ho
         unix = site.request("POST", "/v1/unix", {"user": one.login}, user=chief.basic).json
         listing = site.manage("GET", credentials_of(one))
         assert (listing["unix_name"], listing["unix_apps"]) == (unix["name"], apps)
-    assert "admits you" in run_as(home, site, outsider, "credential", "add", outsider.login, "sudo", "--app", name).stderr
+    refused = run_as(home, site, outsider, "credential", "add", outsider.login, "sudo", "--app", name)
+    assert "admits you" in refused.stderr and "--unix" in refused.stderr
     done = run_as(home, site, user, "credential", "add", user.login, "sudo", "--app", name)
     assert done.returncode == 0 and site.basic(user, done.stdout.strip()).status == 401
 

@@ -34,3 +34,11 @@ def test_a_second_factor_and_a_public_client_are_refused(provider, first, second
     app = provider.add_app(**{first: True})
     assert "--unix" in control(provider.server, command="app_modify", name=app.name, body={second: True})["error"]
     assert not provider.control("app_show", name=app.name).get(second)
+
+
+@pytest.mark.parametrize("first, second", [("unix", "app_passwords"), ("app_passwords", "unix")])
+def test_a_protected_site_cannot_share_its_app_passwords_with_linux_hosts(provider, first, second):
+    app = provider.add_app(forward=f"https://{new_name()}.example.net", **{first: True})
+    response = control(provider.server, command="app_modify", name=app.name, body={second: True})
+    assert "separate applications" in response.get("error", "")
+    assert not provider.control("app_show", name=app.name).get(second)
