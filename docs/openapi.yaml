@@ -3253,7 +3253,7 @@ paths:
     get:
       operationId: listCredentials
       tags: [sessions]
-      summary: List second factors, app passwords and SSH keys
+      summary: List a user's credentials
       description: >-
         Returns the user's credentials, oldest first and without their secrets.
       security: [{account: []}, {session: []}, {admin: []}]
@@ -3293,7 +3293,7 @@ paths:
     post:
       operationId: addCredential
       tags: [sessions]
-      summary: Add a second factor, an app password or an SSH key
+      summary: Add a credential
       description: >-
         Only the account itself can add a credential, within ten minutes of signing in, and with a second factor if it has one. Adding `totp` ends the user's other sessions and all connections.
       security: [{account: []}, {session: []}, {admin: []}]

@@ -163,13 +163,11 @@ static const struct route routes[] = {
          "an authenticator app. A challenge works once, for five minutes (`totp`: ten).",
      .body = "NewChallenge", .gives = "201 Challenge,401,403,409,422"},
     {METHOD_GET, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = list_credentials,
-     .operation = "listCredentials", .tag = "sessions",
-     .summary = "List second factors, app passwords and SSH keys",
+     .operation = "listCredentials", .tag = "sessions", .summary = "List a user's credentials",
      .about = "Returns the user's credentials, oldest first and without their secrets.",
      .gives = "200 Credentials,404"},
     {METHOD_POST, CREDENTIALS, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = enrolment_prepare,
-     .steps = change_steps, .operation = "addCredential", .tag = "sessions",
-     .summary = "Add a second factor, an app password or an SSH key",
+     .steps = change_steps, .operation = "addCredential", .tag = "sessions", .summary = "Add a credential",
      .about =
          "Only the account itself can add a credential, within ten minutes of signing in, and with a second "
          "factor if it has one. Adding `totp` ends the user's other sessions and all connections.",

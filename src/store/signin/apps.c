@@ -209,6 +209,10 @@ enum outcome apply_app_add(struct store *store, const struct change *change, str
 static int update_app(struct store *store, const struct change *change, const struct app *app, unsigned flags,
                       struct err *err) {
     bool secret = change->kind == CHANGE_APP_SECRET;
+    // A site's backend has seen the site's app passwords, so they must never open a host, or the reverse.
+    if (!secret && ((flags ^ app->settings.flags) & APP_UNIX) != 0 &&
+        store_run_with_id(store, STATEMENT_CREDENTIALS_OF_APP_DROP, &app->uuid, err) != 0)
+        return -1;
     struct row row = row_begin(store, secret ? STATEMENT_APP_SECRET : STATEMENT_APP_MODIFY);
     row_put_natural(&row, app->created);
     row_put_natural(&row, store->meta.clock + 1);
@@ -226,9 +230,7 @@ static int delete_app(struct store *store, const struct app *app, struct err *er
     struct row grants = row_begin(store, STATEMENT_GRANTS_OF_APP_END);
     row_put_id(&grants, &app->uuid);
     if (sessions_drop(store, &grants, err) != 0) return -1;
-    struct row passwords = row_begin(store, STATEMENT_CREDENTIALS_OF_APP_DROP);
-    row_put_id(&passwords, &app->uuid);
-    if (row_run(&passwords, err) != 0) return -1;
+    if (store_run_with_id(store, STATEMENT_CREDENTIALS_OF_APP_DROP, &app->uuid, err) != 0) return -1;
     struct row row = row_begin(store, STATEMENT_APP_DELETE);
     row_put_natural(&row, app->created);
     return row_run(&row, err);

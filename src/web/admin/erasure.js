@@ -15,7 +15,7 @@ function showRemains({ uuid, public_messages_left: left }) {
     make(
       "p",
       {},
-      "The user's data can remain in backups, a cluster's saved databases, logs, other users' messages and quotations, room names and topics, applications, federated servers and webhook receivers.",
+      "The user's data can remain in backups, a cluster's saved databases, logs, other users' messages and quotations, room names and topics, applications, Linux hosts, federated servers and webhook receivers.",
     ),
     left > 0 &&
       make(

@@ -166,6 +166,8 @@ def test_a_user_with_an_authenticator_app_binds_with_an_app_password_for_the_hos
     assert [client.bind(unix_dn("bob"), password) for password in (own, *others, site.bob.password)] == [0, 49, 49, 49]
     assert site.connect(unix_dn("bob"), own).search(base=unix_dn("bob"), scope="base").names == ["bob"]
     assert client.bind(user_dn("bob"), own) == INVALID_CREDENTIALS and site.basic(site.bob, own).status == 401
+    site.control("app_modify", name="tv", body={"app_passwords": False, "unix": True})
+    assert client.bind(unix_dn("bob"), others[0]) == INVALID_CREDENTIALS
     site.application("lab", unix=True, everyone=True)
     site.manage("DELETE", f"/v1/groups/{site.devs['uuid']}/members/{site.bob.uuid}")
     assert client.bind(unix_dn("bob"), own) == INVALID_CREDENTIALS
