@@ -72,6 +72,9 @@ interface SignupRequest extends Omit<Person, "uuid" | "groups"> {
   groups: SignupLink["groups"];
 }
 
+// The name and ID of a Unix account or group, and an account's home and shell.
+type UnixEntry = Record<string, string | number> & { warning?: string };
+
 // An item of a batch that could not be processed.
 interface Failure<Item> {
   item: Item;

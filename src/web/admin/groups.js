@@ -4,6 +4,7 @@ import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
 import { confirmRemoval, historyForm, pastChoice } from "./room_options.js";
 import { readText } from "./settings.js";
+import { unixSection } from "./unix.js";
 import { allGroups, marks } from "./users.js";
 import { handOut } from "./handout.js";
 import { avatarOf, called } from "../avatar.js";
@@ -265,12 +266,17 @@ async function lockOutWarning(herald, groupName) {
   return names.length ? [make("p", "wrong", warning)] : [];
 }
 
-/** @param {Page} page @param {string} uuid @param {{close: () => void, changed: () => void}} on */
+/** @param {AppPage} page @param {string} uuid @param {{close: () => void, changed: () => void}} on */
 async function group(page, uuid, on) {
   const { herald } = page;
   const path = `/v1/groups/${uuid}`;
   const entry = new Entry(herald, path);
-  const [all, siteAge] = await Promise.all([allGroups(herald), readText(herald, "herald.history.age"), entry.read()]);
+  const [all, siteAge, unix] = await Promise.all([
+    allGroups(herald),
+    readText(herald, "herald.history.age"),
+    unixSection(herald, "group", uuid),
+    entry.read(),
+  ]);
   const heading = name(entry.now.name);
   const rename = form([{ name: "name", label: "Name", value: entry.now.name }], "Save", async () => {
     await renaming.save();
@@ -307,11 +313,15 @@ async function group(page, uuid, on) {
   const whole = panel(on.close, heading);
   whole.append(
     rename,
+    unix?.whole ?? "",
     make(
       "section",
       {},
       make("div", "row spread", make("h3", {}, "Members"), make("button", { onclick: logins }, "Passwords or invitation links…")),
-      membersOf(herald, path, on.changed),
+      membersOf(herald, path, () => {
+        on.changed();
+        unix?.load();
+      }),
       moderatorHint(),
     ),
     make(

@@ -8,6 +8,7 @@ import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
 import { confirmErasure } from "./erasure.js";
 import { confirmRemoval } from "./room_options.js";
+import { unixSection } from "./unix.js";
 import { avatarOf, called } from "../avatar.js";
 
 // A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
@@ -192,10 +193,11 @@ export async function person({ herald, about }, uuid, groups, on) {
   const path = `/v1/identities/${uuid}`;
   const self = uuid === herald.me?.uuid;
   const entry = new Entry(herald, path);
-  const [{ groups: theirs }, [places, end], credentials] = await Promise.all([
+  const [{ groups: theirs }, [places, end], credentials, unix] = await Promise.all([
     herald.request("GET", `${path}/groups?limit=1000`),
     signedIn(herald, uuid),
     credentialSections(herald, entry, `${path}/credentials`),
+    unixSection(herald, "user", uuid),
     entry.read(),
   ]);
   const whole = panel(on.close);
@@ -393,6 +395,7 @@ export async function person({ herald, about }, uuid, groups, on) {
       make("div", "ticks", ...ticks),
       ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group"),
     ),
+    unix?.whole ?? "",
     credentials.factors,
     credentials.keys,
     make("div", {}, make("h3", {}, "Sessions"), places, end),
