@@ -35,6 +35,7 @@ int store_unix_at(struct store *store, uint64_t revision, struct unix_entry *ent
 int store_unix_is_recorded(struct store *store, const struct unix_entry *entry, struct err *err);
 
 // Lists active entries: all of them by number if `of` is NULL, and otherwise a group's members or an account's groups.
+// A member has only its position, holder, owner, Unix name and `disabled`.
 int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_t after, unsigned limit,
                        bool (*each)(const struct unix_entry *entry, void *context), void *context,
                        struct err *err);

@@ -17,6 +17,7 @@
     "  retired INTEGER NOT NULL"                                                                             \
     ") STRICT;"                                                                                              \
     "CREATE INDEX unix_owner ON unix_entries (owner);"                                                       \
+    "CREATE INDEX unix_member ON unix_entries (holder, owner, name);"                                        \
     "CREATE INDEX unix_number ON unix_entries (number);"                                                     \
     "CREATE INDEX unix_name ON unix_entries (name);"                                                         \
     "CREATE INDEX unix_home ON unix_entries (home);"                                                         \
@@ -30,11 +31,10 @@
     ", holder, owner, is_group, number, u.name, home, shell, coalesce(a.login, g.name, ''), "                \
     "ifnull(a.name, ''), a.disabled FROM " tables " LEFT JOIN accounts a ON a.created = holder "             \
     "LEFT JOIN groups g ON g.created = holder WHERE "
-#define UNIX_ROW    UNIX_SELECT("number", "unix_entries u")
-#define UNIX_ACTIVE UNIX_ROW "+holder NOT NULL AND "
-#define UNIX_LATEST " ORDER BY holder IS NULL, retired, revision DESC LIMIT 1"
-#define UNIX_LINKED(position, column)                                                                        \
-    UNIX_SELECT(position, "membership CROSS JOIN unix_entries u ON holder = " column)
+#define UNIX_ROW       UNIX_SELECT("number", "unix_entries u")
+#define UNIX_ACTIVE    UNIX_ROW "+holder NOT NULL AND "
+#define UNIX_LATEST    " ORDER BY holder IS NULL, retired, revision DESC LIMIT 1"
+#define UNIX_GROUP_ROW UNIX_SELECT("grp", "membership CROSS JOIN unix_entries u ON holder = grp")
 #define UNIX_FIRST_FREE                                                                                      \
     "WITH RECURSIVE tried (n) AS (SELECT next FROM unix_numbering UNION ALL SELECT n + 1 FROM tried "        \
     "WHERE EXISTS (SELECT 1 FROM unix_entries WHERE number = n)) SELECT max(n) FROM tried"
@@ -51,9 +51,13 @@
     X(UNIX_RECORDED, true,                                                                                   \
       "SELECT 1 FROM unix_entries WHERE owner = ?1 AND number = ?2 AND name = ?3 AND home = ?4")             \
     X(UNIX_ENTRIES, true, UNIX_ACTIVE "number > ?2 ORDER BY number LIMIT ?3")                                \
+    /* This reads only indexes, because the rows of 20,000 users exceed a reader's page cache. */            \
     X(UNIX_MEMBERS, true,                                                                                    \
-      UNIX_LINKED("joined", "account") "grp = ?1 AND joined > ?2 ORDER BY joined LIMIT ?3")                  \
-    X(UNIX_GROUPS_OF, true, UNIX_LINKED("grp", "grp") "account = ?1 AND grp > ?2 ORDER BY grp LIMIT ?3")     \
+      "SELECT joined, holder, owner, 0, 0, name, '', '', '', '', EXISTS (SELECT 1 FROM accounts "            \
+      "INDEXED BY accounts_disabled WHERE disabled AND disabled = 1 AND created = holder) "                  \
+      "FROM membership CROSS JOIN unix_entries INDEXED BY unix_member ON holder = account "                  \
+      "WHERE grp = ?1 AND joined > ?2 ORDER BY joined LIMIT ?3")                                             \
+    X(UNIX_GROUPS_OF, true, UNIX_GROUP_ROW "account = ?1 AND grp > ?2 ORDER BY grp LIMIT ?3")                \
     X(UNIX_MISSING, true,                                                                                    \
       "SELECT " ACCOUNT_COLUMNS                                                                              \
       "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \
