@@ -24,7 +24,7 @@ from organization import organization_runs
 from rooms import client, push_fanout, reconnect, stored_rooms
 from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load, say, stoppable, urgency
 from shared.servers import heraldds
-from signin import forward_auth, sign_in
+from signin import forward_auth, sign_in, unix_lookups
 from stream import fanout
 from web import visits
 from year import year_runs
@@ -148,7 +148,8 @@ def main():
     words = sys.argv[1:]
     pages = {"backup": backup, "client": client, "cluster": cluster, "fanout": fanout, "files": file_runs,
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
-             "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs}
+             "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
+             "unix": unix_lookups}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)

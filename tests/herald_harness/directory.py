@@ -177,11 +177,12 @@ class Result:
 
 
 class Ldap:
-    """One connection."""
+    """One connection to a server, or to a port on loopback."""
 
-    def __init__(self, server: Server, source: str | None = None, tls: ssl.SSLContext | None = None,
+    def __init__(self, server: Server | int, source: str | None = None, tls: ssl.SSLContext | None = None,
                  preamble: bytes = b"") -> None:
-        self.sock = socket.create_connection(("127.0.0.1", ldap_port(server)), patience(), (source, 0) if source else None)
+        port = server if isinstance(server, int) else ldap_port(server)
+        self.sock = socket.create_connection(("127.0.0.1", port), patience(), (source, 0) if source else None)
         self.sock.sendall(preamble)
         if tls is not None:
             self.sock = tls.wrap_socket(self.sock, server_hostname="localhost")

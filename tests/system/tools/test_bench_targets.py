@@ -9,7 +9,7 @@ from identity import identity
 from rooms import push_fanout
 from shared import campaign
 from shared.figures import judged, verdicts
-from signin import sign_in
+from signin import sign_in, unix_lookups
 
 
 @pytest.mark.parametrize("words", [[], ["--quick"], ["--report"]], ids=str)
@@ -41,3 +41,10 @@ def test_the_push_benchmark_fails_if_it_misses_its_target(factor, status, tmp_pa
 
 def test_a_full_run_of_the_account_benchmark_includes_openldap():
     assert "slapd" in campaign.parse(identity.CAMPAIGN, []).systems
+
+
+@pytest.mark.parametrize("large, status", [(149, 0), (151, 1)])
+def test_the_unix_benchmark_fails_if_any_lookup_misses_its_target(monkeypatch, tmp_path, large, status):
+    monkeypatch.setattr(unix_lookups, "describe", lambda: None)
+    monkeypatch.setattr(unix_lookups, "run", lambda *_: {"by name": [[100, large]], "by number": [[100, 100]]})
+    assert unix_lookups.main(["--programs", str(tmp_path)]) == status
