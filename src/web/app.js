@@ -20,12 +20,13 @@ import {
 import { admitsGuests, gate, signInAgain } from "./account/signin.js";
 import { keptStorage, SessionClient } from "./session.js";
 import { ownStamp, reloadOnce, serverStamp } from "./version.js";
+import { known, t } from "./language.js";
 
 /** @type {{id: string, title: string, all?: true, under?: string, load: () => Promise<{open: Tab}>}[]}
  * `id` also names the icon in index.html. `all` shows the tab to non-admins. `under` is the parent tab of a view without its own tab. */
 const TABS = [
-  { id: "stream", title: "Chat", all: true, load: () => import("./chat/chat.js") },
-  { id: "my-apps", title: "My applications", all: true, load: () => import("./account/my_apps.js") },
+  { id: "stream", title: t("Chat"), all: true, load: () => import("./chat/chat.js") },
+  { id: "my-apps", title: t("My applications"), all: true, load: () => import("./account/my_apps.js") },
   { id: "people", title: "Users", load: () => import("./admin/users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./admin/import.js") },
   { id: "signups", title: "Sign-up links", under: "people", load: () => import("./admin/signups.js") },
@@ -39,7 +40,7 @@ const TABS = [
   { id: "setup", title: "Setup", under: "settings", load: () => import("./admin/setup.js") },
   { id: "servers", title: "Servers", load: () => import("./admin/servers.js") },
   { id: "health", title: "Health", load: () => import("./admin/health.js") },
-  { id: "account", title: "Account settings", all: true, under: "account", load: () => import("./account/account_page.js") },
+  { id: "account", title: t("Account settings"), all: true, under: "account", load: () => import("./account/account_page.js") },
 ];
 
 const GUEST_CHECK_MS = 30_000;
@@ -51,7 +52,7 @@ const herald = new SessionClient(new URL("..", import.meta.url).href); // A reve
 const insist = (ask) =>
   herald.persist(() =>
     ask().catch((why) => {
-      fill(byId("page"), make("p", { className: "gate soft", role: "status" }, "Cannot reach the server. Retrying…"));
+      fill(byId("page"), make("p", { className: "gate soft", role: "status" }, t("Cannot reach the server. Retrying…")));
       throw why;
     }),
   );
@@ -59,13 +60,16 @@ const insist = (ask) =>
 // Shows nothing else until the server has ended the session of a user who has signed out.
 async function finishSignOut() {
   if (!herald.isSigningOut) return;
-  const heading = make("h1", {}, "Signing out…"),
+  const heading = make("h1", {}, t("Signing out…")),
     words = make("p", { role: "alert" });
   fill(byId("page"), make("main", "gate delayed", make("form", "form", heading, words)));
   await herald.persist(() =>
     herald.finishSignOut().catch((why) => {
-      heading.textContent = "You are not signed out yet";
-      words.textContent = `${why.message} This page keeps trying to sign you out. If you close it, it tries again on your next visit. On a shared computer, wait until this message disappears, or delete the browser's cookies.`;
+      heading.textContent = t("You are not signed out yet");
+      words.textContent = t(
+        "{reason} This page keeps trying to sign you out. If you close it, it tries again on your next visit. On a shared computer, wait until this message disappears, or delete the browser's cookies.",
+        { reason: why.message },
+      );
       throw why;
     }),
   );
@@ -76,9 +80,9 @@ async function signOut() {
   const ofAllTabs = keptStorage(herald, "outbox").get() ?? [];
   if (herald.unsent === 0 && ofAllTabs.every(({ state }) => state === "cancelled")) return herald.signOut();
   box(
-    "Sign out?",
-    make("p", {}, "Some of your messages have not been sent. Signing out discards them."),
-    form([], "Discard and sign out", () => herald.signOut(), focusedCloser("Cancel")),
+    t("Sign out?"),
+    make("p", {}, t("Some of your messages have not been sent. Signing out discards them.")),
+    form([], t("Discard and sign out"), () => herald.signOut(), focusedCloser(t("Cancel"))),
   );
 }
 
@@ -93,7 +97,7 @@ function showSession(page, left) {
     const { state, me, fullName } = herald,
       user = JSON.stringify([me?.login, fullName, herald.avatar]);
     if (user !== shownUser)
-      fill(byId("me"), ...(me ? account(page) : [make("button", { className: "main", onclick: page.signIn }, "Sign in")]));
+      fill(byId("me"), ...(me ? account(page) : [make("button", { className: "main", onclick: page.signIn }, t("Sign in"))]));
     shownUser = user;
     byId("me").classList.toggle("has-apps", !!herald.hasApps);
     if (state === shownState) return;
@@ -158,7 +162,7 @@ async function watchAbout(page, left) {
     wasOffline = herald.offline;
     if (admitsGuests(page.about)) return;
     page.signIn();
-    toast("Guests can no longer read the public stream.");
+    toast(t("Guests can no longer read the public stream."));
   };
   herald.on("change", changed, left);
   for (await pause(GUEST_CHECK_MS); !left.aborted; await pause(GUEST_CHECK_MS)) if (!document.hidden) await load();
@@ -194,8 +198,8 @@ function watchVersion(left, isFresh) {
   const offer = make(
     "p",
     { className: "page-notice", role: "status" },
-    "A new version is available. ",
-    make("button", { className: "link", onclick: () => herald.reload() }, "Reload"),
+    `${t("A new version is available.")} `,
+    make("button", { className: "link", onclick: () => herald.reload() }, t("Reload")),
   );
   const check = async () => {
     // All browsers recover at once after a restart. A hidden tab checks when it is shown.
@@ -226,8 +230,10 @@ async function openTab(tab, root, page, left) {
   if (left.aborted) return {};
   if (module) return module.open(root, page);
   // A browser remembers that a script has failed, so only a reload can try again.
-  const reason = herald.offline ? "The server did not respond." : "The download of its scripts or styles failed.";
-  const failure = loadFailure(new Error(`This page could not be loaded. ${reason}`), async (byUser) => {
+  const reason = herald.offline
+    ? t("This page could not be loaded. The server did not respond.")
+    : t("This page could not be loaded. The download of its scripts or styles failed.");
+  const failure = loadFailure(new Error(reason), async (byUser) => {
     const stamp = await serverStamp(herald);
     if (stamp && byUser) herald.reload();
     else if (stamp) reloadIfIdle(`failure ${stamp}`);
@@ -256,8 +262,18 @@ function stay(about, isFresh) {
     byId("tabs").hidden = offered.length < 2;
     fill(
       byId("tabs"),
-      ...offered.map(({ id, title }) =>
-        make("a", { href: `#${id}`, "aria-current": id === active ? "page" : undefined }, icon(id), title),
+      ...offered.map(({ id, title, all }) =>
+        make(
+          "a",
+          {
+            href: `#${id}`,
+            lang: all ? undefined : "en",
+            "data-unread": `: ${t("unread messages")}`,
+            "aria-current": id === active ? "page" : undefined,
+          },
+          icon(id),
+          title,
+        ),
       ),
     );
   };
@@ -266,10 +282,10 @@ function stay(about, isFresh) {
   const drawStatus = () => {
     if (left.signal.aborted) return;
     drawTabs();
-    const notice = herald.offline && current !== tabs[0] ? "Reconnecting… This page may be out of date." : "";
+    const notice = herald.offline && current !== tabs[0] ? t("Reconnecting… This page may be out of date.") : "";
     if (offline.textContent !== notice) offline.textContent = notice;
     const view = `${status.unread && `(${status.unread}) `}${(current === tabs[0] && status.room) || current.title}`;
-    document.title = `${herald.state === "ended" ? "Session ended" : view} · ${siteName(about)}`;
+    document.title = `${herald.state === "ended" ? t("Session ended") : view} · ${siteName(about)}`;
     if (byId("place").textContent !== siteName(about)) byId("place").textContent = siteName(about);
     byId("tabs").classList.toggle("has-unread", status.unread !== "" && current !== tabs[0]);
   };
@@ -302,7 +318,7 @@ function stay(about, isFresh) {
     };
     /** @param {typeof current} tab */
     const load = (tab) => {
-      const root = make("div", { hidden: true }),
+      const root = make("div", { hidden: true, lang: tab.all ? undefined : "en" }),
         here = { root, opened: openTab(tab, root, page, left.signal) };
       open.set(tab.id, here);
       byId("page").append(root);
@@ -358,7 +374,17 @@ async function confirmAddress(link) {
 const isRestored = () =>
   /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"))[0]?.type === "back_forward";
 
+// Stores the translations for sw.js, which runs while no page is open.
+async function shareTexts() {
+  const { scope } = await navigator.serviceWorker.ready;
+  if (known.size) await (await caches.open(scope)).put("texts", new Response(JSON.stringify([...known])));
+  else await caches.delete(scope);
+}
+
 async function start() {
+  byId("tabs").setAttribute("aria-label", t("Pages"));
+  document.querySelector(".loading")?.replaceChildren(t("Loading… If nothing happens, reload the page."));
+  shareTexts().catch(() => {});
   // Pasting a link into an open page changes only the fragment, which does not load the page again.
   addEventListener("hashchange", () => /^#(link|verify|signup)=./.test(location.hash) && location.reload());
   // A click on a notification also reaches a tab that shows the sign-in form, which then continues to the room.

@@ -1,5 +1,6 @@
 // Avatars and names. An avatar shows the user's picture, or else initials on a colour that is derived from the username.
 import { draw, make, name } from "./dom.js";
+import { t } from "./language.js";
 
 // FNV-1a, the hash that the `herald` command uses to colour names.
 /** @param {string} text */
@@ -76,6 +77,10 @@ export function avatarOf({ uuid, login, name, avatar }) {
 export function called(login) {
   const other = /\p{Script=Latin}/u.test(login) && login.match(/(\p{Script=Cyrillic})|\p{Script=Greek}/u);
   const whole = make("span", {}, name(login));
-  if (other) whole.append(" ", make("span", "mixed", `${other[1] ? "Cyrillic" : "Greek"} ${other[0]}`));
+  if (other)
+    whole.append(
+      " ",
+      make("span", "mixed", other[1] ? t("Cyrillic {letter}", { letter: other[0] }) : t("Greek {letter}", { letter: other[0] })),
+    );
   return whole;
 }

@@ -1,6 +1,7 @@
 // DOM helpers for elements, forms and dialogs. User content is always inserted as text, never as HTML.
 import { Refused } from "./herald.js";
 import { locale } from "./language.js";
+import { isAdminView, t, tn } from "./view_language.js";
 
 /**
  * Creates an element: make("button", { className: "main", onclick }, "Post"). Names that contain a dash or are not DOM
@@ -87,7 +88,10 @@ let passwordMin = PASSWORD_LEAST;
 /** @param {HTMLInputElement} input The field for a new password, whose label ends with the place for the minimum. */
 function statePasswordMin(input) {
   input.minLength = passwordMin;
-  fill(/** @type {Element} */ (input.parentElement?.lastElementChild), `At least ${passwordMin} characters`);
+  fill(
+    /** @type {Element} */ (input.parentElement?.lastElementChild),
+    tn("At least {count} character", "At least {count} characters", passwordMin),
+  );
 }
 
 // Applies the server's option password_min to all present and future fields for a new password.
@@ -116,8 +120,8 @@ function showButton(input) {
   /** @param {boolean} visible */
   const show = (visible) => {
     input.type = visible ? "text" : "password";
-    toggle.textContent = visible ? "Hide" : "Show";
-    toggle.setAttribute("aria-label", visible ? "Hide password" : "Show password");
+    toggle.textContent = visible ? t("Hide") : t("Show");
+    toggle.setAttribute("aria-label", visible ? t("Hide password") : t("Show password"));
   };
   const toggle = make("button", {
     className: "link",
@@ -146,13 +150,6 @@ export function button(text, act, props = {}) {
   return one;
 }
 
-// Throws the error of a request again. If a proxy has responded in place of the server, users get the cause instead of a status code.
-/** @param {unknown} why @returns {never} */
-export function explainOutage(why) {
-  if (why instanceof Refused && why.status >= 502 && !why.code) why.message = "The server cannot be reached.";
-  throw why;
-}
-
 /**
  * Shows why something could not be loaded. Each recovery clicks the buttons of class `retry`, so the user need not.
  * @param {unknown} why @param {(byUser: boolean) => unknown} retry
@@ -162,7 +159,7 @@ export const loadFailure = (why, retry) =>
     "div",
     "failure",
     make("p", { className: "wrong", role: "alert" }, /** @type {Error} */ (why).message),
-    make("button", { className: "retry", onclick: (/** @type {Event} */ event) => retry(event.isTrusted) }, "Try again"),
+    make("button", { className: "retry", onclick: (/** @type {Event} */ event) => retry(event.isTrusted) }, t("Try again")),
   );
 
 // Opens the current view again, which loads its content.
@@ -172,7 +169,7 @@ export const reopen = () => dispatchEvent(new Event("hashchange"));
 /** @param {HTMLElement} place @param {number} seconds */
 async function count(place, seconds) {
   for (let left = Math.ceil(seconds); left > 0; left--) {
-    place.textContent = `Too many attempts from this network. Retrying in ${left} s.`;
+    place.textContent = t("Too many attempts from this network. Retrying in {seconds} s.", { seconds: left });
     await pause(1000);
   }
 }
@@ -186,7 +183,7 @@ async function count(place, seconds) {
  */
 export function form(fields, button, send, ...more) {
   const labels = fields.map((one) => (one instanceof HTMLElement ? one : inputOf(one)));
-  const submit = make("button", { className: /^(Delete|Erase|Remove)/.test(button) ? "main alarm" : "main" }, button);
+  const submit = make("button", "main", button);
   const wrong = make("p", { className: "wrong", role: "alert", id: `wrong-${Math.random()}` });
   const whole = make("form", "form", ...labels, wrong, inRow(submit, ...more));
 
@@ -273,7 +270,11 @@ export function when(whole, ready) {
  */
 export function box(title, ...content) {
   const heading = make("h2", { id: `box-title-${Math.random()}` }, title);
-  const dialog = make("dialog", { "aria-labelledby": heading.id }, make("div", "form", heading, ...content));
+  const dialog = make(
+    "dialog",
+    { "aria-labelledby": heading.id, lang: isAdminView() ? "en" : undefined },
+    make("div", "form", heading, ...content),
+  );
   dialog.addEventListener("close", () => dialog.remove());
   document.body.append(dialog);
   dialog.showModal();
@@ -342,5 +343,5 @@ export const loadStyles = (file) =>
 // Replaces the error of a failed import(). The browser remembers the failure, and an upgraded server no longer has the file.
 /** @returns {never} */
 export function explainImport() {
-  throw new Error("A part of this page could not be loaded, perhaps because the server was upgraded. Reload the page.");
+  throw new Error(t("A part of this page could not be loaded, perhaps because the server was upgraded. Reload the page."));
 }

@@ -1,17 +1,18 @@
 // Links that save a file. In the installed app on an iPhone or iPad, a download is reported to save nothing, or to open a preview
 // without a way back. There the file goes to the share sheet instead, which offers "Save to Files".
 import { box, closer, inRow, isAppleApp, make, name } from "./dom.js";
+import { t } from "./view_language.js";
 
 /** @param {string} filename @param {(signal: AbortSignal) => Promise<Blob>} load */
 function shareFile(filename, load) {
   const stop = new AbortController(),
     status = make("p", { className: "soft", role: "status" }),
     action = make("button", { className: "main", hidden: true, onclick: () => share() }),
-    dialog = box("Save file", make("p", "names", name(filename)), status, inRow(action, closer("Cancel")));
+    dialog = box(t("Save file"), make("p", "names", name(filename)), status, inRow(action, closer(t("Cancel"))));
   /** @type {Blob | undefined} */
   let content;
   const share = async () => {
-    [status.textContent, action.hidden] = ["Please wait…", true];
+    [status.textContent, action.hidden] = [t("Please wait…"), true];
     // Sharing needs a recent tap, so after a slow download it needs another tap.
     const hasWaited = !content;
     try {
@@ -23,8 +24,8 @@ function shareFile(filename, load) {
         needsTap = hasWaited && error.name === "NotAllowedError";
       // The user has closed the share sheet. An aborted download is a failure instead.
       if (content && error.name === "AbortError") return dialog.close();
-      status.textContent = needsTap ? "The file is ready." : `The file was not saved: ${error.message}`;
-      [action.textContent, action.hidden] = [needsTap ? "Save or share" : "Retry", false];
+      status.textContent = needsTap ? t("The file is ready.") : t("The file was not saved: {reason}", { reason: error.message });
+      [action.textContent, action.hidden] = [needsTap ? t("Save or share") : t("Retry"), false];
       action.focus();
     }
   };

@@ -3,6 +3,7 @@ import { avatarOf } from "./avatar.js";
 import { box, button, closer, fill, form, inRow, make, toast } from "./dom.js";
 import { confirmAction } from "./panel.js";
 import { decodePicture, encodePicture } from "./pictures.js";
+import { t } from "./view_language.js";
 
 const IMAGE_BYTES = 64 * 1024; // the server's limit
 const AVATAR_PIXELS = 256;
@@ -23,14 +24,14 @@ const AVATAR_PIXELS = 256;
  * @param {Blob} blob @param {ImageKind} kind @param {() => Promise<void>} save
  */
 function preview(blob, { texts, className }, save) {
-  const image = make("img", { className: `image-preview ${className}`, src: URL.createObjectURL(blob), alt: "Preview" });
+  const image = make("img", { className: `image-preview ${className}`, src: URL.createObjectURL(blob), alt: t("Preview") });
   // The form would retry a rate-limited request by itself, up to an hour later.
   const send = () =>
     save().then(
       () => dialog.close(),
       (why) => Promise.reject(new Error(why.message)),
     );
-  const dialog = box(texts.preview, image, form([], "Save", send, closer("Cancel")));
+  const dialog = box(texts.preview, image, form([], t("Save"), send, closer(t("Cancel"))));
   dialog.addEventListener("close", () => URL.revokeObjectURL(image.src));
 }
 
@@ -57,7 +58,7 @@ export function imageEditor(herald, kind, mayUpload = true) {
     toast(notice);
   };
   const remove = button(texts.remove, async () => {
-    if (await confirmAction(texts.confirm, ["This cannot be undone."], "Remove")) await store(texts.removed);
+    if (await confirmAction(texts.confirm, [t("This cannot be undone.")], t("Remove"))) await store(texts.removed);
     // Disabling the button has taken the focus from it.
     remove.disabled = false;
     (remove.hidden ? choose : remove).focus();
@@ -74,7 +75,7 @@ export function imageEditor(herald, kind, mayUpload = true) {
     }
   };
   show();
-  const hint = make("p", "soft small", mayUpload ? texts.hint : "Uploads are turned off on this server.");
+  const hint = make("p", "soft small", mayUpload ? texts.hint : t("Uploads are turned off on this server."));
   return make("div", "image-editor", current, make("div", "grow", inRow(choose, remove, picker), hint, wrong));
 }
 
@@ -92,14 +93,14 @@ export async function avatarEditor(herald, user, changed) {
     encoding: { side: AVATAR_PIXELS, square: true },
     className: "shield",
     texts: {
-      choose: "Choose avatar…",
-      replace: "Replace avatar…",
-      remove: "Remove avatar…",
-      preview: "New avatar",
-      confirm: "Remove the avatar?",
-      saved: "Avatar saved.",
-      removed: "Avatar removed.",
-      hint: "The picture is cropped to a square. Signed-in users see it beside the name.",
+      choose: t("Choose avatar…"),
+      replace: t("Replace avatar…"),
+      remove: t("Remove avatar…"),
+      preview: t("New avatar"),
+      confirm: t("Remove the avatar?"),
+      saved: t("Avatar saved."),
+      removed: t("Avatar removed."),
+      hint: t("The picture is cropped to a square. Signed-in users see it beside the name."),
     },
     exists: () => !!user.avatar,
     draw: () => avatarOf(user),

@@ -1,6 +1,8 @@
 // Paginated lists with search as you type. They load 100 rows at a time.
 import { button, fill, icon, isComposing, make } from "./dom.js";
 import { blobLink } from "./download.js";
+import { locale } from "./language.js";
+import { t } from "./view_language.js";
 
 // Maximum number of rows shown. Beyond that, the user must refine the search.
 const MOST = 1000;
@@ -15,7 +17,7 @@ export function address(tab, query) {
 }
 
 /** @param {string | number} time */
-export const date = (time) => new Date(time).toLocaleDateString(undefined, { dateStyle: "medium" });
+export const date = (time) => new Date(time).toLocaleDateString(locale, { dateStyle: "medium" });
 
 /** @param {number} count */
 export const people = (count) => (count === 1 ? "1 user" : `${count.toLocaleString()} users`);
@@ -30,7 +32,7 @@ export function sheet(download, rows, text = "") {
 }
 
 // Compares names in natural order, so that 7b sorts before 10a.
-export const byName = new Intl.Collator(undefined, { numeric: true }).compare;
+export const byName = new Intl.Collator(locale, { numeric: true }).compare;
 
 /** @param {Person} a @param {Person} b */
 export const byLogin = (a, b) => byName(a.login, b.login);
@@ -75,7 +77,7 @@ export function list(body, ask, show, end, most = MOST) {
   let busy = null;
   /** @param {string} after */
   const part = async (after) => {
-    const slow = setTimeout(() => fill(foot, "Loading…"), 300);
+    const slow = setTimeout(() => fill(foot, t("Loading…")), 300);
     try {
       const { rows, next } = await ask(after && `&after=${encodeURIComponent(after)}`);
       if (again) return;
@@ -94,15 +96,15 @@ export function list(body, ask, show, end, most = MOST) {
       else if (count < most)
         fill(
           foot,
-          `Showing the first ${count}`,
-          button("More", () => run(next)),
+          t("Showing the first {count}", { count: `${count}` }),
+          button(t("More"), () => run(next)),
         );
-      else fill(foot, `Showing the first ${count}. Refine your search to find others.`);
+      else fill(foot, t("Showing the first {count}. Refine your search to find others.", { count: `${count}` }));
     } catch (why) {
       fill(
         foot,
         make("span", "wrong", /** @type {Error} */ (why).message),
-        button("Try again", () => run(after), { className: "retry" }),
+        button(t("Try again"), () => run(after), { className: "retry" }),
       );
     } finally {
       clearTimeout(slow);

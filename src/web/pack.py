@@ -83,7 +83,7 @@ def without_unused_code(client: bytes, sources: Files) -> bytes:
     lean = re.sub(unused + b"|" + WEBSOCKET_CODE, lambda found: b"\n" * found[0].count(b"\n"), OUTBOX.sub(empty_outbox, client),
                   flags=re.M | re.S)
     for name, source in (sources | {"herald.js": COMMENT.sub(b"", lean)}).items():
-        receivers = b"herald|super|this" if re.search(rb"(class|extends) Herald\b", source) else b"herald"
+        receivers = b"herald|super|this" if re.search(rb"(class|extends) (Herald|TranslatingClient)\b", source) else b"herald"
         if call := re.search(rb"(?:%s)\s*\??\.(%s)\(" % (receivers, UNUSED_METHODS), source):
             sys.exit(f"pack.py: {name} calls {call[1].decode()}(); update UNUSED_METHODS and UNUSED_DECLARATIONS")
     return lean

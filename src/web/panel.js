@@ -3,6 +3,7 @@ import "./admin_styles.js";
 import {
   box,
   closer,
+  destructive,
   fill,
   focusedCloser,
   form,
@@ -15,6 +16,7 @@ import {
   when,
 } from "./dom.js";
 import { Refused } from "./herald.js";
+import { t } from "./view_language.js";
 
 /** @param {() => void} close @param {Content} title */
 export const panel = (close, ...title) =>
@@ -43,10 +45,10 @@ export function checkbox(label, hint, props = {}) {
  * @param {string} title @param {Content} consequence @param {string} action The label of the confirming button.
  * @returns {Promise<boolean>}
  */
-export const confirmAction = (title, consequence, action, destructive = true) =>
+export const confirmAction = (title, consequence, action, isDestructive = true) =>
   new Promise((done) => {
-    const [confirm, cancel] = [closer(action), focusedCloser("Cancel")];
-    confirm.className = destructive ? "main alarm" : "main";
+    const [confirm, cancel] = [closer(action), focusedCloser(t("Cancel"))];
+    confirm.className = isDestructive ? "main alarm" : "main";
     confirm.addEventListener("click", () => done(true));
     box(title, make("p", {}, ...consequence), inRow(confirm, cancel)).onclose = () => done(false);
   });
@@ -147,16 +149,18 @@ export class Entry {
       `Delete ${name}?`,
       ...words,
       when(
-        form(
-          [{ name: "typed", label: `Type “${name}” to confirm` }],
-          "Delete",
-          async () => {
-            await this.herald.request("DELETE", this.path);
-            dialog.close();
-            done();
-          },
-          ...more,
-          closer("Cancel"),
+        destructive(
+          form(
+            [{ name: "typed", label: `Type “${name}” to confirm` }],
+            "Delete",
+            async () => {
+              await this.herald.request("DELETE", this.path);
+              dialog.close();
+              done();
+            },
+            ...more,
+            closer("Cancel"),
+          ),
         ),
         (field) => field("typed") === name,
       ),

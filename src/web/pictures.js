@@ -2,6 +2,7 @@
 // the place where a photo was taken.
 //
 //     const avatar = await encodePicture(await decodePicture(file), { side: 256, square: true, maxBytes: 65_536 });
+import { t } from "./view_language.js";
 
 // JPEG is tried with each quality before the picture is made smaller.
 const JPEG_QUALITIES = [0.85, 0.7];
@@ -24,7 +25,7 @@ export async function decodePicture(blob) {
   } finally {
     URL.revokeObjectURL(image.src);
   }
-  throw new Error("This browser cannot read the file as an image. Choose a PNG, JPEG, GIF or WebP file.");
+  throw new Error(t("This browser cannot read the file as an image. Choose a PNG, JPEG, GIF or WebP file."));
 }
 
 /** @param {CanvasRenderingContext2D} context */
@@ -74,5 +75,5 @@ export async function encodePicture(image, { side, square = false, maxBytes = In
     }
     side = Math.floor(Math.max(width, height) * SHRINK_FACTOR);
   }
-  throw new Error("This browser cannot convert the image. Choose a smaller image.");
+  throw new Error(t("This browser cannot convert the image. Choose a smaller image."));
 }

@@ -1,5 +1,6 @@
 // Draws a QR code from the field `qr_code` of a response.
 import { draw } from "./dom.js";
+import { t } from "./view_language.js";
 
 // Scanners need dark modules on a light ground with a margin of four modules, also in the dark theme.
 /** @param {string[]} rows */
@@ -15,7 +16,7 @@ export function qrCode(rows) {
       width: "100%",
       height: String(Math.max(225, size * 3)),
       role: "img",
-      "aria-label": "QR code",
+      "aria-label": t("QR code"),
       "shape-rendering": "crispEdges",
     },
     draw("rect", { width: String(size), height: String(size), fill: "#fff" }),

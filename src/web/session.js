@@ -8,9 +8,11 @@
 // There is one way to recover. A reconnect, a new sign-in, a wake-up, a gap in the subscription and the timer after a failed
 // request all call recover(). The views then repeat their failed requests and reload outdated data.
 import { forgetApplication } from "./account/detours.js";
-import { explainOutage, pause, toast } from "./dom.js";
-import { Herald, Refused } from "./herald.js";
+import { pause, toast } from "./dom.js";
+import { Refused } from "./herald.js";
 import { eraseKept, finishSignOut, lastSignOut, leavingUser, recordSignIn, recordSignOut } from "./sign_out.js";
+import { TranslatingClient } from "./refusals.js";
+import { t } from "./language.js";
 
 const SELF = "/v1/sessions/self";
 const ROOMS = "/v1/read";
@@ -18,7 +20,7 @@ const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 5000;
 const ATTEMPT_MS = 10_000;
 const DETAILS = { Prefer: "session-details" };
-const NO_RESPONSE = "The server is not responding.";
+const NO_RESPONSE = t("The server is not responding.");
 
 // Returns whether a request can succeed later without any change.
 /** @param {unknown} why */
@@ -29,7 +31,7 @@ const isTransient = (why) => !(why instanceof Refused) || why.status >= 500 || [
 const isSameSession = (one, other) => (one.id && other.id ? one.id === other.id : one.until === other.until);
 
 /** A client that never acts as another user, even if somebody else has signed in from another tab. */
-export class SessionClient extends Herald {
+export class SessionClient extends TranslatingClient {
   /** @type {"none" | "active" | "confirming" | "ended"} While confirming, the session is valid but a request needs a new sign-in. */
   state = "none";
   // Whether the subscription is interrupted.
@@ -77,7 +79,7 @@ export class SessionClient extends Herald {
     super(address);
     this.signedOut = () => this.#unauthorized();
     this.rolledBack = () => {
-      toast("The server has gone back to an earlier state. Recent messages and changes may be missing.");
+      toast(t("The server has gone back to an earlier state. Recent messages and changes may be missing."));
       this.recover(true);
     };
     this.#channel.onmessage = ({ data }) => this.#announced(data);
@@ -118,7 +120,7 @@ export class SessionClient extends Herald {
     if (this.missedSignOut) return this.#restart();
     const expected = !path.startsWith("/v1/sessions") && this.me && { "Herald-Account": this.me.uuid };
     try {
-      const response = await super.ask(method, path, body, { ...expected, ...headers }, signal).catch(explainOutage);
+      const response = await super.ask(method, path, body, { ...expected, ...headers }, signal);
       // The API never responds with a web page, but a captive portal does.
       if (response.headers.get("content-type")?.startsWith("text/html")) throw new Error(NO_RESPONSE);
       return response;

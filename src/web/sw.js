@@ -1,5 +1,5 @@
 // The service worker, which shows push notifications and replaces a lost subscription while the page is closed. It handles no
-// requests and caches nothing.
+// requests.
 //
 // A worker covers only the addresses below its own folder, so the server offers this file beside the page, as /sw.js.
 
@@ -23,6 +23,17 @@ const ACCOUNT = new URLSearchParams(location.search).get("_");
 // The pause before each attempt to subscribe, and the limit for all attempts. Browsers stop a worker after about 30 seconds.
 const RENEWAL_PAUSES_MS = [0, 2000, 8000];
 const RENEWAL_MS = 25_000;
+
+// Translates a text without a request. app.js has stored the translations, unless the page is English.
+/** @param {string} english @returns {Promise<string>} */
+async function t(english) {
+  try {
+    const stored = await caches.match("texts", { cacheName: worker.registration.scope });
+    return new Map(await stored?.json()).get(english)?.[0] ?? english;
+  } catch {
+    return english;
+  }
+}
 
 // Returns the tabs that show the web UI, with the most recently focused first. Other pages may share the origin.
 async function openPages() {
@@ -60,7 +71,7 @@ async function showPush(event) {
     content = earlier ?? { title, body, data };
   // A repeated push stays silent only if it replaces a notification that is still open.
   if (!earlier) for (const one of shown) one.close();
-  await worker.registration.showNotification(content.title || "New message", {
+  await worker.registration.showNotification(content.title || (await t("New message")), {
     body: content.body,
     data: content.data,
     tag,
@@ -125,9 +136,9 @@ async function subscriptionChanged() {
   if (await Promise.race([renewal, sleep(RENEWAL_MS)])) return;
   /** @type {PushData} */
   const data = { hash: "#stream", room: "", id: 0 },
-    options = { body: "Open the chat to turn them on again.", tag: "stopped", icon: ICON, data };
+    options = { body: await t("Open the chat to turn them on again."), tag: "stopped", icon: ICON, data };
   // The user may have revoked the permission.
-  await worker.registration.showNotification("Notifications have stopped", options).catch(() => {});
+  await worker.registration.showNotification(await t("Notifications have stopped"), options).catch(() => {});
   for (const page of await openPages()) page.postMessage({ type: "stopped", ...data });
   if (await renewal) for (const one of await predecessors(options.tag, "")) one.close();
 }

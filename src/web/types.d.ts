@@ -4,7 +4,7 @@ type Activity = import("./herald.js").Activity;
 // A node of release 0.2.0 reports neither the session's ID nor whether the session is kept.
 type Me = import("./herald.js").Me & { id?: string; kept?: boolean; signup_requests?: number };
 type SessionClient = import("./session.js").SessionClient;
-type Refused = import("./herald.js").Refused;
+type Refused = import("./herald.js").Refused & { detail?: string };
 
 // The context that each tab receives, and the callbacks that it returns.
 interface Page {

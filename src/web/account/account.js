@@ -1,19 +1,22 @@
-// The account menu, which opens from the user's avatar: name, password, sessions, theme and sign-out.
+// The account menu, which opens from the user's avatar: name, password, sessions, theme, language and sign-out.
 import { explainImport, make, toast } from "../dom.js";
 import { avatarOf, called } from "../avatar.js";
 import { mayEditProfile } from "./signin.js";
+import { languageMenu } from "../language_menu.js";
+import { inUserLanguage } from "../view_language.js";
+import { t } from "../language.js";
 
 let hasRooms = Promise.resolve(false);
 
 const loadDialogs = () => import("./account_dialogs.js").catch(explainImport);
 
 function appearance() {
-  const choices = { "": "System", light: "Light", dark: "Dark" };
+  const choices = { "": t("System"), light: t("Light"), dark: t("Dark") };
   const chosen = localStorage.getItem("theme") || "";
   return make(
     "label",
     {},
-    "Theme",
+    t("Theme"),
     make(
       "select",
       {
@@ -39,16 +42,16 @@ export function account(page) {
         className: "bare",
         onclick: () => {
           /** @type {any} */ (menu).hidePopover();
-          open(page).catch((why) => toast(why.message));
+          inUserLanguage(() => open(page)).catch((why) => toast(why.message));
         },
       },
       text,
     );
-  const fullName = entry("Full name…", async () => (await loadDialogs()).realName(page));
+  const fullName = entry(t("Full name…"), async () => (await loadDialogs()).realName(page));
   mayEditProfile(page.herald).then((allowed) => (fullName.hidden = !allowed));
-  const myApps = entry("My applications", async () => void (location.hash = "my-apps"));
+  const myApps = entry(t("My applications"), async () => void (location.hash = "my-apps"));
   myApps.classList.add("my-apps");
-  const blocked = entry("Blocked users…", async () =>
+  const blocked = entry(t("Blocked users…"), async () =>
     (await import("./blocked_users.js").catch(explainImport)).showBlockedUsers(page),
   );
   blocked.hidden = true;
@@ -56,15 +59,16 @@ export function account(page) {
   (hasRooms = hasRooms.then((yes) => yes || page.herald.supports("rooms"))).then((yes) => (blocked.hidden = !yes));
   const menu = make(
     "div",
-    { id: "account", popover: "auto", role: "group", "aria-label": "Your account" },
+    { id: "account", popover: "auto", role: "group", "aria-label": t("Your account") },
     myApps,
     fullName,
-    entry("Change password…", async () => (await loadDialogs()).newPassword(page)),
-    entry("Sessions…", async () => (await import("./session_list.js").catch(explainImport)).whereSignedIn(page)),
+    entry(t("Change password…"), async () => (await loadDialogs()).newPassword(page)),
+    entry(t("Sessions…"), async () => (await import("./session_list.js").catch(explainImport)).whereSignedIn(page)),
     blocked,
-    entry("Account settings", async () => void (location.hash = "account")),
+    entry(t("Account settings"), async () => void (location.hash = "account")),
     appearance(),
-    entry("Sign out", page.signOut),
+    languageMenu(() => page.herald.reload()),
+    entry(t("Sign out"), page.signOut),
   );
   return [
     make(
@@ -72,7 +76,7 @@ export function account(page) {
       { type: "button", className: "bare", popovertarget: "account" },
       avatarOf({ uuid, login, name: page.herald.fullName, avatar: page.herald.avatar }),
       make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(page.herald.fullName || login)),
-      make("span", "unseen", `${login}: your account`),
+      make("span", "unseen", t("{username}: your account", { username: login })),
     ),
     menu,
   ];

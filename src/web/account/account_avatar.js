@@ -4,6 +4,7 @@ import { make } from "../dom.js";
 import { avatarEditor } from "../image_editor.js";
 import { section } from "./account_section.js";
 import { mayEditProfile } from "./signin.js";
+import { t } from "../language.js";
 
 /** @param {Person} user */
 const readOnlyAvatar = (user) =>
@@ -11,7 +12,7 @@ const readOnlyAvatar = (user) =>
     "div",
     "image-editor",
     make("div", "current-image", avatarOf(user)),
-    make("p", "grow soft", "On this server, only an admin can change your avatar."),
+    make("p", "grow soft", t("On this server, only an admin can change your avatar.")),
   );
 
 // There is no section while uploads are off, unless the user has an avatar.
@@ -20,5 +21,5 @@ export async function ownAvatar({ page: { herald } }) {
   const user = await herald.request("GET", `/v1/identities/${herald.me?.uuid}`),
     editor = await avatarEditor(herald, user),
     mayChange = (await mayEditProfile(herald)) || (await herald.supports("own_avatar"));
-  return editor && section("Avatar", mayChange ? editor : readOnlyAvatar(user));
+  return editor && section(t("Avatar"), mayChange ? editor : readOnlyAvatar(user));
 }

@@ -1,23 +1,24 @@
 // The dialogs of the account menu for the full name and the password. They are loaded on demand.
 import { isSecondFactor, keyRemovalFields } from "./account_section.js";
 import { box, closer, explainImport, form, make, reopen, toast } from "../dom.js";
+import { t } from "../language.js";
 
 /** @param {AppPage} page */
 export async function realName({ herald }) {
   const path = `/v1/identities/${herald.me?.uuid}`;
   const { name } = await herald.request("GET", path);
   const dialog = box(
-    "Full name",
+    t("Full name"),
     form(
-      [{ name: "name", label: "Full name", value: name, required: false, autocomplete: "name", autocapitalize: "words" }],
-      "Save",
+      [{ name: "name", label: t("Full name"), value: name, required: false, autocomplete: "name", autocapitalize: "words" }],
+      t("Save"),
       async (values) => {
         await herald.request("PATCH", path, values);
         dialog.close();
         herald.check();
-        toast("Full name saved.");
+        toast(t("Full name saved."));
       },
-      closer("Cancel"),
+      closer(t("Cancel")),
     ),
   );
 }
@@ -32,21 +33,21 @@ export async function newPassword(page) {
   if (credentials.some(isSecondFactor))
     return (await import("./account_factors.js").catch(explainImport)).changePasswordWithFactor(page, hasKeys);
   const fields = [
-    { name: "old", label: "Current password", type: "password", autocomplete: "current-password" },
-    { name: "password", label: "New password", type: "password", autocomplete: "new-password" },
+    { name: "old", label: t("Current password"), type: "password", autocomplete: "current-password" },
+    { name: "password", label: t("New password"), type: "password", autocomplete: "new-password" },
     ...keyRemovalFields(hasKeys),
   ];
   const dialog = box(
-    "Change password",
+    t("Change password"),
     make(
       "p",
       "soft",
-      "Changing your password signs you out on all other devices.",
-      credentials.some(({ kind }) => kind === "app_password") && " It also removes your app passwords.",
+      t("Changing your password signs you out on all other devices."),
+      credentials.some(({ kind }) => kind === "app_password") && ` ${t("It also removes your app passwords.")}`,
     ),
     form(
       fields,
-      "Save",
+      t("Save"),
       async ({ old, password, removeKeys }) => {
         const secret = btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${old}`)));
         const body = { password, ...(removeKeys && { remove_ssh_keys: true }) };
@@ -55,10 +56,10 @@ export async function newPassword(page) {
           await herald.signIn(login, password);
         });
         dialog.close();
-        toast("Password changed.");
+        toast(t("Password changed."));
         if (location.hash.startsWith("#account")) reopen();
       },
-      closer("Cancel"),
+      closer(t("Cancel")),
     ),
   );
 }

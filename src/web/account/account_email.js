@@ -3,6 +3,7 @@ import { section } from "./account_section.js";
 import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
 import { forgetLink } from "./detours.js";
 import { mayEditProfile } from "./signin.js";
+import { t, withNodes } from "../language.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
@@ -12,25 +13,25 @@ const ownPath = (herald) => `/v1/identities/${herald.me?.uuid}`;
 /** @param {Herald} herald */
 async function sendVerification(herald) {
   const { to } = await herald.request("POST", `${ownPath(herald)}/verifications`);
-  toast(make("span", {}, "A verification link is on its way to ", name(to), "."));
+  toast(make("span", {}, ...withNodes(t("A verification link is on its way to {address}."), { address: name(to) })));
 }
 
 /** @param {AccountState} state @param {string} current */
 function changeAddress({ page: { herald, about }, refresh }, current) {
   const field = {
     name: "email",
-    label: "E-mail",
-    hint: "Leave it empty to remove the address.",
+    label: t("E-mail"),
+    hint: t("Leave it empty to remove the address."),
     value: current,
     required: false,
     inputMode: "email",
     autocomplete: "email",
   };
   const dialog = box(
-    "E-mail address",
+    t("E-mail address"),
     form(
       [field],
-      "Save",
+      t("Save"),
       async (values) => {
         const email = values.email.trim(),
           changed = email !== current;
@@ -39,7 +40,7 @@ function changeAddress({ page: { herald, about }, refresh }, current) {
         await refresh();
         if (changed && email && about.mail) await sendVerification(herald).catch((why) => toast(why.message));
       },
-      closer("Cancel"),
+      closer(t("Cancel")),
     ),
   );
 }
@@ -50,25 +51,34 @@ export async function emailAddress(state) {
   const { email = "", email_verified: verified, admin } = await herald.request("GET", ownPath(herald));
   const editable = await mayEditProfile(herald);
   const uses =
-    about.mail && !admin ? "signing in, for applications and for resetting your password" : "signing in and for applications";
+    about.mail && !admin
+      ? t("A verified address works for signing in, for applications and for resetting your password.")
+      : t("A verified address works for signing in and for applications.");
   return section(
-    "E-mail address",
+    t("E-mail address"),
     email
-      ? make("p", { style: "overflow-wrap: anywhere" }, name(email), " ", make("b", {}, verified ? "Verified" : "Not verified"))
-      : make("p", {}, "You have no e-mail address."),
+      ? make(
+          "p",
+          { style: "overflow-wrap: anywhere" },
+          name(email),
+          " ",
+          make("b", {}, verified ? t("Verified") : t("Not verified")),
+        )
+      : make("p", {}, t("You have no e-mail address.")),
     make(
       "p",
       "soft",
-      `A verified address works for ${uses}.`,
-      email && !verified && !about.mail && " Ask an admin to verify yours.",
-      !editable && " On this server, only an admin can change your address.",
+      uses,
+      email && !verified && !about.mail && ` ${t("Ask an admin to verify yours.")}`,
+      !editable && ` ${t("On this server, only an admin can change your address.")}`,
     ),
     inRow(
       email &&
         !verified &&
         about.mail &&
-        button("Send verification e-mail", () => sendVerification(herald), { className: "main" }),
-      editable && make("button", { onclick: () => changeAddress(state, email) }, email ? "Change address…" : "Add address…"),
+        button(t("Send verification e-mail"), () => sendVerification(herald), { className: "main" }),
+      editable &&
+        make("button", { onclick: () => changeAddress(state, email) }, email ? t("Change address…") : t("Add address…")),
     ),
   );
 }
@@ -78,15 +88,19 @@ export async function emailAddress(state) {
  * @param {Herald} herald @param {string} link
  */
 export async function confirmAddress(herald, link) {
-  const close = closer("Continue");
+  const close = closer(t("Continue"));
   close.className = "main";
   try {
     const { email } = await herald.request("POST", "/v1/verifications", { link });
-    box("E-mail address verified", make("p", {}, "Thank you. ", name(email), " now belongs to your account."), inRow(close));
+    box(
+      t("E-mail address verified"),
+      make("p", {}, ...withNodes(t("Thank you. {address} now belongs to your account."), { address: name(email) })),
+      inRow(close),
+    );
     forgetLink("verify");
     return true;
   } catch (why) {
-    box("The address was not verified", make("p", {}, /** @type {Error} */ (why).message), inRow(close));
+    box(t("The address was not verified"), make("p", {}, /** @type {Error} */ (why).message), inRow(close));
     if (/** @type {Refused} */ (why).status === 403) return false;
     forgetLink("verify");
     return true;

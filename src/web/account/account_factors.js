@@ -7,8 +7,9 @@ import { date } from "../list.js";
 import { lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
 import { createPasskey } from "./passkey.js";
-import { hasPasskeys, signInAgain, signInWithPasskey } from "./signin.js";
+import { explainPasskey, hasPasskeys, signInAgain, signInWithPasskey } from "./signin.js";
 import { once } from "../admin/user.js";
+import { t, tn, withNodes } from "../language.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
@@ -28,12 +29,12 @@ export function adminNotice({ page, credentials }) {
     make(
       "p",
       {},
-      make("b", {}, "Admins need a second factor on this server. "),
+      make("b", {}, `${t("Admins need a second factor on this server.")} `),
       ready
-        ? "Sign in with yours to use your admin rights."
-        : "Set up an authenticator app or a passkey to use your admin rights.",
+        ? t("Sign in with yours to use your admin rights.")
+        : t("Set up an authenticator app or a passkey to use your admin rights."),
     ),
-    ready && inRow(button("Sign in again", async () => (await signInAgain(page)) && location.reload(), { className: "main" })),
+    ready && inRow(button(t("Sign in again"), async () => (await signInAgain(page)) && location.reload(), { className: "main" })),
   );
 }
 
@@ -43,22 +44,26 @@ export function adminNotice({ page, credentials }) {
 function showRecoveryCodes({ herald, about }, codes) {
   const text = `${codes.join("\n")}\n`;
   const download = () => {
-    const heading = `Recovery codes for ${herald.me?.login} at ${siteName(about)} (${location.host})`,
+    const heading = t("Recovery codes for {username} at {site} ({host})", {
+        username: herald.me?.login ?? "",
+        site: siteName(about),
+        host: location.host,
+      }),
       link = blobLink(new Blob([`${heading}\n\n${text}`], { type: "text/plain" }), "recovery-codes.txt");
     link.click();
     URL.revokeObjectURL(link.href);
   };
-  const done = closer("Done");
+  const done = closer(t("Done"));
   done.className = "main";
   const dialog = box(
-    "Recovery codes",
-    make("p", {}, "If you lose your phone, enter one of these in place of a code. Each works once."),
+    t("Recovery codes"),
+    make("p", {}, t("If you lose your phone, enter one of these in place of a code. Each works once.")),
     make("ul", { className: "secret", translate: false }, ...codes.map((code) => make("li", {}, make("code", {}, code)))),
-    make("p", "soft", "Save them now. They will not be shown again."),
+    make("p", "soft", t("Save them now. They will not be shown again.")),
     inRow(
       done,
-      make("button", { onclick: download }, "Download"),
-      navigator.clipboard && button("Copy", () => navigator.clipboard.writeText(text)),
+      make("button", { onclick: download }, t("Download")),
+      navigator.clipboard && button(t("Copy"), () => navigator.clipboard.writeText(text)),
     ),
   );
   lockDialog(dialog);
@@ -70,19 +75,23 @@ async function setUpTotp({ page, refresh }) {
   const { challenge, secret, qr_code: rows } = await page.herald.request("POST", "/v1/challenges", { kind: "totp" });
   const field = {
     name: "code",
-    label: "Code from the app",
+    label: t("Code from the app"),
     inputMode: "numeric",
     autocomplete: "one-time-code",
-    hint: "Turning this on signs you out everywhere else. Programs that use your password will need an app password.",
+    hint: t("Turning this on signs you out everywhere else. Programs that use your password will need an app password."),
   };
   const dialog = box(
-    "Set up an authenticator app",
-    make("p", {}, "Scan this QR code with the app, or enter the key."),
+    t("Set up an authenticator app"),
+    make("p", {}, t("Scan this QR code with the app, or enter the key.")),
     qrCode(rows),
-    make("p", {}, "Key: ", make("code", { translate: false }, secret.replace(/....(?=.)/g, "$& "))),
+    make(
+      "p",
+      {},
+      ...withNodes(t("Key: {key}"), { key: make("code", { translate: false }, secret.replace(/....(?=.)/g, "$& ")) }),
+    ),
     form(
       [field],
-      "Turn on",
+      t("Turn on"),
       async ({ code }) => {
         const { recovery_codes: codes } = await add(page, { kind: "totp", challenge, code });
         dialog.close();
@@ -91,7 +100,7 @@ async function setUpTotp({ page, refresh }) {
           page.herald.me?.needs_second_factor ? location.reload() : refresh(),
         );
       },
-      closer("Cancel"),
+      closer(t("Cancel")),
     ),
   );
 }
@@ -99,17 +108,17 @@ async function setUpTotp({ page, refresh }) {
 /** @param {AccountState} state */
 function renewRecoveryCodes({ page, refresh }) {
   const dialog = box(
-    "Create new recovery codes?",
-    make("p", {}, "Your current recovery codes will stop working."),
+    t("Create new recovery codes?"),
+    make("p", {}, t("Your current recovery codes will stop working.")),
     form(
       [],
-      "Create codes",
+      t("Create codes"),
       async () => {
         const { recovery_codes: codes } = await add(page, { kind: "recovery_codes" });
         dialog.close();
         showRecoveryCodes(page, codes).addEventListener("close", refresh);
       },
-      focusedCloser("Cancel"),
+      focusedCloser(t("Cancel")),
     ),
   );
 }
@@ -120,33 +129,36 @@ export function authenticatorApp(state) {
     left = state.recoveryCodes;
   if (!totp) {
     return section(
-      "Authenticator app",
+      t("Authenticator app"),
       make(
         "p",
         "soft",
-        "Off. With two-factor authentication, signing in needs your password and a code from an app on your phone.",
+        t("Off. With two-factor authentication, signing in needs your password and a code from an app on your phone."),
       ),
-      inRow(button("Set up authenticator app", () => setUpTotp(state))),
+      inRow(button(t("Set up authenticator app"), () => setUpTotp(state))),
     );
   }
   const remove = () =>
     confirmRemoval(
       state,
       totp,
-      "Remove the authenticator app?",
-      "Your password alone will sign you in again, and your recovery codes will be deleted. Applications that require a second factor will no longer accept your sign-ins with a code.",
+      t("Remove the authenticator app?"),
+      t(
+        "Your password alone will sign you in again, and your recovery codes will be deleted. Applications that require a second factor will no longer accept your sign-ins with a code.",
+      ),
     );
   return section(
-    "Authenticator app",
+    t("Authenticator app"),
     make(
       "p",
       {},
-      `On since ${date(totp.created_at)}. `,
-      make("span", left < 3 ? "wrong" : "soft", `${left} recovery ${left === 1 ? "code" : "codes"} left.`),
+      t("On since {date}.", { date: date(totp.created_at) }),
+      " ",
+      make("span", left < 3 ? "wrong" : "soft", tn("{count} recovery code left.", "{count} recovery codes left.", left)),
     ),
     inRow(
-      make("button", { onclick: () => renewRecoveryCodes(state) }, "New recovery codes…"),
-      make("button", { onclick: remove }, "Remove authenticator app…"),
+      make("button", { onclick: () => renewRecoveryCodes(state) }, t("New recovery codes…")),
+      make("button", { onclick: remove }, t("Remove authenticator app…")),
     ),
   );
 }
@@ -158,28 +170,32 @@ export function passkeys(state) {
   const { page } = state;
   const create = () => {
     const dialog = box(
-      "Add a passkey",
+      t("Add a passkey"),
       form(
-        [{ ...LABEL, required: false, hint: "Optional, such as the name of this device" }],
-        "Continue",
+        [{ ...LABEL, required: false, hint: t("Optional, such as the name of this device") }],
+        t("Continue"),
         async ({ label }) => {
-          await add(page, { kind: "passkey", label, passkey: await createPasskey(page.herald, siteName(page.about)) });
+          await add(page, {
+            kind: "passkey",
+            label,
+            passkey: await createPasskey(page.herald, siteName(page.about)).catch(explainPasskey),
+          });
           dialog.close();
-          toast("Passkey added.");
+          toast(t("Passkey added."));
           await state.refresh();
         },
-        closer("Cancel"),
+        closer(t("Cancel")),
       ),
     );
   };
   // The user can pick a passkey of another account, and an admin may get the admin tabs back.
   const reactivate = () => signInWithPasskey(page.herald, page.herald.kept, () => location.reload());
   return section(
-    "Passkeys",
+    t("Passkeys"),
     make(
       "p",
       "soft",
-      "Sign in with your fingerprint, face, PIN or security key. A passkey needs neither your password nor a code.",
+      t("Sign in with your fingerprint, face, PIN or security key. A passkey needs neither your password nor a code."),
     ),
     state.credentials.some(({ suspended }) => suspended) &&
       make(
@@ -188,15 +204,23 @@ export function passkeys(state) {
         make(
           "p",
           {},
-          "A password reset has suspended your passkeys. Each works again once you have used it with the new password. Remove any that you do not recognize.",
+          t(
+            "A password reset has suspended your passkeys. Each works again once you have used it with the new password. Remove any that you do not recognize.",
+          ),
         ),
-        make("p", {}, "If you have no working second factor left, ask an admin to reset your second factors."),
-        hasPasskeys(page.about) && inRow(button("Reactivate a passkey", reactivate, { className: "main" })),
+        make("p", {}, t("If you have no working second factor left, ask an admin to reset your second factors.")),
+        hasPasskeys(page.about) && inRow(button(t("Reactivate a passkey"), reactivate, { className: "main" })),
       ),
-    listOf(state, "passkey", "Passkey", "You will be signed out wherever you signed in with it, which may include this browser."),
+    listOf(
+      state,
+      "passkey",
+      t("Passkey"),
+      t("Remove this passkey?"),
+      t("You will be signed out wherever you signed in with it, which may include this browser."),
+    ),
     hasPasskeys(page.about)
-      ? inRow(make("button", { onclick: create }, "Add passkey"))
-      : make("p", "soft", "Passkeys work only over HTTPS, at the host name that is set in the server option “address”."),
+      ? inRow(make("button", { onclick: create }, t("Add passkey")))
+      : make("p", "soft", t("Passkeys work only over HTTPS, at the host name that is set in the server option “address”.")),
   );
 }
 
@@ -209,19 +233,19 @@ export function appPasswords(state) {
     const site = make(
       "select",
       { name: "app" },
-      make("option", { value: "" }, "Chat and other programs"),
+      make("option", { value: "" }, t("Chat and other programs")),
       ...sites.map((one) => make("option", { value: one.name }, one.display_name)),
     );
-    const hint = make("small", {}, "Each listed site needs an app password of its own, which works nowhere else.");
+    const hint = make("small", {}, t("Each listed site needs an app password of its own, which works nowhere else."));
     const dialog = box(
-      "Create an app password",
+      t("Create an app password"),
       form(
         [
-          { ...LABEL, hint: "The device or program that will use it" },
-          ...(sites.length ? [make("label", {}, "Use it for", site, hint)] : []),
-          { name: "short", label: "Make it short enough to type, for example on a television", type: "checkbox" },
+          { ...LABEL, hint: t("The device or program that will use it") },
+          ...(sites.length ? [make("label", {}, t("Use it for"), site, hint)] : []),
+          { name: "short", label: t("Make it short enough to type, for example on a television"), type: "checkbox" },
         ],
-        "Create",
+        t("Create"),
         async ({ label, short }) => {
           const app = site.value;
           const { password } = await add(state.page, {
@@ -232,26 +256,38 @@ export function appPasswords(state) {
           });
           dialog.close();
           await state.refresh();
-          const typing = short ? " Capitals and hyphens do not matter." : "";
+          const typing = short ? ` ${t("Capitals and hyphens do not matter.")}` : "";
           const atSite = isUnix(app)
-            ? `Enter this where a Linux machine asks for the password of ${state.unixName}.`
-            : `Enter this with the username ${herald.me?.login} where the program asks for Basic authentication.`;
-          const words = app ? [atSite] : ["Enter this in ", name(label), " in place of your password."];
-          once("App password", [...words, typing], password);
+            ? t("Enter this where a Linux machine asks for the password of {username}.", { username: state.unixName })
+            : t("Enter this with the username {username} where the program asks for Basic authentication.", {
+                username: herald.me?.login ?? "",
+              });
+          const words = app
+            ? [atSite]
+            : withNodes(t("Enter this in {program} in place of your password."), { program: name(label) });
+          once(t("App password"), [...words, typing], password);
         },
-        closer("Cancel"),
+        closer(t("Cancel")),
       ),
     );
   };
   return section(
-    "App passwords",
+    t("App passwords"),
     make(
       "p",
       "soft",
-      "For programs that cannot ask for a code, such as mail clients and scripts. An app password cannot sign in to this page or change your account.",
+      t(
+        "For programs that cannot ask for a code, such as mail clients and scripts. An app password cannot sign in to this page or change your account.",
+      ),
     ),
-    listOf(state, "app_password", "App password", "The program that uses it will be disconnected."),
-    inRow(button("Create app password", create)),
+    listOf(
+      state,
+      "app_password",
+      t("App password"),
+      t("Remove this app password?"),
+      t("The program that uses it will be disconnected."),
+    ),
+    inRow(button(t("Create app password"), create)),
   );
 }
 
@@ -262,21 +298,24 @@ export function appPasswords(state) {
 export function changePasswordWithFactor(page, hasKeys) {
   const { herald } = page;
   const dialog = box(
-    "Change password",
-    make("p", "soft", "Changing your password signs you out on all devices, and removes your app passwords."),
+    t("Change password"),
+    make("p", "soft", t("Changing your password signs you out on all devices, and removes your app passwords.")),
     form(
-      [{ name: "password", label: "New password", type: "password", autocomplete: "new-password" }, ...keyRemovalFields(hasKeys)],
-      "Save",
+      [
+        { name: "password", label: t("New password"), type: "password", autocomplete: "new-password" },
+        ...keyRemovalFields(hasKeys),
+      ],
+      t("Save"),
       async ({ password, removeKeys }) => {
         await herald.request("PATCH", `/v1/identities/${herald.me?.uuid}`, {
           password,
           ...(removeKeys && { remove_ssh_keys: true }),
         });
         dialog.close();
-        toast("Password changed.");
+        toast(t("Password changed."));
         herald.check();
       },
-      closer("Cancel"),
+      closer(t("Cancel")),
     ),
   );
 }

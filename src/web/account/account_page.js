@@ -9,6 +9,7 @@ import { sshKeys } from "./account_ssh_keys.js";
 import "../admin_styles.js";
 import { waitingApplication } from "./detours.js";
 import { fill, loadFailure, make, name, reopen } from "../dom.js";
+import { t, withNodes } from "../language.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
@@ -21,8 +22,13 @@ function applicationNotice({ credentials }) {
     "p",
     "note",
     ...(credentials.some(isSecondFactor)
-      ? ["You have a second factor. ", make("a", { href: app.href }, `Continue to ${app.name}`)]
-      : [`${app.name} requires a second factor. Set up an authenticator app or a passkey below.`]),
+      ? [
+          `${t("You have a second factor.")} `,
+          make("a", { href: app.href }, t("Continue to {application}", { application: app.name })),
+        ]
+      : [
+          t("{application} requires a second factor. Set up an authenticator app or a passkey below.", { application: app.name }),
+        ]),
   );
 }
 
@@ -42,7 +48,7 @@ const SECTIONS = [
 /** @type {Tab} */
 export const open = (root, page) => {
   const { herald } = page;
-  const heading = make("h1", { tabIndex: -1 }, "Account settings"),
+  const heading = make("h1", { tabIndex: -1 }, t("Account settings")),
     body = make("div", "form"),
     back = make("a");
   root.className = "admin";
@@ -50,7 +56,17 @@ export const open = (root, page) => {
     make(
       "main",
       "single",
-      make("div", "head", make("div", "grow", heading, make("p", "soft", "Signed in as ", name(herald.me?.login || ""))), back),
+      make(
+        "div",
+        "head",
+        make(
+          "div",
+          "grow",
+          heading,
+          make("p", "soft", ...withNodes(t("Signed in as {username}"), { username: name(herald.me?.login || "") })),
+        ),
+        back,
+      ),
       body,
     ),
   );
@@ -74,7 +90,7 @@ export const open = (root, page) => {
   return {
     shown: (query) => {
       back.href = page.startsWithApps ? "#my-apps" : "#stream";
-      back.textContent = page.startsWithApps ? "Back to my applications" : "Back to chat";
+      back.textContent = page.startsWithApps ? t("Back to my applications") : t("Back to chat");
       draw().then(
         () => query.has("files") && body.querySelector("section:has(.usage-list)")?.scrollIntoView(),
         (why) => fill(body, loadFailure(why, reopen)),

@@ -1,5 +1,6 @@
 // Building blocks for the sections of the account page.
 import { make } from "../dom.js";
+import { t } from "../language.js";
 
 /**
  * @typedef {{id: string, kind: string, label: string, created_at: string, suspended?: true, display_name?: string,
@@ -15,7 +16,7 @@ import { make } from "../dom.js";
  */
 
 // The server accepts 128 bytes, and a character of this field takes at most three.
-export const LABEL = { name: "label", label: "Name", maxLength: 40, autocapitalize: "sentences" };
+export const LABEL = { name: "label", label: t("Name"), maxLength: 40, autocapitalize: "sentences" };
 
 /** @param {{kind: string}} credential */
 export const isSecondFactor = ({ kind }) => kind === "totp" || kind === "passkey";
@@ -27,9 +28,9 @@ export const keyRemovalFields = (hasKeys) =>
     ? [
         {
           name: "removeKeys",
-          label: "Also remove my SSH keys",
+          label: t("Also remove my SSH keys"),
           type: "checkbox",
-          hint: "Choose this if someone else may have used your account.",
+          hint: t("Choose this if someone else may have used your account."),
         },
       ]
     : [];

@@ -3,6 +3,7 @@ import { sshKeyList } from "./credential_list.js";
 import { LABEL, section } from "./account_section.js";
 import { box, closer, form, inRow, make, toast } from "../dom.js";
 import { Refused } from "../herald.js";
+import { t, withNodes } from "../language.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
@@ -11,9 +12,11 @@ import { Refused } from "../herald.js";
 /** @param {string} text */
 function refusalOf(text) {
   if (/PRIVATE KEY ?-|PuTTY-User-Key-File/.test(text))
-    return "This is a private key, so it was not sent. Paste the public key, from the file that ends in .pub or from the top of PuTTYgen's window.";
+    return t(
+      "This is a private key, so it was not sent. Paste the public key, from the file that ends in .pub or from the top of PuTTYgen's window.",
+    );
   if (/(ssh|ecdsa)-\S+[ \t]+AAAA|BEGIN SSH2 PUBLIC KEY/.test(text)) return "";
-  return "This is not an OpenSSH public key. Paste the whole line, which starts with a type such as ssh-ed25519.";
+  return t("This is not an OpenSSH public key. Paste the whole line, which starts with a type such as ssh-ed25519.");
 }
 
 /** @param {AccountState} state */
@@ -27,21 +30,21 @@ function addKey({ page, path, refresh }) {
     autocomplete: "off",
     autocapitalize: "none",
   });
-  const hint = make("small", {}, "Paste the contents of ~/.ssh/id_ed25519.pub. If you have no key yet, run ssh-keygen.");
+  const hint = make("small", {}, t("Paste the contents of ~/.ssh/id_ed25519.pub. If you have no key yet, run ssh-keygen."));
   const dialog = box(
-    "Add an SSH key",
+    t("Add an SSH key"),
     form(
-      [{ ...LABEL, hint: "The computer that has the key" }, make("label", "uris", "Public key", key, hint)],
-      "Add key",
+      [{ ...LABEL, hint: t("The computer that has the key") }, make("label", "uris", t("Public key"), key, hint)],
+      t("Add key"),
       async ({ label }) => {
         const detail = refusalOf(key.value);
         if (detail) throw new Refused(422, { field: "key", detail }, 0);
         await page.herald.request("POST", path, { kind: "ssh_key", label, key: key.value });
         dialog.close();
-        toast("SSH key added.");
+        toast(t("SSH key added."));
         await refresh();
       },
-      closer("Cancel"),
+      closer(t("Cancel")),
     ),
   );
 }
@@ -51,12 +54,16 @@ export function sshKeys(state) {
   const list = sshKeyList(state);
   if (!list && !state.unixName) return null;
   return section(
-    "SSH keys",
-    make("p", "soft", "Log in to your organization's Linux machines without a password."),
+    t("SSH keys"),
+    make("p", "soft", t("Log in to your organization's Linux machines without a password.")),
     state.unixName
-      ? make("p", "names", "Unix username: ", make("code", { translate: false }, state.unixName))
-      : make("p", {}, "Your keys will work once an admin has given you a Unix account."),
+      ? make(
+          "p",
+          "names",
+          ...withNodes(t("Unix username: {username}"), { username: make("code", { translate: false }, state.unixName) }),
+        )
+      : make("p", {}, t("Your keys will work once an admin has given you a Unix account.")),
     list,
-    inRow(make("button", { onclick: () => addKey(state) }, "Add SSH key")),
+    inRow(make("button", { onclick: () => addKey(state) }, t("Add SSH key"))),
   );
 }

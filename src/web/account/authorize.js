@@ -1,10 +1,12 @@
 // The login page for applications (/signin). The URL fragment holds the encrypted request. The server names the
 // next step, until it returns the address at which the browser goes back to the application.
-import { button, byId, explainOutage, form, make, name, siteName } from "../dom.js";
-import { Herald } from "../herald.js";
+import { button, byId, form, make, name, siteName } from "../dom.js";
+import { TranslatingClient } from "../refusals.js";
 import { finishSignOut, recordSignIn, recordSignOut } from "../sign_out.js";
 import { forgetApplication, leaveApplication } from "./detours.js";
 import { gate, link, serverOptions } from "./signin.js";
+import { languageMenu } from "../language_menu.js";
+import { t, withNodes } from "../language.js";
 
 /** @typedef {{step: string, app?: string, login?: string, login_hint?: string, scopes?: string[], location?: string}} Step */
 /** @typedef {Step & {display_name?: string, destination?: string, protected_site?: boolean, unsent_form?: boolean}} Pending */
@@ -12,21 +14,14 @@ import { gate, link, serverOptions } from "./signin.js";
 
 /** @type {Record<string, string>} */
 const SCOPES = {
-  profile: "See your name and username",
-  email: "See your verified e-mail address",
-  groups: "See your groups",
-  stream: "Read and send messages as you",
-  offline_access: "Keep its access after you sign out",
+  profile: t("See your name and username"),
+  email: t("See your verified e-mail address"),
+  groups: t("See your groups"),
+  stream: t("Read and send messages as you"),
+  offline_access: t("Keep its access after you sign out"),
 };
 
-class LoginClient extends Herald {
-  /** @param {Parameters<Herald["ask"]>} request */
-  ask(...request) {
-    return super.ask(...request).catch(explainOutage);
-  }
-}
-
-const herald = new LoginClient(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
+const herald = new TranslatingClient(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
 // A second "#" starts the fragment of the URL that the user has opened on a protected site.
 const [, request, fragment] = /^#?([^#]*)(.*)$/.exec(location.hash) ?? [];
 
@@ -35,6 +30,7 @@ const heading = (title, ...content) => make("div", {}, make("h1", {}, title), ma
 
 /** @param {HTMLElement} content */
 function show(content) {
+  content.append(languageMenu());
   byId("page").replaceChildren(make("main", "gate", content));
   /** @type {HTMLElement | null} */ (content.querySelector(".main"))?.focus();
 }
@@ -50,7 +46,7 @@ function offer([main, ...others], ...content) {
 const hasWebUi = async () => (await serverOptions(herald)).web !== "no";
 
 /** @type {Choice} */
-const MY_APPLICATIONS = ["My applications", async () => location.assign(`${herald.address}/#my-apps`)];
+const MY_APPLICATIONS = [t("My applications"), async () => location.assign(`${herald.address}/#my-apps`)];
 
 /** @param {string} title @param {string} text @param {Choice[]} [choices] */
 const notice = async (title, text, choices = []) =>
@@ -62,14 +58,14 @@ const titleOf = (pending) => pending.display_name || pending.app || "";
 /** @param {Pending} pending @returns {Choice[]} */
 function openApplication(pending) {
   const address = pending.location;
-  return address ? [[`Open ${titleOf(pending)}`, async () => location.replace(address)]] : [];
+  return address ? [[t("Open {application}", { application: titleOf(pending) }), async () => location.replace(address)]] : [];
 }
 
 // Only a protected site gets the fragment, because another application could read it as a part of Herald's response.
 /** @param {Pending} pending */
 const returnsToSite = ({ destination }) => destination?.endsWith("/.herald/callback");
 
-const RECOVER_FORM = "After you continue, your browser's Back button may restore what you typed.";
+const RECOVER_FORM = t("After you continue, your browser's Back button may restore what you typed.");
 
 // Says where the browser goes afterwards. The host has its own paragraph, so that a display name cannot change how it reads.
 /** @param {Pending} pending */
@@ -82,9 +78,7 @@ function destinationOf({ destination }) {
   return make(
     "p",
     "soft destination",
-    isWeb ? "You will return to " : "You will return to the app that opens ",
-    place,
-    isWeb ? "." : " links.",
+    ...withNodes(isWeb ? t("You will return to {place}.") : t("You will return to the app that opens {place} links."), { place }),
   );
 }
 
@@ -99,7 +93,7 @@ function nextStep(choice) {
 
 /** @param {unknown} why */
 const fail = (why) =>
-  offer([["Try again", async () => location.reload()]], heading("Cannot continue", /** @type {Error} */ (why).message));
+  offer([[t("Try again"), async () => location.reload()]], heading(t("Cannot continue"), /** @type {Error} */ (why).message));
 
 /** @param {Promise<About>} about @param {Pending} pending */
 async function signIn(about, pending) {
@@ -113,7 +107,7 @@ async function signIn(about, pending) {
           make(
             "p",
             { className: "destination", role: "alert" },
-            make("b", {}, "Your form was not sent, because your session has ended."),
+            make("b", {}, t("Your form was not sent, because your session has ended.")),
             " ",
             RECOVER_FORM,
           ),
@@ -133,7 +127,9 @@ async function signIn(about, pending) {
 async function proceed(about, choice, signedIn = false) {
   // The next user of the computer must not continue with the session of a user who has signed out.
   await finishSignOut(herald, herald.request.bind(herald)).catch((why) => {
-    throw new Error(`The last user of this browser is not signed out yet. ${why.message} Reload this page to try again.`);
+    throw new Error(
+      t("The last user of this browser is not signed out yet. {reason} Reload this page to try again.", { reason: why.message }),
+    );
   });
   const pending = await nextStep(choice);
   const app = titleOf(pending);
@@ -142,57 +138,67 @@ async function proceed(about, choice, signedIn = false) {
     actions.prepend(...content, destinationOf(pending) ?? "");
     show(actions);
   };
-  const user = name(pending.login || "");
+  const names = { username: name(pending.login || ""), application: app };
   const signInAgain = () => signIn(about, { ...pending, login: "", login_hint: "" }).catch(fail);
   const back = () => proceed(about, { cancel: true });
   // A protected site shows nothing without a sign-in, so a refused user is not sent back to it.
   /** @param {boolean} hasWeb @returns {Choice[]} */
   const exits = (hasWeb) => {
-    if (!pending.protected_site) return [[`Back to ${app}`, back]];
+    if (!pending.protected_site) return [[t("Back to {application}", { application: app }), back]];
     return hasWeb ? [MY_APPLICATIONS] : [];
   };
   /** @param {Choice[]} choices @param {HTMLElement} reason */
   const refuse = (choices, reason) => offer(choices, reason, (!pending.protected_site && destinationOf(pending)) || "");
   switch (pending.step) {
     case "sign_in":
-      if (signedIn) throw new Error("Your session could not be stored. Allow cookies for this site, or try again later.");
+      if (signedIn) throw new Error(t("Your session could not be stored. Allow cookies for this site, or try again later."));
       return signIn(about, pending);
     case "expired":
-      return notice("This page has expired", "To sign in, return to the application and try again.", openApplication(pending));
+      return notice(
+        t("This page has expired"),
+        t("To sign in, return to the application and try again."),
+        openApplication(pending),
+      );
     case "confirm": {
       if (pending.unsent_form)
         return ask(
-          form([], "Continue", () => proceed(about, { confirm: true })),
-          heading("Your form was not sent", `You were not signed in to ${app}.`, " ", RECOVER_FORM),
+          form([], t("Continue"), () => proceed(about, { confirm: true })),
+          heading(
+            t("Your form was not sent"),
+            t("You were not signed in to {application}.", { application: app }),
+            " ",
+            RECOVER_FORM,
+          ),
         );
       const rights = (pending.scopes || []).filter((scope) => scope in SCOPES).map((scope) => make("li", {}, SCOPES[scope]));
       return ask(
         form(
           [],
-          "Continue",
+          t("Continue"),
           () => proceed(about, { confirm: true }),
-          link("Use another account", signInAgain),
+          link(t("Use another account"), signInAgain),
           make("span", "grow"),
-          button("Cancel", back, { className: "link" }),
+          button(t("Cancel"), back, { className: "link" }),
         ),
         heading(
-          `Sign in to ${app}`,
-          "You are signed in as ",
-          user,
-          ".",
-          rights.length > 0 && ` ${app} asks for these permissions:`,
+          t("Sign in to {application}", { application: app }),
+          ...withNodes(t("You are signed in as {username}."), names),
+          rights.length > 0 && ` ${t("{application} asks for these permissions:", { application: app })}`,
         ),
         rights.length > 0 ? make("ul", {}, ...rights) : "",
       );
     }
     case "not_admitted":
       return refuse(
-        [...exits(await hasWebUi()), ["Use another account", signInAgain]],
+        [...exits(await hasWebUi()), [t("Use another account"), signInAgain]],
         heading(
-          `No access to ${app}`,
-          "You are signed in as ",
-          user,
-          `, and this account is not in a group that may use ${app}. Ask an admin for access.`,
+          t("No access to {application}", { application: app }),
+          ...withNodes(
+            t(
+              "You are signed in as {username}, and this account is not in a group that may use {application}. Ask an admin for access.",
+            ),
+            names,
+          ),
         ),
       );
     case "second_factor": {
@@ -202,57 +208,60 @@ async function proceed(about, choice, signedIn = false) {
         location.assign(`${herald.address}/#account`);
       };
       /** @type {Choice} */
-      const retry = ["Sign in again", signInAgain];
+      const retry = [t("Sign in again"), signInAgain];
       return refuse(
-        hasAccountPage ? [["Set up a second factor", setUp], retry, ...exits(true)] : [...exits(false), retry],
+        hasAccountPage ? [[t("Set up a second factor"), setUp], retry, ...exits(true)] : [...exits(false), retry],
         heading(
-          "Second factor required",
-          `${app} requires a second factor, and `,
-          user,
-          " signed in with only a password. If you already have a passkey or an authenticator app, sign in again with it.",
-          !hasAccountPage && " Otherwise ask an admin for help.",
+          t("Second factor required"),
+          ...withNodes(
+            t(
+              "{application} requires a second factor, and {username} signed in with only a password. If you already have a passkey or an authenticator app, sign in again with it.",
+            ),
+            names,
+          ),
+          !hasAccountPage && ` ${t("Otherwise ask an admin for help.")}`,
         ),
       );
     }
     case "sign_out":
-      if (choice.cancel) return notice("Still signed in", "You can close this page.", openApplication(pending));
+      if (choice.cancel) return notice(t("Still signed in"), t("You can close this page."), openApplication(pending));
       return ask(
         form(
           [],
-          "Sign out",
+          t("Sign out"),
           async () => {
             forgetApplication();
             await herald.signOut();
             recordSignOut(herald);
             await proceed(about, {});
           },
-          button("Stay signed in", back, { className: "link" }),
+          button(t("Stay signed in"), back, { className: "link" }),
         ),
         heading(
-          `Sign out of ${siteName(await about)}?`,
-          app && `${app} asks you to sign out. `,
-          "You are signed in as ",
-          user,
-          ".",
+          t("Sign out of {site}?", { site: siteName(await about) }),
+          app && `${t("{application} asks you to sign out.", { application: app })} `,
+          ...withNodes(t("You are signed in as {username}."), names),
         ),
       );
     default:
       forgetApplication();
       // The page's Content Security Policy would block a redirect to another origin after a form submission.
       if (pending.location) return location.replace(pending.location + (returnsToSite(pending) ? fragment : ""));
-      return notice("Signed out", "You can close this page.");
+      return notice(t("Signed out"), t("You can close this page."));
   }
 }
 
 async function start() {
+  document.title = t("Sign in");
+  document.querySelector(".loading")?.replaceChildren(t("Loading… If nothing happens, reload the page."));
   addEventListener("hashchange", () => location.reload());
   // The Back button can restore the page from memory, with a step that no longer applies.
   addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
   if (!request)
-    return notice("Nothing to sign in to", "Open the application that you want to use. It will send you to this page.");
+    return notice(t("Nothing to sign in to"), t("Open the application that you want to use. It will send you to this page."));
   // Both requests are sent at once.
   const about = herald.request("GET", "/v1/about");
-  about.then((known) => (document.title = `Sign in · ${siteName(known)}`)).catch(() => {});
+  about.then((known) => (document.title = `${t("Sign in")} · ${siteName(known)}`)).catch(() => {});
   return proceed(about, {});
 }
 

@@ -1,6 +1,7 @@
 // Lists of credentials with a button to remove each, for the account page and for the admin's view of a user.
-import { box, focusedCloser, form, make, name } from "../dom.js";
+import { box, destructive, focusedCloser, form, make, name } from "../dom.js";
 import { date } from "../list.js";
+import { t } from "../view_language.js";
 
 /** @typedef {import("./account_section.js").StoredCredential} StoredCredential */
 /** @typedef {{page: {herald: Herald}, path: string, credentials: StoredCredential[], refresh: () => Promise<void>}} ListState */
@@ -10,21 +11,26 @@ export function confirmRemoval({ page, path, refresh }, credential, title, conse
   const dialog = box(
     title,
     make("p", {}, consequence),
-    form(
-      [],
-      "Remove",
-      async () => {
-        await page.herald.request("DELETE", `${path}/${credential.id}`);
-        dialog.close();
-        await refresh();
-      },
-      focusedCloser("Cancel"),
+    destructive(
+      form(
+        [],
+        t("Remove"),
+        async () => {
+          await page.herald.request("DELETE", `${path}/${credential.id}`);
+          dialog.close();
+          await refresh();
+        },
+        focusedCloser(t("Cancel")),
+      ),
     ),
   );
 }
 
-/** @param {ListState} state @param {string} kind @param {string} noun @param {string} consequence */
-export function listOf(state, kind, noun, consequence) {
+/**
+ * @param {ListState} state @param {string} kind @param {string} noun
+ * @param {string} question Asks whether to remove a credential that has no name. @param {string} consequence
+ */
+export function listOf(state, kind, noun, question, consequence) {
   const rows = state.credentials
     .filter((one) => one.kind === kind)
     .map((one) =>
@@ -36,18 +42,21 @@ export function listOf(state, kind, noun, consequence) {
           "grow",
           make("div", "cut-short", name(one.label || noun)),
           !!one.fingerprint && make("div", "small names", make("code", { translate: false }, one.fingerprint)),
-          make("div", "soft small", `Added ${date(one.created_at)}`),
-          !!one.display_name && make("div", "soft small names", `Works only at ${one.display_name}`),
-          one.suspended && make("div", "wrong small", "Suspended"),
+          make("div", "soft small", t("Added {date}", { date: date(one.created_at) })),
+          !!one.display_name &&
+            make("div", "soft small names", t("Works only at {application}", { application: one.display_name })),
+          one.suspended && make("div", "wrong small", t("Suspended")),
         ),
         make(
           "button",
           {
-            "aria-label": `Remove: ${one.label || noun}`,
-            onclick: () =>
-              confirmRemoval(state, one, `Remove ${one.label || one.fingerprint || `this ${noun.toLowerCase()}`}?`, consequence),
+            "aria-label": t("Remove: {name}", { name: one.label || noun }),
+            onclick: () => {
+              const named = one.label || one.fingerprint;
+              confirmRemoval(state, one, named ? t("Remove {name}?", { name: named }) : question, consequence);
+            },
           },
-          "Remove…",
+          t("Remove…"),
         ),
       ),
     );
@@ -56,4 +65,10 @@ export function listOf(state, kind, noun, consequence) {
 
 /** @param {ListState} state */
 export const sshKeyList = (state) =>
-  listOf(state, "ssh_key", "SSH key", "Machines will refuse the key once their caches expire. Open SSH sessions continue.");
+  listOf(
+    state,
+    "ssh_key",
+    t("SSH key"),
+    t("Remove this SSH key?"),
+    t("Machines will refuse the key once their caches expire. Open SSH sessions continue."),
+  );

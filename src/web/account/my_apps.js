@@ -3,6 +3,7 @@ import "../admin_styles.js";
 import { shield } from "../avatar.js";
 import { fill, loadFailure, make, name, reopen } from "../dom.js";
 import { byName, search } from "../list.js";
+import { t } from "../language.js";
 
 // A longer list gets a search field.
 const SHORT_LIST = 12;
@@ -25,7 +26,7 @@ const tile = (app) =>
         "grow",
         make("b", "line", name(app.display_name)),
         make("span", { className: "soft small line", translate: false }, hostOf(app)),
-        app.second_factor && make("span", "soft small line", "Requires a second factor"),
+        app.second_factor && make("span", "soft small line", t("Requires a second factor")),
       ),
     ),
   );
@@ -35,15 +36,15 @@ const emptyState = (isAdmin) =>
   make(
     "div",
     "sheet form",
-    make("h2", {}, "You have no applications yet."),
+    make("h2", {}, t("You have no applications yet.")),
     make(
       "p",
       "soft",
       isAdmin
-        ? "An application appears here once it has an address and you are among the users who can sign in to it."
-        : "Applications appear here when an admin gives you access to them. If one is missing, ask an admin.",
+        ? t("An application appears here once it has an address and you are among the users who can sign in to it.")
+        : t("Applications appear here when an admin gives you access to them. If one is missing, ask an admin."),
     ),
-    isAdmin && make("a", { href: "#apps" }, "Manage applications"),
+    isAdmin && make("a", { href: "#apps" }, t("Manage applications")),
   );
 
 /** @type {Tab} */
@@ -60,13 +61,13 @@ export const open = (root, { herald }) => {
     fill(links, ...matching.map(tile));
     fill(
       status,
-      apps.length ? !matching.length && make("p", "soft", "No matching applications.") : emptyState(!!herald.me?.admin),
+      apps.length ? !matching.length && make("p", "soft", t("No matching applications.")) : emptyState(!!herald.me?.admin),
     );
   };
-  const find = search("Search my applications", "Name or address…", links, draw);
+  const find = search(t("Search my applications"), t("Name or address…"), links, draw);
   find.whole.hidden = true;
   root.className = "admin my-apps-page";
-  root.append(make("main", {}, make("div", "head", make("h1", "grow", "My applications"), find.whole), links, status));
+  root.append(make("main", {}, make("div", "head", make("h1", "grow", t("My applications")), find.whole), links, status));
 
   const load = async () => {
     try {

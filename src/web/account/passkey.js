@@ -12,28 +12,14 @@ const encode = (bytes) =>
 const ALGORITHMS = [-7, -8, -257]; // ES256, Ed25519 and RS256
 const TIMEOUT_MS = 300_000; // The challenge lasts this long.
 
-// Browsers report a cancellation and a missing passkey alike, and in words that are meant for developers.
-/** @param {Promise<Credential | null>} pending @returns {Promise<PublicKeyCredential>} */
-async function answered(pending) {
-  try {
-    return /** @type {PublicKeyCredential} */ (await pending);
-  } catch (why) {
-    const { name } = /** @type {Error} */ (why);
-    if (name === "InvalidStateError") throw new Error("This device already has a passkey for your account.");
-    throw name === "NotAllowedError"
-      ? new Error("No passkey was used. The request was cancelled, or the device could not verify you.")
-      : why;
-  }
-}
-
 // Returns the `passkey` field for POST /v1/sessions.
 /** @param {Herald} herald */
 export async function usePasskey(herald) {
   const { challenge, rp_id: rpId } = await herald.request("POST", "/v1/challenges", { kind: "sign_in" });
-  const credential = await answered(
-    navigator.credentials.get({
+  const credential = /** @type {PublicKeyCredential} */ (
+    await navigator.credentials.get({
       publicKey: { challenge: decode(challenge), rpId, userVerification: "required", timeout: TIMEOUT_MS },
-    }),
+    })
   );
   const { clientDataJSON, authenticatorData, signature, userHandle } = /** @type {AuthenticatorAssertionResponse} */ (
     credential.response
@@ -69,8 +55,8 @@ export async function createPasskey(herald, site) {
     exclude,
   } = await herald.request("POST", "/v1/challenges", { kind: "passkey" });
   const login = herald.me?.login || "";
-  const credential = await answered(
-    navigator.credentials.create({
+  const credential = /** @type {PublicKeyCredential} */ (
+    await navigator.credentials.create({
       publicKey: {
         challenge: decode(challenge),
         rp: { id, name: site },
@@ -80,7 +66,7 @@ export async function createPasskey(herald, site) {
         excludeCredentials: exclude.map((/** @type {string} */ one) => ({ type: "public-key", id: decode(one) })),
         authenticatorSelection: { residentKey: "required", requireResidentKey: true, userVerification: "required" },
       },
-    }),
+    })
   );
   const response = /** @type {AuthenticatorAttestationResponse} */ (credential.response);
   return {

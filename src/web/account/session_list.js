@@ -1,10 +1,12 @@
 // The list of a user's sessions, for the account menu and for the admin's page of that user.
 import { box, button, day, focusedCloser, form, hour, inRow, make } from "../dom.js";
+import { locale } from "../language.js";
+import { t } from "../view_language.js";
 
 /** @param {Session} session */
 function lifetime({ kept, until }) {
-  const end = new Date(until).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
-  return kept ? `Kept signed in. Without use, it ends ${end}.` : `Ends ${end}.`;
+  const end = new Date(until).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" });
+  return kept ? t("Kept signed in. Without use, it ends {time}.", { time: end }) : t("Ends {time}.", { time: end });
 }
 
 // Returns the list of a user's sessions and sign-ins to applications, and a button that revokes all of them except
@@ -16,7 +18,8 @@ export async function signedIn(herald, uuid) {
   const list = make("ul", "form");
   /** @param {string} title @param {Session | Grant} one @param {string} collection */
   const row = (title, one, collection) => {
-    const since = Date.parse(one.since);
+    const since = Date.parse(one.since),
+      start = { day: day(since), time: hour(since) };
     const end = async () => {
       await herald.request("DELETE", `${collection}/${one.id}`);
       await draw();
@@ -28,12 +31,18 @@ export async function signedIn(herald, uuid) {
         "div",
         "grow",
         make("div", "names", title),
-        make("div", "soft small", `since ${day(since)}, ${hour(since)}${one.address && `, from ${one.address}`}`),
+        make(
+          "div",
+          "soft small",
+          one.address
+            ? t("since {day}, {time}, from {address}", { ...start, address: one.address })
+            : t("since {day}, {time}", start),
+        ),
         "self" in one && make("div", "soft small", lifetime(one)),
       ),
       "self" in one && one.self
-        ? make("span", "soft", "This session")
-        : button("Revoke", end, { "aria-label": `Revoke: ${title}` }),
+        ? make("span", "soft", t("This session"))
+        : button(t("Revoke"), end, { "aria-label": t("Revoke: {session}", { session: title }) }),
     );
   };
   const draw = async () => {
@@ -43,36 +52,36 @@ export async function signedIn(herald, uuid) {
       herald.request("GET", grantsPath),
     ]);
     list.replaceChildren(
-      ...sessions.map((one) => row(one.client || "API client", one, path)),
-      ...grants.map((one) => row(`Application ${one.display_name ?? one.app}`, one, grantsPath)),
+      ...sessions.map((one) => row(one.client || t("API client"), one, path)),
+      ...grants.map((one) => row(t("Application {name}", { name: one.display_name ?? one.app }), one, grantsPath)),
     );
-    if (!list.children.length) list.append(make("li", "soft", "No active sessions"));
+    if (!list.children.length) list.append(make("li", "soft", t("No active sessions")));
     others.hidden = !grants.length && sessions.every(({ self }) => self);
   };
   const own = uuid === herald.me?.uuid;
   const revokeAll = () => {
     const dialog = box(
-      own ? "Revoke all other sessions?" : "Revoke all sessions?",
+      own ? t("Revoke all other sessions?") : t("Revoke all sessions?"),
       make(
         "p",
         {},
         own
-          ? "You are signed out on all other devices, and your sign-ins to applications are revoked."
-          : "The user is signed out on all devices, and their sign-ins to applications are revoked.",
+          ? t("You are signed out on all other devices, and your sign-ins to applications are revoked.")
+          : t("The user is signed out on all devices, and their sign-ins to applications are revoked."),
       ),
       form(
         [],
-        "Revoke sessions",
+        t("Revoke sessions"),
         async () => {
           await herald.request("DELETE", path);
           await draw();
           dialog.close();
         },
-        focusedCloser("Cancel"),
+        focusedCloser(t("Cancel")),
       ),
     );
   };
-  const others = make("button", { onclick: revokeAll }, own ? "Revoke all others…" : "Revoke all…");
+  const others = make("button", { onclick: revokeAll }, own ? t("Revoke all others…") : t("Revoke all…"));
   await draw();
   return [list, others];
 }
@@ -80,5 +89,5 @@ export async function signedIn(herald, uuid) {
 /** @param {Page} page */
 export async function whereSignedIn({ herald }) {
   const [list, others] = await signedIn(herald, herald.me?.uuid || "");
-  box("Sessions", list, inRow(others, focusedCloser("Close")));
+  box(t("Sessions"), list, inRow(others, focusedCloser(t("Close"))));
 }

@@ -18,18 +18,21 @@ import {
 } from "../dom.js";
 import { forgetApplication, forgetLink, waitingApplication } from "./detours.js";
 import { forgotPassword } from "./forgot_password.js";
+import { languageMenu } from "../language_menu.js";
+import { inUserLanguage } from "../view_language.js";
+import { t, withNodes } from "../language.js";
 
-const LOGIN = { name: "login", label: "Username", autocomplete: "username" };
-const PASSWORD = { name: "password", label: "Password", type: "password", autocomplete: "current-password" };
+const LOGIN = { name: "login", label: t("Username"), autocomplete: "username" };
+const PASSWORD = { name: "password", label: t("Password"), type: "password", autocomplete: "current-password" };
 const NEW_PASSWORD = { ...PASSWORD, autocomplete: "new-password" };
 const CODE = {
   name: "code",
-  label: "Authentication code",
-  hint: "From your authenticator app, or a recovery code",
+  label: t("Authentication code"),
+  hint: t("From your authenticator app, or a recovery code"),
   autocomplete: "one-time-code",
   required: false,
 };
-const KEEP = { name: "keep", label: "Keep me signed in on this device", type: "checkbox" };
+const KEEP = { name: "keep", label: t("Keep me signed in on this device"), type: "checkbox" };
 
 // Users install the app for push, which needs a kept session.
 const keepField = () => ({ ...KEEP, checked: isAppleApp() });
@@ -39,8 +42,8 @@ export const newAccountFields = () => [
   LOGIN,
   {
     name: "name",
-    label: "Full name",
-    hint: "Optional",
+    label: t("Full name"),
+    hint: t("Optional"),
     required: false,
     autocomplete: "name",
     autocapitalize: "words",
@@ -93,7 +96,7 @@ function signInForm(fields, action, send, ...more) {
       send(values).catch((why) => {
         // The limit on wrong codes lasts up to an hour, which is too long for an automatic retry.
         if (values.code && why.status === 429) throw new Error(why.message);
-        if (why.code === "credentials_wrong" && why.field === "password") why.message = "Incorrect username or password.";
+        if (why.code === "credentials_wrong" && why.field === "password") why.message = t("Incorrect username or password.");
         if (why.code !== "code_required" || !label.hidden) throw why;
         label.hidden = false;
         code.focus();
@@ -106,8 +109,18 @@ function signInForm(fields, action, send, ...more) {
   return whole;
 }
 
+// Browsers report a cancellation and a missing passkey alike, and in words that are meant for developers.
+/** @param {Error} why @returns {never} */
+export function explainPasskey(why) {
+  if (why.name === "InvalidStateError") throw new Error(t("This device already has a passkey for your account."));
+  throw why.name === "NotAllowedError"
+    ? new Error(t("No passkey was used. The request was cancelled, or the device could not verify you."))
+    : why;
+}
+
 /** @param {Herald} herald */
-const askForPasskey = async (herald) => (await import("./passkey.js").catch(explainImport)).usePasskey(herald);
+const askForPasskey = async (herald) =>
+  (await import("./passkey.js").catch(explainImport)).usePasskey(herald).catch(explainPasskey);
 
 // Signs in with a passkey, and asks for the password too if that passkey is suspended.
 /** @param {Herald} herald @param {boolean} keep @param {() => unknown} done */
@@ -119,25 +132,27 @@ export async function signInWithPasskey(herald, keep, done) {
   } catch (why) {
     if (/** @type {{code?: string}} */ (why).code !== "password_required") throw why;
     const dialog = box(
-      "Reactivate your passkey",
+      t("Reactivate your passkey"),
       make(
         "p",
         {},
-        "Your password was reset by e-mail, which suspended this passkey. Enter the new password once to use the passkey again.",
+        t(
+          "Your password was reset by e-mail, which suspended this passkey. Enter the new password once to use the passkey again.",
+        ),
       ),
-      make("p", "soft", "If you did not reset your password, someone else can read your e-mail. Tell an admin."),
+      make("p", "soft", t("If you did not reset your password, someone else can read your e-mail. Tell an admin.")),
       form(
         [PASSWORD],
-        "Reactivate",
+        t("Reactivate"),
         async ({ password }) => {
           await herald.openSession({ passkey, password, keep }).catch((refused) => {
-            if (refused.code === "credentials_wrong" && refused.field === "password") refused.message = "Incorrect password.";
+            if (refused.code === "credentials_wrong" && refused.field === "password") refused.message = t("Incorrect password.");
             throw refused;
           });
           dialog.close();
           done();
         },
-        closer("Cancel"),
+        closer(t("Cancel")),
       ),
     );
   }
@@ -147,7 +162,7 @@ export async function signInWithPasskey(herald, keep, done) {
 function passkeyButton({ herald, about }, done, mustKeep = false) {
   if (!hasPasskeys(about)) return null;
   const one = button(
-    "Sign in with a passkey",
+    t("Sign in with a passkey"),
     () => signInWithPasskey(herald, mustKeep || !!one.form?.querySelector("[name=keep]:checked"), done),
     { className: "passkey" },
   );
@@ -170,6 +185,8 @@ export function showGate(about, title, words, content, more) {
   const flag = icon("flag");
   flag.classList.add("flag");
   content.prepend(logoOf(about), flag, make("div", {}, make("h1", {}, title), make("p", "soft", words), more));
+  // The menu reloads the page, which would lose the result of a finished step.
+  if (content.querySelector("input")) content.append(languageMenu());
   byId("page").replaceChildren(make("main", "gate", content));
   (content.querySelector("input") || content.querySelector("button"))?.focus();
 }
@@ -193,9 +210,10 @@ export function gate(page, secret, owner, app) {
           make(
             "p",
             "soft small",
-            "This server has no admin yet. To become one, run ",
-            make("code", {}, "herald admin link"),
-            " on the server and open the link that it prints.",
+            ...withNodes(
+              t("This server has no admin yet. To become one, run {command} on the server and open the link that it prints."),
+              { command: make("code", {}, "herald admin link") },
+            ),
           ),
         );
       }
@@ -203,22 +221,22 @@ export function gate(page, secret, owner, app) {
       if (content.querySelector("[minlength]")) serverOptions(herald);
     };
     const ways = () => [
-      link("Forgot password?", () => forgotPassword(page, app?.name)),
+      link(t("Forgot password?"), () => forgotPassword(page, app?.name)),
       make("span", "grow"),
-      ...(about.registration === "open" ? [link("Create account", create)] : []),
-      ...(admitsGuests(about) && !app ? [link("Continue as guest", done)] : []),
+      ...(about.registration === "open" ? [link(t("Create account"), create)] : []),
+      ...(admitsGuests(about) && !app ? [link(t("Continue as guest"), done)] : []),
     ];
     const signIn = () =>
       show(
         siteName(about),
         app
-          ? `Sign in to continue to ${app.name}.`
+          ? t("Sign in to continue to {application}.", { application: app.name })
           : location.hash === "#my-apps"
-            ? "Sign in to open your applications."
-            : "Sign in to read and send messages.",
+            ? t("Sign in to open your applications.")
+            : t("Sign in to read and send messages."),
         signInForm(
           [{ ...LOGIN, value: app?.login }, PASSWORD, CODE, keepField()],
-          "Sign in",
+          t("Sign in"),
           async ({ login, password, keep, code }) => {
             await herald.signIn(login, password, keep, code);
             done();
@@ -229,26 +247,26 @@ export function gate(page, secret, owner, app) {
       );
     const create = () =>
       show(
-        "Create account",
-        "Your username appears next to your messages.",
+        t("Create account"),
+        t("Your username appears next to your messages."),
         form(
           newAccountFields(),
-          "Create account",
+          t("Create account"),
           async ({ login, password, name, keep }) => {
             await herald.request("POST", "/v1/identities", { login, password, name });
             await herald.signIn(login, password, keep);
             done();
           },
-          link("Already have an account? Sign in", signIn),
+          link(t("Already have an account? Sign in"), signIn),
         ),
       );
     const choose = () =>
       show(
-        "Choose a password",
-        `Your username is ${owner}. You will sign in with it and this password.`,
+        t("Choose a password"),
+        t("Your username is {username}. You will sign in with it and this password.", { username: owner ?? "" }),
         signInForm(
           [NEW_PASSWORD, CODE, keepField()],
-          "Sign in",
+          t("Sign in"),
           async ({ password, code, keep }) => {
             const me = await herald.openSession({ link: secret, password, code, keep });
             about.has_admin ||= me.admin;
@@ -256,21 +274,23 @@ export function gate(page, secret, owner, app) {
             if (hasPasskeys(about) && (await hasSuspendedPasskey(herald))) reactivate(password);
             else finishReset();
           },
-          link("Back to sign-in", () => (forgetLink("link"), signIn())),
+          link(t("Back to sign-in"), () => (forgetLink("link"), signIn())),
         ),
       );
     const reactivate = (/** @type {string} */ password) =>
       show(
-        "Reactivate your passkey",
-        "Your password is changed. In case someone else added a passkey, each of your passkeys is suspended until you use it with the new password. If you have lost yours, ask an admin to reset your second factors.",
+        t("Reactivate your passkey"),
+        t(
+          "Your password is changed. In case someone else added a passkey, each of your passkeys is suspended until you use it with the new password. If you have lost yours, ask an admin to reset your second factors.",
+        ),
         form(
           [],
-          "Use passkey",
+          t("Use passkey"),
           async () => {
             await herald.openSession({ passkey: await askForPasskey(herald), password });
             finishReset();
           },
-          link("Not now", finishReset),
+          link(t("Not now"), finishReset),
         ),
       );
     // The user decides, because on a shared computer somebody else may have begun the sign-in to the application.
@@ -279,9 +299,14 @@ export function gate(page, secret, owner, app) {
       if (!waiting) return done();
       forgetApplication();
       show(
-        "Password saved",
-        `You were signing in to ${waiting.name}.`,
-        form([], `Continue to ${waiting.name}`, async () => location.assign(waiting.href), link("Go to the chat", done)),
+        t("Password saved"),
+        t("You were signing in to {application}.", { application: waiting.name }),
+        form(
+          [],
+          t("Continue to {application}", { application: waiting.name }),
+          async () => location.assign(waiting.href),
+          link(t("Go to the chat"), done),
+        ),
       );
     };
     if (secret) choose();
@@ -298,8 +323,12 @@ export function reauthenticationForm(page, mustKeep, done, ...more) {
   const { herald } = page,
     login = herald.me?.login ?? "";
   return signInForm(
-    [{ ...PASSWORD, label: `Password for ${login}` }, CODE, ...(mustKeep ? [] : [{ ...KEEP, checked: herald.kept }])],
-    mustKeep ? "Stay signed in" : "Sign in",
+    [
+      { ...PASSWORD, label: t("Password for {username}", { username: login }) },
+      CODE,
+      ...(mustKeep ? [] : [{ ...KEEP, checked: herald.kept }]),
+    ],
+    mustKeep ? t("Stay signed in") : t("Sign in"),
     async ({ password, code, keep }) => {
       await herald.signIn(login, password, mustKeep || keep, code);
       done();
@@ -317,7 +346,8 @@ export function signInAgain(page, signal) {
   const { herald } = page,
     login = herald.me?.login ?? "",
     ended = herald.state === "ended";
-  return new Promise((done) => {
+  /** @param {(signedIn: boolean) => void} done */
+  const open = (done) => {
     const signedIn = () => {
       done(true);
       dialog.close();
@@ -326,24 +356,29 @@ export function signInAgain(page, signal) {
       page,
       false,
       signedIn,
-      ended && link("Forgot password?", () => forgotPassword(page)),
-      ended ? link("Use another account", () => herald.signOut()) : closer("Not now"),
+      ended && link(t("Forgot password?"), () => forgotPassword(page)),
+      ended ? link(t("Use another account"), () => herald.signOut()) : closer(t("Not now")),
     );
     const dialog = box(
-      "Sign in again",
+      t("Sign in again"),
       make(
         "p",
         {},
-        ended && "Your session has ended. ",
-        "Enter your password to continue, ",
-        name(login),
-        ended ? ". Your unsent text is kept, unless you use another account." : ". Your unsent text is kept.",
+        ...withNodes(
+          ended
+            ? t(
+                "Your session has ended. Enter your password to continue, {username}. Your unsent text is kept, unless you use another account.",
+              )
+            : t("Enter your password to continue, {username}. Your unsent text is kept."),
+          { username: name(login) },
+        ),
       ),
-      hasPasskeys(page.about) && !ended && make("p", "soft", "If you have a second factor, changes to your account need it."),
+      hasPasskeys(page.about) && !ended && make("p", "soft", t("If you have a second factor, changes to your account need it.")),
       again,
     );
     if (ended) preventEscape(dialog);
     signal?.addEventListener("abort", () => dialog.close());
     dialog.addEventListener("close", () => done(false));
-  });
+  };
+  return new Promise((done) => inUserLanguage(() => open(done)));
 }

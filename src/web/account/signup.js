@@ -3,16 +3,24 @@ import { form, make, name, setPasswordMin, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
 import { forgetLink } from "./detours.js";
 import { link, newAccountFields, showGate } from "./signin.js";
+import { language, t } from "../language.js";
 
 /** @type {Record<string, string>} */
 const REASONS = {
-  used_up: "This link has been used as many times as it allows. Ask an admin for a new link.",
-  expired: "This link has expired. Ask an admin for a new link.",
-  deleted: "An admin has deleted this link. Ask for a new link.",
-  ended: "This link is no longer valid. Ask an admin for a new link.",
-  unknown: "This link is not known. Check that you copied all of it, or ask an admin for a new link.",
+  used_up: t("This link has been used as many times as it allows. Ask an admin for a new link."),
+  expired: t("This link has expired. Ask an admin for a new link."),
+  deleted: t("An admin has deleted this link. Ask for a new link."),
+  ended: t("This link is no longer valid. Ask an admin for a new link."),
+  unknown: t("This link is not known. Check that you copied all of it, or ask an admin for a new link."),
 };
-const EMAIL = { name: "email", label: "E-mail", hint: "Optional", required: false, autocomplete: "email", inputMode: "email" };
+const EMAIL = {
+  name: "email",
+  label: t("E-mail"),
+  hint: t("Optional"),
+  required: false,
+  autocomplete: "email",
+  inputMode: "email",
+};
 
 /** @typedef {{needs_approval: boolean, groups: {uuid: string, name: string}[], password_min: number}} Offer */
 /** @typedef {{unanswered?: string, waiting?: string}} Progress The username of a request that got no response, or awaits approval. */
@@ -30,7 +38,10 @@ const explain = (why) => REASONS[why.reason] ?? why.message;
 
 /** @param {string} login */
 const perhapsDone = (login) =>
-  `Your earlier attempt as ${login} may have succeeded. Try to sign in, or ask an admin whether your request awaits approval.`;
+  t(
+    "Your earlier attempt as {username} may have succeeded. Try to sign in, or ask an admin whether your request awaits approval.",
+    { username: login },
+  );
 
 class Visit {
   // A repeat of the same values has the same idempotency key, so that it gets the response that was lost.
@@ -46,7 +57,7 @@ class Visit {
 
   /** @param {string} title @param {string} words @param {string} [note] */
   #showResult(title, words, note) {
-    const next = form(note ? [make("p", {}, note)] : [], "Continue to sign-in", async () => this.done());
+    const next = form(note ? [make("p", {}, note)] : [], t("Continue to sign-in"), async () => this.done());
     showGate(this.herald.about, title, words, next);
     // The focus is on the button, so a screen reader would otherwise skip the result.
     next.querySelector("div")?.setAttribute("role", "alert");
@@ -55,27 +66,34 @@ class Visit {
   /** @param {string} login */
   showWaiting(login) {
     this.#showResult(
-      "Your request awaits approval",
-      `When an admin has approved it, you can sign in as ${login} with the password that you chose.`,
-      "You will not be notified, so try to sign in later. Until the approval, the sign-in reports an incorrect username or password.",
+      t("Your request awaits approval"),
+      t("When an admin has approved it, you can sign in as {username} with the password that you chose.", { username: login }),
+      t(
+        "You will not be notified, so try to sign in later. Until the approval, the sign-in reports an incorrect username or password.",
+      ),
     );
   }
 
   /** @param {Refused} why */
   showInvalid(why) {
     const { unanswered } = progress();
-    this.#showResult("This sign-up link does not work", explain(why), unanswered && perhapsDone(unanswered));
+    this.#showResult(t("This sign-up link does not work"), explain(why), unanswered && perhapsDone(unanswered));
   }
 
   /** @param {Offer | Refused} offer @param {() => unknown} signOut */
   showSignedIn(offer, signOut) {
-    const login = this.herald.me?.login,
+    const login = this.herald.me?.login ?? "",
       works = !(offer instanceof Refused);
     showGate(
       this.herald.about,
-      "You are already signed in",
-      works ? "This link creates a new account. To join a group with your present account, ask an admin." : explain(offer),
-      form([], `Continue as ${login}`, async () => this.done(), works && link("Sign out and create another account", signOut)),
+      t("You are already signed in"),
+      works ? t("This link creates a new account. To join a group with your present account, ask an admin.") : explain(offer),
+      form(
+        [],
+        t("Continue as {username}", { username: login }),
+        async () => this.done(),
+        works && link(t("Sign out and create another account"), signOut),
+      ),
     );
   }
 
@@ -83,26 +101,31 @@ class Visit {
   showForm(offer) {
     const { about } = this.herald,
       [login, fullName, ...rest] = newAccountFields(),
-      groups = offer.groups.map((group) => group.name).join(", ");
+      groups = new Intl.ListFormat(language, { type: "unit" }).format(offer.groups.map((group) => group.name));
     setPasswordMin(offer.password_min);
     showGate(
       about,
-      `Join ${siteName(about)}`,
+      t("Join {site}", { site: siteName(about) }),
       offer.needs_approval
-        ? "Choose a username and a password. An admin must approve your account."
-        : "Choose a username and a password.",
+        ? t("Choose a username and a password. An admin must approve your account.")
+        : t("Choose a username and a password."),
       form(
         [
           { ...login, value: progress().unanswered },
-          about.private ? { ...fullName, hint: "Optional. Only an admin can change it later." } : fullName,
+          about.private ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
           EMAIL,
           ...rest.filter((field) => field.name !== "keep" || !offer.needs_approval),
         ],
-        offer.needs_approval ? "Request account" : "Create account",
+        offer.needs_approval ? t("Request account") : t("Create account"),
         (values) => this.#submit(offer, values),
-        link("Already have an account? Sign in", this.done),
+        link(t("Already have an account? Sign in"), this.done),
       ),
-      groups && make("p", "soft", name(offer.groups.length > 1 ? `Your groups: ${groups}` : `Your group: ${groups}`)),
+      groups &&
+        make(
+          "p",
+          "soft",
+          name(offer.groups.length > 1 ? t("Your groups: {groups}", { groups }) : t("Your group: {groups}", { groups })),
+        ),
     );
   }
 
@@ -120,7 +143,7 @@ class Visit {
         (await this.herald.attempt("POST", "/v1/identities", { ...account, signup: this.secret }, { "Idempotency-Key": key }))
       );
     } catch (why) {
-      if (!(why instanceof Refused)) throw new Error("The server did not respond. Check your connection, and try again.");
+      if (!(why instanceof Refused)) throw new Error(t("The server did not respond. Check your connection, and try again."));
       if (why.code && why.status < 500) {
         record(before);
         this.#keys.delete(values);
@@ -139,7 +162,10 @@ class Visit {
     try {
       if (await this.#create({ login, name: fullName.trim(), email: email.trim(), password }))
         return await signIn().catch(() =>
-          this.#showResult("Your account has been created", `Sign in as ${login} with the password that you chose.`),
+          this.#showResult(
+            t("Your account has been created"),
+            t("Sign in as {username} with the password that you chose.", { username: login }),
+          ),
         );
       record({ waiting: login });
       this.showWaiting(login);
@@ -149,7 +175,10 @@ class Visit {
       if (why.code !== "login_taken") throw why;
       // A reload has discarded the idempotency key, so the visitor's own earlier attempt may have taken the username.
       const isRepeat = progress().unanswered === login;
-      Object.assign(why, { field: "login", message: isRepeat ? perhapsDone(login) : "This username is taken. Choose another." });
+      Object.assign(why, {
+        field: "login",
+        message: isRepeat ? perhapsDone(login) : t("This username is taken. Choose another."),
+      });
       if (!isRepeat) throw why;
       await signIn().catch(() => Promise.reject(why));
     }

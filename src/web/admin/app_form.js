@@ -121,9 +121,9 @@ function check(fields, requires, ofClaims) {
 }
 
 // Turns the API's lower-case text into a sentence. The text may begin with the quoted value.
-/** @param {Error} why @returns {never} */
+/** @param {Error & {detail?: string}} why @returns {never} */
 function rethrowAsSentence(why) {
-  why.message = why.message
+  why.message = (why.detail ?? why.message)
     .replace(/^(?:"(.*?)": )?(.)/, (_, value, letter) => `${value ? `“${value}”: ` : ""}${letter.toUpperCase()}`)
     .replace(/\.?$/, ".");
   throw why;

@@ -1,5 +1,5 @@
 // The dialogs that erase a user: what will be removed, and what an erasure cannot reach.
-import { box, closer, focusedCloser, form, inRow, make, name, when } from "../dom.js";
+import { box, closer, destructive, focusedCloser, form, inRow, make, name, when } from "../dom.js";
 
 const COUNTS = {
   messages: "Room and direct messages",
@@ -59,7 +59,7 @@ export async function confirmErasure(herald, uuid, done) {
         `This username belonged to another user before. If you mean that user, erase ${extent.predecessors.join(" or ")} instead.`,
       ),
     when(
-      form([{ name: "typed", label: `Type “${extent.login}” to confirm` }], "Erase", erase, closer("Cancel")),
+      destructive(form([{ name: "typed", label: `Type “${extent.login}” to confirm` }], "Erase", erase, closer("Cancel"))),
       (field) => field("typed") === extent.login,
     ),
   );

@@ -1,5 +1,5 @@
 // The Groups admin page: manages groups, their members and moderators, and the options of their rooms.
-import { box, button, closer, form, inRow, make, name, toast, when } from "../dom.js";
+import { box, button, closer, destructive, form, inRow, make, name, toast, when } from "../dom.js";
 import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
 import { confirmRemoval, historyForm, pastChoice } from "./room_options.js";
@@ -175,15 +175,17 @@ const clearButton = (herald, uuid, title) =>
           `Delete all messages in ${title()}?`,
           make("p", {}, "The room stays, but its history is deleted for everyone. This cannot be undone."),
           when(
-            form(
-              [{ name: "typed", label: `Type “${title()}” to confirm` }],
-              "Delete messages",
-              async () => {
-                await herald.ask("DELETE", `/v1/messages?to=${uuid}`);
-                dialog.close();
-                toast("Messages deleted.");
-              },
-              closer("Cancel"),
+            destructive(
+              form(
+                [{ name: "typed", label: `Type “${title()}” to confirm` }],
+                "Delete messages",
+                async () => {
+                  await herald.ask("DELETE", `/v1/messages?to=${uuid}`);
+                  dialog.close();
+                  toast("Messages deleted.");
+                },
+                closer("Cancel"),
+              ),
             ),
             (field) => field("typed") === title(),
           ),

@@ -2,9 +2,10 @@
 import { failureList, fullName, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, fill, form, inRow, make, name, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
-import { byName, date, people, sheet } from "../list.js";
+import { byName, people, sheet } from "../list.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { copyButton, newPassword } from "./user.js";
+import { loadCatalog, SITE_CATALOG, translator } from "../language.js";
 
 /** @typedef {"passwords" | "links" | "emails"} Kind */
 
@@ -53,25 +54,36 @@ const groupsOf = (user) => [...(user.groups || [])].sort(byName).join(", ");
 /** @param {Person} a @param {Person} b */
 const byGroupAndName = (a, b) => byName(groupsOf(a), groupsOf(b)) || byName(a.name || a.login, b.name || b.login);
 
-/** @param {Page} page @param {Slip} slip */
-function printedSlip(page, { user, secret, until }) {
+// Paper is printed in the language of the setting herald.language.
+export const siteTranslator = async () => translator(await loadCatalog(SITE_CATALOG));
+/** @typedef {ReturnType<typeof translator>} Translator */
+
+/** @param {Page} page @param {Slip} slip @param {Translator} site */
+function printedSlip(page, { user, secret, until }, { t, language, locale }) {
   const facts = until
     ? [
-        ["Username", user.login],
-        ["Link", secret],
+        [t("Username"), user.login],
+        [t("Link"), secret],
       ]
     : [
-        ["Address", siteAddress(page)],
-        ["Username", user.login],
-        ["Password", secret],
+        [t("Address"), siteAddress(page)],
+        [t("Username"), user.login],
+        [t("Password"), secret],
       ];
   return make(
     "section",
-    "slip",
+    { className: "slip", lang: language },
     make("p", "small", name([siteName(page.about), groupsOf(user)].filter(Boolean).join(" · "))),
     make("h2", {}, name(user.name || user.login)),
     make("dl", {}, ...facts.flatMap(([title, text]) => [make("dt", {}, title), make("dd", {}, make("code", {}, name(text)))])),
-    until && make("p", "small", `Open the link by ${date(until)} to choose your password.`),
+    until &&
+      make(
+        "p",
+        "small",
+        t("Open the link by {date} to choose your password.", {
+          date: new Date(until).toLocaleDateString(locale, { dateStyle: "medium" }),
+        }),
+      ),
   );
 }
 
@@ -130,7 +142,8 @@ async function createSlips(page, dialog, body, kind, users) {
   /** @type {Slip[]} */
   const slips = [];
   const create = slipMaker(page.herald, kind);
-  const paper = paperOf(dialog);
+  const paper = paperOf(dialog),
+    loading = siteTranslator();
   let saved = false;
   lockDialog(dialog);
   dialog.addEventListener("copy", () => (saved ||= slips.length === 1));
@@ -185,8 +198,9 @@ async function createSlips(page, dialog, body, kind, users) {
       bar,
       () => stopped,
     );
+    const site = await loading;
     slips.sort((a, b) => byGroupAndName(a.user, b.user));
-    fill(paper, ...slips.map((slip) => printedSlip(page, slip)));
+    fill(paper, ...slips.map((slip) => printedSlip(page, slip, site)));
     fill(
       body,
       make(

@@ -73,7 +73,7 @@ export class Banner {
   #list = make("ul");
   // Screen readers announce only the summaries, because the figures in a cause keep changing.
   #announcer = make("p", { className: "unseen", role: "status" });
-  #element = make("section", { id: "banner", hidden: true, tabIndex: 0, "aria-label": "Server status" }, this.#list);
+  #element = make("section", { id: "banner", lang: "en", hidden: true, tabIndex: 0, "aria-label": "Server status" }, this.#list);
 
   /** @param {AppPage} page @param {AbortSignal} left */
   constructor(page, left) {

@@ -1,6 +1,6 @@
 // Selects users in a list, and applies an action to all of them.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
-import { box, button, closer, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
+import { box, button, closer, destructive, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
 import { handOut } from "./handout.js";
 import { byLogin, people } from "../list.js";
 import { removalWarning } from "./room_options.js";
@@ -187,7 +187,7 @@ export class UserSelection extends Selection {
       },
       closer("Cancel"),
     );
-    const dialog = box(title, nameList(users), fields);
+    const dialog = box(title, nameList(users), adds ? fields : destructive(fields));
   }
 
   // Returns the selected users except the signed-in admin, who must not be locked out, and a note if that admin was selected.
@@ -221,12 +221,16 @@ export class UserSelection extends Selection {
   #delete() {
     const [users, note] = this.#others(),
       phrase = `delete ${users.length}`;
-    const confirm = form(
-      [{ name: "typed", label: `Type “${phrase}” to confirm` }],
-      "Delete",
-      () =>
-        this.apply(dialog, users, "deleted", ({ uuid }) => perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`))),
-      closer("Cancel"),
+    const confirm = destructive(
+      form(
+        [{ name: "typed", label: `Type “${phrase}” to confirm` }],
+        "Delete",
+        () =>
+          this.apply(dialog, users, "deleted", ({ uuid }) =>
+            perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`)),
+          ),
+        closer("Cancel"),
+      ),
     );
     const dialog = box(
       `Delete ${people(users.length)}?`,

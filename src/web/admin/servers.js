@@ -1,5 +1,5 @@
 // The Servers admin page: shows the cluster or federation topology, any problems, and how to fix them.
-import { box, button, closer, fill, form, inRow, make, name, pause, toast, when } from "../dom.js";
+import { box, button, closer, destructive, fill, form, inRow, make, name, pause, toast, when } from "../dom.js";
 import { blobLink } from "../download.js";
 import { address } from "../list.js";
 import { columns, panel } from "../panel.js";
@@ -62,16 +62,18 @@ function remove(herald, who, close) {
     `Remove ${who}?`,
     make("p", {}, "The node stops voting and replicating. Its copy of the database stays on its disk."),
     when(
-      form(
-        [{ name: "name", label: `Type ${who} to confirm` }],
-        "Remove node",
-        async () => {
-          await herald.ask("DELETE", `/v1/cluster/members/${encodeURIComponent(who)}`);
-          dialog.close();
-          close();
-          toast(`${who} is leaving the cluster.`);
-        },
-        closer("Cancel"),
+      destructive(
+        form(
+          [{ name: "name", label: `Type ${who} to confirm` }],
+          "Remove node",
+          async () => {
+            await herald.ask("DELETE", `/v1/cluster/members/${encodeURIComponent(who)}`);
+            dialog.close();
+            close();
+            toast(`${who} is leaving the cluster.`);
+          },
+          closer("Cancel"),
+        ),
       ),
       (field) => field("name") === who,
     ),

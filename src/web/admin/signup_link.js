@@ -3,7 +3,7 @@ import { box, closer, form, inRow, make, name, siteName } from "../dom.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
 import { createGroup } from "./groups.js";
-import { addressWarning, paperOf } from "./handout.js";
+import { addressWarning, paperOf, siteTranslator } from "./handout.js";
 import { dropDown } from "./room_options.js";
 import { copyButton } from "./user.js";
 import { allGroups } from "./users.js";
@@ -26,11 +26,12 @@ const APPROVALS = [
 /** @param {{groups: {name: string}[]}} item */
 export const groupNames = ({ groups }) => groups.map((group) => group.name).join(", ");
 
-/** @param {SignupLink} link */
-export const expiry = (link) => new Date(link.expires_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
+/** @param {SignupLink} link @param {string} [locale] */
+export const expiry = (link, locale) =>
+  new Date(link.expires_at).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" });
 
-/** @param {Page} page @param {SignupLink & {url: string, qr_code: string[]}} link */
-function showLink({ about }, link) {
+/** @param {Page} page @param {SignupLink & {url: string, qr_code: string[]}} link @param {import("./handout.js").Translator} site */
+function showLink({ about }, link, { t, language, locale }) {
   const address = () => make("p", "names", make("code", { translate: false }, link.url));
   const dialog = box(
     "Sign-up link",
@@ -54,13 +55,13 @@ function showLink({ about }, link) {
   paperOf(dialog).append(
     make(
       "section",
-      "poster",
-      make("h1", {}, `Join ${siteName(about)}`),
+      { className: "poster", lang: language },
+      make("h1", {}, t("Join {site}", { site: siteName(about) })),
       make("p", {}, name(groupNames(link))),
       qrCode(link.qr_code),
-      make("p", {}, "To create your account, scan the code with your phone's camera, or open this address:"),
+      make("p", {}, t("To create your account, scan the code with your phone's camera, or open this address:")),
       address(),
-      make("p", {}, `The link expires on ${expiry(link)}.`),
+      make("p", {}, t("The link expires on {date}.", { date: expiry(link, locale) })),
     ),
   );
 }
@@ -108,6 +109,7 @@ export async function createLink(page, changed) {
       expires: expires.input.value,
       approve: JSON.parse(approve.input.value),
     };
+    const site = await siteTranslator();
     const link = await herald
       .request("POST", "/v1/signups", wanted)
       .finally(changed)
@@ -115,7 +117,7 @@ export async function createLink(page, changed) {
         throw why.status === 401 ? new Error("No link was created, because this needs a recent sign-in.") : why;
       });
     dialog.close();
-    showLink(page, link);
+    showLink(page, link, site);
   };
   const dialog = box(
     "New sign-up link",

@@ -11,9 +11,11 @@ import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.j
 import { perhaps } from "./server_status.js";
 import { loadSessionSettings, SESSION_KEYS, sessionSettings } from "./session_settings.js";
 import { readText, writeText } from "./settings.js";
+import { languageChoices } from "../language_menu.js";
 
 const KEYS = {
   name: "herald.name",
+  language: "herald.language",
   general: "herald.general",
   direct: "herald.direct",
   rooms: "herald.rooms",
@@ -60,15 +62,18 @@ function bytesOf(text) {
 /** @param {AppPage} page @returns {Promise<[Values, string[]]>} */
 async function load({ herald, about }) {
   // The defaults of General and direct messages depend on the database's origin, so the server reports the values in force.
-  const [, now, files, sessions, general, direct, rooms, age, size, factor] = await Promise.all([
+  const [, now, files, sessions, general, direct, rooms, age, size, factor, language] = await Promise.all([
     herald.loadAbout(),
     herald.request("GET", "/v1/read"),
     loadFileSettings(herald),
     loadSessionSettings(herald),
-    ...[KEYS.general, KEYS.direct, KEYS.rooms, KEYS.age, KEYS.size, KEYS.factor].map((key) => readText(herald, key)),
+    ...[KEYS.general, KEYS.direct, KEYS.rooms, KEYS.age, KEYS.size, KEYS.factor, KEYS.language].map((key) =>
+      readText(herald, key),
+    ),
   ]);
   const values = {
     name: about.site_name || "",
+    language: language || "en",
     general: now.general ? "on" : "off",
     direct: now.direct,
     rooms,
@@ -143,6 +148,13 @@ const usage = ({ bytes, limit, expired }) =>
  */
 function settingsForm(saved, status, logo, save) {
   const title = siteNameField(saved.name);
+  const language = dropDown(
+    "language",
+    "Site language",
+    languageChoices(),
+    saved.language,
+    "Used for e-mails, push notifications and printouts, and for browsers whose language Herald lacks. The admin tabs stay English.",
+  );
   const general = checkbox("General", "A room for all users. While registration is open, anyone can join and read it.", {
     name: "general",
     checked: saved.general === "on",
@@ -188,6 +200,7 @@ function settingsForm(saved, status, logo, save) {
     Object.fromEntries(
       Object.entries({
         name: title.input.value.trim(),
+        language: language.input.value,
         general: general.input.checked ? "on" : "off",
         stream: stream.input.checked ? "on" : "off",
         direct: direct.input.value,
@@ -202,7 +215,7 @@ function settingsForm(saved, status, logo, save) {
   return when(
     form(
       [
-        section("Site", title.whole, logo),
+        section("Site", title.whole, language.whole, logo),
         section("Chat", general.whole, stream.whole, direct.whole, rooms.whole),
         section("Message history", age.whole, size.whole, status && usage(status.history)),
         files.whole,

@@ -10,6 +10,7 @@ import { confirmErasure } from "./erasure.js";
 import { confirmRemoval } from "./room_options.js";
 import { unixSection } from "./unix.js";
 import { avatarOf, called } from "../avatar.js";
+import { t } from "../view_language.js";
 
 // A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
 // src/cli/import/passwords.c builds the same form and explains it.
@@ -28,27 +29,27 @@ export function copyButton(text, copied) {
   const onclick = () =>
     navigator.clipboard.writeText(text).then(
       () => {
-        copy.textContent = "Copied";
+        copy.textContent = t("Copied");
         copied?.();
       },
-      () => (copy.textContent = "Copying failed"),
+      () => (copy.textContent = t("Copying failed")),
     );
   /** @type {HTMLElement} */
-  const copy = make("button", { onclick, "aria-live": "polite" }, "Copy");
+  const copy = make("button", { onclick, "aria-live": "polite" }, t("Copy"));
   return navigator.clipboard && copy;
 }
 
 // Shows a password or reset link that cannot be retrieved again.
 /** @param {string} title @param {Content} words @param {string} secret */
 export function once(title, words, secret) {
-  const done = closer("Done");
+  const done = closer(t("Done"));
   done.className = "main";
   lockDialog(
     box(
       title,
       make("p", {}, ...words),
       make("p", {}, make("code", { className: "secret", translate: false }, secret)),
-      make("p", "soft", "Copy it now. It will not be shown again."),
+      make("p", "soft", t("Copy it now. It will not be shown again.")),
       inRow(done, copyButton(secret)),
     ),
   );
