@@ -1,6 +1,6 @@
 // The section of a user's or a group's panel that manages its Unix name and ID for Linux logins.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
-import { box, closer, fill, focusedCloser, form, inRow, loadFailure, make, name, toast } from "../dom.js";
+import { box, closer, destructive, fill, focusedCloser, form, inRow, loadFailure, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { byLogin } from "../list.js";
 
@@ -37,9 +37,10 @@ const OPTION = / \(--(\w+)\)$/;
 /** @param {unknown} why @returns {never} */
 function explain(why) {
   if (why instanceof Refused) {
-    why.field ||= OPTION.exec(why.message)?.[1] ?? "";
+    const { detail = why.message } = /** @type {{detail?: string}} */ (why);
+    why.field ||= OPTION.exec(detail)?.[1] ?? "";
     // A 401 arrives here only if the admin has declined to sign in again.
-    why.message = why.status === 401 ? "This change needs a recent sign-in." : why.message.replace(OPTION, "");
+    why.message = why.status === 401 ? "This change needs a recent sign-in." : detail.replace(OPTION, "");
   }
   throw why;
 }
@@ -167,7 +168,7 @@ class UnixSection {
       await this.herald.request("DELETE", `/v1/unix/${this.uuid}`).catch(explain);
       await this.#finish(dialog, "Deleted.");
     };
-    const dialog = box(`${remove}?`, make("p", {}, consequence), form([], remove, send, focusedCloser("Cancel")));
+    const dialog = box(`${remove}?`, make("p", {}, consequence), destructive(form([], remove, send, focusedCloser("Cancel"))));
   }
 
   // Lists every user, because a self-chosen username can match an account on the hosts.
