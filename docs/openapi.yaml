@@ -3117,6 +3117,47 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/apps/{name}/sssd:
+    get:
+      operationId: getSssdSetup
+      tags: [applications]
+      summary: Get the setup script for a Linux host
+      description: >-
+        Returns the script that connects a Debian or Ubuntu host to an application that has `unix`. The script contains no secret.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The application's name, which is its client ID. Case is ignored here."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            text/plain:
+              schema: {type: string}
+              example: '#!/bin/bash ...'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
   /v1/reserved-logins/{login}:
     delete:
       operationId: releaseLogin

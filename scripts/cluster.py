@@ -1,7 +1,8 @@
 """Runs the nodes of a test cluster on this machine. Called by scripts/cluster.
 
 Node N keeps its data, log and process ID in build/cluster/N. It serves the TCP protocol on port CLUSTER_PORT + 10 N
-(CLUSTER_PORT defaults to 3800) and HTTP on the next port, and uses the three ports after that for cluster traffic.
+(CLUSTER_PORT defaults to 3800) and HTTP on the next port, uses the three ports after that for cluster traffic, and
+serves LDAP on the port after those.
 HERALDD overrides the path of build/heraldd, and HERALD_ETCD overrides the etcd found in PATH.
 """
 
@@ -64,6 +65,7 @@ class Member:
         self.require_http_port()
         self.folder.mkdir(parents=True, exist_ok=True)
         command = [str(HERALDD), "--data", str(self.data), "--listen", f"127.0.0.1:{self.port}", *how]
+        command += ["--ldap", f"127.0.0.1:{self.port + 5}"]
         if OPTIONS.exists():
             command += OPTIONS.read_text(encoding="utf-8").split()
         if etcd():

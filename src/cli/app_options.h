@@ -12,6 +12,7 @@
       "let programs open the protected site with app passwords")                                             \
     X(proxy, "--proxy", NULL, "PROXY", ONE, CLI_IN(app),                                                     \
       "print the configuration for nginx, caddy or traefik")                                                 \
+    X(sssd, "--sssd", NULL, NULL, NONE, CLI_IN(app), "print the setup script for a Linux host")              \
     X(display_name, "--display-name", NULL, "TEXT", ONE, CLI_IN(app), "the name that users see")             \
     X(app_url, "--url", NULL, "URL", ONE, CLI_IN(app), "where users open the application")                   \
     X(app_scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(app),                                                 \

@@ -1,5 +1,8 @@
 wslay = meson.get_compiler('c').find_library('wslay', has_headers: 'wslay/wslay.h') # says nothing to pkgconf
 qrencode = dependency('libqrencode')
+sssd_setup_script = custom_target(input: 'apps/sssd_setup.sh', output: 'sssd_setup_script.c', feed: true, capture: true,
+  command: [import('python').find_installation('python3'), '-c',
+            'print("const char sssd_setup_script[] = {", ",".join(map(str, open(0, "rb").read())), ", 0};")'])
 http_lib = static_library('herald-http',
   files(
     'call_answer.c',
@@ -23,6 +26,7 @@ http_lib = static_library('herald-http',
     'apps/app_secret.c',
     'apps/app_site.c',
     'apps/proxy_config.c',
+    'apps/sssd_setup.c',
     'directory/changes.c',
     'directory/edit.c',
     'directory/erasure_routes.c',
@@ -143,7 +147,7 @@ http_lib = static_library('herald-http',
     'webhooks/webhook_request.c',
     'webhooks/webhook_response.c',
     'webhooks/webhook_routes.c',
-  ) + [web_packed],
+  ) + [web_packed, sssd_setup_script],
   include_directories: src,
   c_args: quick_compile,
   dependencies: [stream, notify, lists, oauth, dependency('libllhttp'), qrencode, wslay])

@@ -119,6 +119,11 @@ static bool show_app(struct result *result) {
     return shown;
 }
 
+static void say_host_step(const struct result *result) {
+    if (!result->args->json && value_is_true(value_member(result->value, "unix")))
+        say("to print the setup script for a Linux host: herald app show %s --sssd", name_of(result->args));
+}
+
 static bool show_details(struct result *result) {
     struct str name = value_member_text(result->value, "name");
     bool shown = show_app(result);
@@ -126,6 +131,7 @@ static bool show_details(struct result *result) {
         say("to print the configuration for your reverse proxy: herald app show %.*s --proxy "
             "nginx|caddy|traefik",
             (int)name.len, name.ptr);
+    say_host_step(result);
     return shown;
 }
 
@@ -135,7 +141,7 @@ static bool print_configuration(const struct args *args, struct str text) {
     for (size_t i = 0; i < text.len; i++)
         is_plain &= (text.ptr[i] >= ' ' && text.ptr[i] <= '~') || text.ptr[i] == '\n' || text.ptr[i] == '\t';
     if (!is_plain) {
-        say("the response is not a proxy's configuration; check that --server names a Herald server");
+        say("the response is not a configuration; check that --server names a Herald server");
         return false;
     }
     struct buf out = {0};
@@ -170,6 +176,7 @@ static bool show_added(struct result *result) {
     bool shown =
         !result->args->json && is_only_a_site(result->value) ? show_app(result) : show_credentials(result);
     say_proxy_step(result, "print the configuration for your reverse proxy");
+    say_host_step(result);
     return shown;
 }
 
@@ -281,6 +288,10 @@ struct action {
 static const struct action proxy_action = {"app_proxy", "GET",      "/v1/apps/",
                                            "/proxies/", BODY_PROXY, show_configuration};
 
+// So does `app show --sssd`.
+static const struct action sssd_action = {"app_sssd", "GET",     "/v1/apps/",
+                                          "/sssd",    BODY_NONE, show_configuration};
+
 // So does `app secret --client-secret-file`.
 static const struct action supply_action = {"app_secret_set", "PUT",       "/v1/apps/",
                                             "/secret",        BODY_SECRET, show_credentials};
@@ -288,6 +299,7 @@ static const struct action supply_action = {"app_secret_set", "PUT",       "/v1/
 static const struct action *action_of(const struct args *args) {
     const struct action *own = args->subcommand->request;
     if (args_listed(args, CLI_OPTION_proxy) != NULL) return &proxy_action;
+    if (args_listed(args, CLI_OPTION_sssd) != NULL) return &sssd_action;
     return args_listed(args, CLI_OPTION_client_secret_file) != NULL && own->body != BODY_NEW_APP
                ? &supply_action
                : own;
@@ -316,6 +328,10 @@ static bool check_usage(const struct args *args, const struct action *action) {
         bool is_single = is_text || option == CLI_OPTION_proxy || option == CLI_OPTION_client_secret_file ||
                          is_about_a_rule(action);
         if (is_single && !check_once(args, option)) return false;
+    }
+    if (action == &proxy_action && args_listed(args, CLI_OPTION_sssd) != NULL) {
+        say("--proxy and --sssd print different things; use only one");
+        return false;
     }
     if (is_about_a_rule(action) && !claim_check_usage(args)) return false;
     if (args->word_count > 0 && action->show != show_released && !app_name_valid(str_of(name_of(args)))) {
@@ -418,7 +434,7 @@ static enum exits send_request(struct api *api, const struct action *action, str
     ask.body = body;
     ask.type = body.len > 0 ? JSON_TYPE : NULL;
     enum exits outcome = api_ask(api, &ask);
-    if (outcome == EXIT_DONE && action->body == BODY_PROXY) {
+    if (outcome == EXIT_DONE && action->show == show_configuration) {
         outcome = print_configuration(api->args, buf_str(&ask.answer)) ? EXIT_DONE : EXIT_REFUSED;
     } else if (outcome == EXIT_DONE) {
         const struct value *value = ask.status != 204 ? api_value(api, &ask) : NULL;
@@ -488,8 +504,10 @@ static const struct cli_row subcommands[] = {
      .request = &(const struct action){"app_list", "GET", "/v1/apps", "", BODY_NONE, show_list}},
     {"show", "NAME", 1, 1, "show an application's configuration",
      .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_details},
-     .options = "--proxy",
-     .more = "With --proxy, the command prints a reverse proxy's configuration for the site of --forward."},
+     .options = "--proxy --sssd",
+     .more =
+         "With --proxy, the command prints a reverse proxy's configuration for the site of --forward.\n"
+         "With --sssd, it prints a script that connects a Debian or Ubuntu host to a --unix application."},
     {"modify", "NAME", 1, 1, "change an application",
      .request = &(const struct action){"app_modify", "PATCH", "/v1/apps/", "", BODY_CHANGES, show_modified},
      .options = APP_OPTIONS " --unset",

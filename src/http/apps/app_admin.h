@@ -66,6 +66,10 @@ bool app_explain(const struct answer *answer, struct app_refusal *refusal);
 // Adds the cause to `err` if an older node has prevented the change because of the application's name or settings.
 void app_explain_version(const struct change *change, struct err *err);
 
+#define APP_LDAP_URL_SIZE 336
+// Writes the URL of the LDAP server at the issuer's host name, or an empty string if there is none.
+void app_ldap_url(const struct app_server *server, char url[APP_LDAP_URL_SIZE]);
+
 // Writes the fields of an application into the current JSON object. `secret` is empty if there is none to show.
 void app_write(struct json_writer *json, const struct app_server *server, const struct app *app,
                const char *secret);

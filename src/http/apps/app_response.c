@@ -85,18 +85,24 @@ static void put_site(struct json_writer *json, const struct app_settings *settin
     if (settings->url[0] != '\0') json_put_text(json, "url", settings->url);
 }
 
+void app_ldap_url(const struct app_server *server, char url[APP_LDAP_URL_SIZE]) {
+    url[0] = '\0';
+    const char *authority = strstr(server->issuer, "://");
+    if (server->settings->ldap_port == 0 || authority == NULL) return;
+    const char *host = authority + 3;
+    size_t len = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/");
+    (void)snprintf(url, APP_LDAP_URL_SIZE, "%s://%.*s:%u", server->settings->tls != NULL ? "ldaps" : "ldap",
+                   (int)len, host, server->settings->ldap_port);
+}
+
 static void put_directory(struct json_writer *json, const struct app_server *server, const struct app *app) {
     char text[APP_NAME_MAX + sizeof server->settings->ldap_base + 16];
     (void)snprintf(text, sizeof text, "cn=%s,ou=apps,%s", app->name, server->settings->ldap_base);
     json_put_text(json, "bind_dn", text);
     json_put_text(json, "ldap_base", server->settings->ldap_base);
-    const char *authority = strstr(server->issuer, "://");
-    if (server->settings->ldap_port == 0 || authority == NULL) return;
-    const char *host = authority + 3;
-    size_t len = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/");
-    (void)snprintf(text, sizeof text, "%s://%.*s:%u", server->settings->tls != NULL ? "ldaps" : "ldap",
-                   (int)len, host, server->settings->ldap_port);
-    json_put_text(json, "ldap_url", text);
+    char url[APP_LDAP_URL_SIZE];
+    app_ldap_url(server, url);
+    if (url[0] != '\0') json_put_text(json, "ldap_url", url);
 }
 
 // --- warnings ----------------------------------------------------------------------------------------------

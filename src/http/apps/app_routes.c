@@ -3,6 +3,7 @@
 
 #include "http/apps/app_admin.h"
 #include "http/apps/proxy_config.h"
+#include "http/apps/sssd_setup.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -66,7 +67,8 @@ static void get_app(struct call *call) {
     respond_app(call, 200, &app, "");
 }
 
-static void get_proxy_config(struct call *call) {
+static void respond_configuration(struct call *call, bool for_sssd) {
+    struct buf *body = &call->worker->body;
     char issuer[HTTP_HOME_SIZE];
     struct app_server server = describe_server(call, issuer);
     struct app_refusal refusal;
@@ -74,11 +76,20 @@ static void get_proxy_config(struct call *call) {
     bool found = app_find(server.store, call->conn->params[0], &app, &refusal);
     if (!call_saw_all(call)) return;
     call_fresh(call);
-    if (!found || !proxy_config_write(&call->worker->body, call->conn->params[1], &server, &app, &refusal)) {
+    if (!found || !(for_sssd ? sssd_setup_write(body, &server, &app, &refusal)
+                             : proxy_config_write(body, call->conn->params[1], &server, &app, &refusal))) {
         respond_refusal(call, &refusal);
         return;
     }
     call_reply(call, 200, "text/plain; charset=utf-8");
+}
+
+static void get_proxy_config(struct call *call) {
+    respond_configuration(call, false);
+}
+
+static void get_sssd_setup(struct call *call) {
+    respond_configuration(call, true);
 }
 
 // --- writing -----------------------------------------------------------------------------------------------
@@ -298,6 +309,11 @@ static const struct route routes[] = {
      .about = "Returns the configuration with which a reverse proxy protects the site of an application that "
               "has `forward`.",
      .gives = "200 Text,404"},
+    {METHOD_GET, APP "/sssd", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = get_sssd_setup,
+     .operation = "getSssdSetup", .tag = "applications", .summary = "Get the setup script for a Linux host",
+     .about = "Returns the script that connects a Debian or Ubuntu host to an application that has `unix`. "
+              "The script contains no secret.",
+     .gives = "200 Text,404"},
     {METHOD_DELETE, "/v1/reserved-logins/{login}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
      .prepare = release_login, .steps = app_write_steps, .operation = "releaseLogin", .tag = "applications",
      .summary = "Release a reserved login",
@@ -412,6 +428,7 @@ static const struct openapi_example examples[] = {
     {"App", "addApp", "{" WIKI ", client_secret: SECRET}"},
     {"App", "replaceAppSecret", "{" WIKI ", client_secret: SECRET}"},
     {"Text", "getProxyConfiguration", "'# Protects https://tv.example.net with ...'"},
+    {"Text", "getSssdSetup", "'#!/bin/bash ...'"},
     {"Apps", NULL, "{apps: [{" WIKI "}]}"},
     {NULL},
 };

@@ -9,6 +9,7 @@
 //   {"command":"app_claim_add","name":"wiki","body":{"name":"roles","value":["admin"],"group":"ops"}}
 //   {"command":"app_claim_remove","name":"wiki","body":{"name":"roles"}}, optionally with "group"
 //   {"command":"app_proxy","name":"tv","body":{"proxy":"nginx"}}, whose BODY is {"configuration":TEXT}
+//   {"command":"app_sssd","name":"servers"}, with the same BODY
 //   {"command":"login_release","name":"alice"}
 //   {"command":"keys_rotate","body":{"now":true}}
 //   {"command":"cluster_token"}
@@ -20,6 +21,7 @@
 #include "cluster/members/member.h"
 #include "http/apps/app_admin.h"
 #include "http/apps/proxy_config.h"
+#include "http/apps/sssd_setup.h"
 #include "http/oauth/key_maker.h"
 #include "http/ops/privacy.h"
 #include "http/server.h"
@@ -106,15 +108,17 @@ static void show_app(struct talk *talk, const struct value *line) {
         respond_refusal(talk, &refusal);
 }
 
-static void show_proxy_config(struct talk *talk, const struct value *line) {
+static void show_configuration(struct talk *talk, const struct value *line) {
     char issuer[HTTP_HOME_SIZE];
     struct app_server server = describe_server(talk->control, issuer);
     struct app_refusal refusal;
     struct str proxy = value_member_text(value_member(line, "body"), "proxy");
+    bool for_sssd = str_equal_text(value_member_text(line, "command"), "app_sssd");
     struct buf text = {0};
     struct app app;
     if (app_find(server.store, value_member_text(line, "name"), &app, &refusal) &&
-        proxy_config_write(&text, proxy, &server, &app, &refusal)) {
+        (for_sssd ? sssd_setup_write(&text, &server, &app, &refusal)
+                  : proxy_config_write(&text, proxy, &server, &app, &refusal))) {
         struct json_writer json = talk_begin_result(talk);
         json_put_str(&json, "configuration", buf_str(&text));
         talk_end_result(talk, &json);
@@ -369,7 +373,8 @@ static const struct {
 } commands[] = {
     {"app_list", list_apps},
     {"app_show", show_app},
-    {"app_proxy", show_proxy_config},
+    {"app_proxy", show_configuration},
+    {"app_sssd", show_configuration},
     {"app_add", NULL, CHANGE_APP_ADD},
     {"app_modify", NULL, CHANGE_APP_MODIFY},
     {"app_claim_add", NULL, CHANGE_APP_MODIFY, APP_ADD_RULE},

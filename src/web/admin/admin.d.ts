@@ -112,6 +112,7 @@ interface App {
   allow_http: boolean;
   second_factor: boolean;
   app_passwords?: boolean;
+  unix?: boolean;
   forward?: string;
   allow_origin?: string[];
   display_name?: string;
@@ -124,7 +125,7 @@ interface App {
   client_secret?: string;
   warnings: string[];
 }
-type AppType = "web" | "public" | "forward" | "directory" | "bot";
+type AppType = "web" | "public" | "forward" | "directory" | "unix" | "bot";
 // A rule has either `value` or `from`.
 interface ClaimRule {
   name: string;

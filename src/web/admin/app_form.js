@@ -11,11 +11,12 @@ export const TYPES = {
   public: ["Browser or mobile app", "OpenID Connect with PKCE, without a secret."],
   forward: ["Site behind a proxy", "Forward authentication with nginx, Caddy or Traefik. The site needs no sign-in of its own."],
   directory: ["LDAP client", "Looks up users and groups, and checks passwords."],
+  unix: ["Linux hosts", "Users who have a Unix account log in with an SSH key or a password."],
   bot: ["Bot", "Reads and sends messages as one account."],
 };
 
 /** @type {Partial<Record<AppType, Partial<App>>>} The flags that a new application gets from its type. */
-const IMPLIED = { public: { public: true }, directory: { directory: true }, bot: { stream: true } };
+const IMPLIED = { public: { public: true }, directory: { directory: true }, unix: { unix: true }, bot: { stream: true } };
 
 /** @type {AppType[]} */
 const OPENID = ["web", "public"];
@@ -37,6 +38,7 @@ const FLAGS = [
   ["require_pkce", "Require PKCE", "", ["web"]],
   ["allow_http", "Allow plain HTTP", "Anyone on the network can then take over a sign-in.", [...OPENID, "forward"]],
   ["directory", "Also allow LDAP", "", ["web"]],
+  ["unix", "Also allow Linux logins", "", []],
 ];
 
 /** @type {Record<string, string>} The name of each field in an error message. */
@@ -60,12 +62,13 @@ export function typeOf(app) {
   if (app.forward) return "forward";
   if (app.public) return "public";
   if (app.redirect_uris.length) return "web";
+  if (app.unix) return "unix";
   return app.directory ? "directory" : app.account ? "bot" : "web";
 }
 
 // Returns whether the application has a use for a client secret.
 /** @param {App} app */
-export const hasSecret = (app) => !app.public && (!app.forward || app.redirect_uris.length > 0 || app.directory || !!app.account);
+export const hasSecret = (app) => !app.public && (!app.forward || app.redirect_uris.length > 0 || !!app.bind_dn || !!app.account);
 
 // The herald command can add an application without redirect URIs, and its other settings must stay editable.
 /** @param {string} field @param {AppType} type @param {App | null} app */
@@ -111,7 +114,9 @@ function check(fields, requires, ofClaims) {
     ...ofClaims,
     after_logout_uris: uris(fields.after_logout_uris),
     second_factor:
-      fields.second_factor && fields.directory && "LDAP cannot ask for a second factor. Turn off one of the two options.",
+      fields.second_factor &&
+      (fields.directory || fields.unix) &&
+      "LDAP cannot ask for a second factor. Turn off one of the two options.",
     app_passwords:
       fields.second_factor &&
       fields.app_passwords &&
@@ -194,7 +199,7 @@ export function appForm(about, groups, app, send, ...more) {
     admitted = admission(about, groups, app);
   const element = (/** @type {string} */ field) => controls[field][0].whole,
     // The flag that makes an application's type is not one of its settings.
-    hasValue = (/** @type {string} */ field) => isSet(saved[field]) && !(field === "directory" && type === "directory"),
+    hasValue = (/** @type {string} */ field) => isSet(saved[field]) && !(field === type && ["directory", "unix"].includes(type)),
     flags = FLAGS.map(([field]) => field);
   /** @param {string} title @param {string[]} fields @param {HTMLElement[]} content */
   const folded = (title, fields, content = fields.map(element)) => ({

@@ -1,4 +1,4 @@
-// What an admin copies from Herald into an application or a reverse proxy.
+// What an admin copies from Herald into an application, a reverse proxy or a Linux host.
 import { typeOf } from "./app_form.js";
 import { box, closer, fill, inRow, loadFailure, make } from "../dom.js";
 import { checkbox, lockDialog } from "../panel.js";
@@ -100,19 +100,19 @@ function ldapValues({ bind_dn: bind, ldap_base: base, ldap_url: url }) {
   );
 }
 
-/** @param {Herald} herald @param {string} path */
-function proxyConfiguration(herald, path) {
+// Returns the place for a text that the server generates, its Copy button, and the function that loads it.
+/** @param {Herald} herald @param {() => string} currentPath */
+function generatedText(herald, currentPath) {
   const place = make("div"),
     text = make("code", { translate: false }),
     control = copyButton("configuration", text);
-  let chosen = "nginx",
-    requests = 0;
+  let requests = 0;
   const load = async () => {
     const number = ++requests;
     // The previous configuration must not be copied under the name of another proxy.
     control.disabled = true;
     try {
-      const loaded = await (await herald.ask("GET", `${path}/proxies/${chosen}`)).text();
+      const loaded = await (await herald.ask("GET", currentPath())).text();
       if (number !== requests) return;
       text.textContent = loaded;
       control.disabled = false;
@@ -121,6 +121,27 @@ function proxyConfiguration(herald, path) {
       if (number === requests) fill(place, loadFailure(why, load));
     }
   };
+  return { place, control, load };
+}
+
+/** @param {Herald} herald @param {string} path */
+function hostSetup(herald, path) {
+  const { place, control, load } = generatedText(herald, () => `${path}/sssd`);
+  const whole = make(
+    "section",
+    "proxy",
+    make("h3", {}, "Linux hosts"),
+    make("p", "soft small", "Save this script on each host, and run it with bash as root. It asks for the client secret."),
+    make("div", "row spread", make("code", { translate: false }, "herald-login.sh"), control),
+    place,
+  );
+  return { whole, load };
+}
+
+/** @param {Herald} herald @param {string} path */
+function proxyConfiguration(herald, path) {
+  let chosen = "nginx";
+  const { place, control, load } = generatedText(herald, () => `${path}/proxies/${chosen}`);
   const choices = Object.entries(PROXIES).map(([value, label]) => {
     const onchange = () => {
       chosen = value;
@@ -168,13 +189,22 @@ export function showSecret(app) {
  */
 export function appValues(herald, path) {
   const whole = make("div", "form"),
-    proxy = proxyConfiguration(herald, path);
+    proxy = proxyConfiguration(herald, path),
+    host = hostSetup(herald, path);
   /** @param {App} app */
   const draw = (app) => {
     const type = typeOf(app),
-      usesOAuth = type === "forward" ? app.redirect_uris.length > 0 : type !== "directory";
-    fill(whole, warningsOf(app), app.forward && proxy.whole, usesOAuth && openIdValues(app), app.directory && ldapValues(app));
+      usesOAuth = type === "forward" ? app.redirect_uris.length > 0 : type !== "directory" && type !== "unix";
+    fill(
+      whole,
+      warningsOf(app),
+      app.forward && proxy.whole,
+      app.unix && host.whole,
+      usesOAuth && openIdValues(app),
+      app.directory && ldapValues(app),
+    );
     if (app.forward) proxy.load();
+    if (app.unix) host.load();
   };
   return { whole, draw };
 }

@@ -260,6 +260,7 @@ def test_the_feature_waits_for_the_last_node_of_0_2_0_and_then_works_at_every_no
     first.control("app_delete", name=Site(first).name)
     assert not has_feature(first.server)
     assert "every node" in control(first.server, command="app_modify", name=site.name, body={"app_passwords": True})["error"]
+    assert "--unix needs a newer" in control(first.server, command="app_modify", name=site.name, body={"unix": True})["error"]
     for node in cluster.members:
         body = {"kind": "app_password", "label": "Early", "app": site.name}
         assert first.at(node).request("POST", credentials_of(user), body, user=(user.login, user.password)).status == 422

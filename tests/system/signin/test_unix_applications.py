@@ -1,9 +1,12 @@
-"""Applications with --unix."""
+"""Applications with --unix, and their script for hosts. test_linux_logins.py runs the script."""
 
 import pytest
 from herald_harness import Server, control, new_name
-from herald_harness.command import herald_run
+from herald_harness.command import herald_run, url
+from herald_harness.directory import ldap_port
 from herald_harness.openid import Provider
+
+LDAPS = {"ldap": "127.0.0.1:0", "tls": "auto", "address": "https://id.example.org"}
 
 
 @pytest.fixture(scope="module")
@@ -42,3 +45,25 @@ def test_a_protected_site_cannot_share_its_app_passwords_with_linux_hosts(provid
     response = control(provider.server, command="app_modify", name=app.name, body={second: True})
     assert "separate applications" in response.get("error", "")
     assert not provider.control("app_show", name=app.name).get(second)
+
+
+def test_the_command_and_the_route_return_the_same_script_without_the_secret(start, home):
+    provider = Provider(start(**LDAPS))
+    app, data = provider.add_app(name="Servers", unix=True), ("--data", provider.server.directory)
+    script = provider.request("GET", "/v1/apps/servers/sssd", token=provider.admin).body.decode("ascii")
+    assert f"app='Servers' base='dc=herald' default_server='ldaps://id.example.org:{ldap_port(provider.server)}'\n" in script
+    assert script.startswith("#!/bin/bash\n") and script.endswith('main "$@"\n') and app.secret not in script
+    for way in data, ("--server", url(provider.server)):
+        assert herald_run(home, "app", "show", "servers", "--sssd", *way, HERALD_TOKEN=provider.admin).stdout == script
+    assert "herald app show servers --sssd" in herald_run(home, "app", "show", "servers", *data).stderr
+    assert herald_run(home, "app", "show", "servers", "--sssd", "--proxy", "nginx", *data).returncode == 2
+    assert provider.request("GET", "/v1/apps/servers/sssd").status == 401
+    assert "--unix" in control(provider.server, command="app_sssd", name=provider.add_app().name)["error"]
+
+
+@pytest.mark.parametrize("option, value, remedy", [("ldap", "off", "LDAPS"), ("tls", "off", "LDAPS"),
+                                                   ("address", None, "option address"), ("ldap_base", "o=Ann's", "ldap_base")])
+def test_a_server_that_hosts_cannot_use_prints_no_script(start, option, value, remedy):
+    provider = Provider(start(**LDAPS | {option: value}))
+    response = provider.request("GET", f"/v1/apps/{provider.add_app(unix=True).name}/sssd", token=provider.admin)
+    assert response.status == 404 and remedy in response.json["detail"]

@@ -4,8 +4,9 @@ from urllib.parse import parse_qs, urlencode, urlsplit
 
 import pytest
 from herald_harness import Http, control, new_name
-from herald_harness.admin_page import ADMIN, ask, fits, look, show, signed_in, tick, with_admin
+from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, signed_in, tick, with_admin
 from herald_harness.browser import Driver
+from herald_harness.server import reserve_port
 
 SAVE = "aside form > .row > .main"
 VALUES = """Object.fromEntries(Array.from(document.querySelectorAll(`${a[0]} dt`),
@@ -379,3 +380,24 @@ def test_deleting_the_only_group_of_an_application_warns(window, server):
     window.reads(f"Users can no longer sign in to the applications that have no other group: {name}.")
     look(window, "group-delete")
     window.press("Cancel")
+
+
+@pytest.mark.long
+def test_linux_hosts_get_a_secret_and_a_script(start):
+    port = reserve_port()
+    server = with_admin(start(ldap="127.0.0.1:0", tls="auto", http=f"127.0.0.1:{port}", address=f"http://127.0.0.1:{port}"))
+    with Driver() as driver:
+        window = signed_in(driver, server)
+        begin_adding(window, "servers")
+        tick(window, "Linux hosts")
+        tick(window, "Everyone with an account")
+        check_screen(window, "app-unix-add")
+        submit(window)
+        take_secret(window)
+        window.find(".proxy pre")
+        check_screen(window, "app-unix")
+        window.run("navigator.clipboard.writeText = async (text) => window.copied = text")
+        activate(window, "[aria-label='Copy configuration']")
+        assert window.wait("window.copied") == control(server, command="app_sssd", name="servers")["result"]["configuration"]
+        assert "OpenID Connect" not in window.run("return document.querySelector('.admin aside').innerText")
+    assert not ask(server, "GET", "/v1/apps/servers")["directory"]

@@ -1,0 +1,223 @@
+#!/bin/bash
+# Lets Herald's users log in to this Debian or Ubuntu host. It sets up SSSD, sshd, home directories and sudo.
+# Run it as root, and run it again after you add a local user or group.
+#
+#   --sudo GROUP        give sudo to this Unix group of Herald, such as herald-ops (default: no group)
+#   --servers URL,URL   the ldaps:// URLs of a cluster's nodes (default: Herald's public host name)
+#   --ca FILE           trust these CA certificates instead of the system's
+#   --secret FILE       read the application's secret from FILE instead of asking for it
+#   --min-id NUMBER     ignore Herald's users and groups below this number (default: 20000)
+#
+# Later runs reuse the options, which are saved in /etc/herald-login. Delete a file there to restore its default.
+set -euo pipefail
+export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive
+umask 022
+
+app='' base='' default_server=''
+saved=/etc/herald-login
+mark='# Written by the script from herald app show --sssd, which overwrites any changes.'
+declare -A option=([sudo]='' [servers]='' [ca]='' [secret]='' [min-id]='')
+
+die() {
+    echo "$0: $*" >&2
+    exit 1
+}
+
+read_options() {
+    local name
+    for name in "${!option[@]}"; do
+        [ ! -e "$saved/$name" ] || option[$name]=$(<"$saved/$name")
+    done
+    while [ $# -gt 0 ]; do
+        case $1 in
+            --sudo | --servers | --min-id) option[${1#--}]=${2:-} ;;
+            --ca | --secret) option[${1#--}]=$(cat -- "${2:-}" 2>/dev/null) || die "$1 needs the name of a readable file" ;;
+            *) die "unknown option; the options are --sudo, --servers, --ca, --secret and --min-id" ;;
+        esac
+        [ -n "${option[${1#--}]}" ] || die "$1 needs a value that is not empty"
+        shift 2
+    done
+    servers=${option[servers]:-$default_server} min_id=${option[min-id]:-20000}
+    [[ $servers, =~ ^(ldaps://[][A-Za-z0-9.:_-]+,)+$ ]] || die '--servers needs ldaps:// URLs, separated by commas'
+    [[ $min_id =~ ^[1-9][0-9]{3,9}$ ]] || die '--min-id needs a number of at least 1000'
+    [[ ${option[sudo]} =~ ^[a-z0-9._-]*$ ]] || die '--sudo needs the Unix name of one group; see herald unix list'
+    if [ -z "${option[secret]}" ] && [ -t 0 ]; then
+        read -rsp "Secret of the application $app: " 'option[secret]'
+        echo
+    fi
+    [ -n "${option[secret]}" ] || die "the secret of the application $app is missing; use --secret FILE"
+}
+
+check_host() {
+    local command
+    [[ -x /usr/bin/apt-get && -d /run/systemd/system ]] || die 'this script needs Debian or Ubuntu with systemd'
+    [ ! -s /etc/sssd/sssd.conf ] || grep -qxF "$mark" /etc/sssd/sssd.conf ||
+        die '/etc/sssd/sssd.conf has another configuration; to replace it, move it away first'
+    mkdir -p /run/sshd
+    command=$(sshd -T 2>/dev/null | sed -n 's/^authorizedkeyscommand //p') || true
+    [[ ${command:-none} =~ ^(none|/usr/bin/sss_ssh_authorizedkeys) ]] ||
+        die "sshd already has the AuthorizedKeysCommand $command; remove it from /etc/ssh first"
+}
+
+install_packages() {
+    [ "$(dpkg-query -Wf '${db:Status-Status}\n' "$@" 2>/dev/null | grep -cx installed)" -lt $# ] || return 0
+    apt-get -q update
+    apt-get -qy install --no-install-recommends "$@"
+}
+
+# Herald's users have private groups, so each local name and number is closed to both users and groups.
+# The names are also listed in lower case, because sudo ignores case.
+list_local_accounts() {
+    local_names=$(awk -F: '$1 ~ /^[A-Za-z][A-Za-z0-9._-]*$/ { print $1; print tolower($1) }' /etc/passwd /etc/group |
+        sort -u | paste -sd,)
+    local_numbers=$({ cut -d: -f3,4 /etc/passwd; cut -d: -f3 /etc/group; } | tr : '\n' | sort -nu |
+        awk -v least="$min_id" '$1 + 0 >= least { printf "(!(gidNumber=%s))", $1 }')
+    # The filter repeats min_id, which SSSD does not apply to a user's supplementary groups.
+    number_filter="(&(gidNumber>=$min_id)$local_numbers)"
+}
+
+# search URLS FILTER: prints the numbers of the matching groups. The secret appears on no command line.
+search() {
+    local ca=/etc/ssl/certs/ca-certificates.crt
+    [ -z "${option[ca]}" ] || ca=$work/ca
+    LDAPTLS_CACERT=$ca LDAPTLS_REQCERT=demand ldapsearch -xLLL -o nettimeout=10 -H "$1" -D "cn=$app,ou=apps,$base" \
+        -y "$work/secret" -b "ou=groups,ou=unix,$base" "(&$2$number_filter)" gidNumber | sed -n 's/^gidNumber: //p'
+}
+
+check_servers() {
+    local url urls
+    IFS=, read -ra urls <<<"$servers"
+    working_server=''
+    for url in "${urls[@]}"; do
+        if search "$url" '(cn=root)'; then working_server=$url; else echo "$0: warning: $url does not work" >&2; fi
+    done
+    [ -n "$working_server" ] || die 'no server works, so the login settings are unchanged; check the secret (--secret),' \
+        'the host name and firewall (--servers), and the certificate (--ca)'
+}
+
+find_sudo_group() {
+    [ -n "${option[sudo]}" ] || return 0
+    [[ ,$local_names, != *",${option[sudo]},"* ]] ||
+        die "${option[sudo]} is a local user or group; give --sudo a group of Herald with another name"
+    sudo_id=$(search "$working_server" "(cn=${option[sudo]})")
+    [[ $sudo_id =~ ^[0-9]+$ ]] ||
+        die "Herald has no Unix group ${option[sudo]} whose number this host accepts; choose --sudo from herald unix list"
+}
+
+# write_file MODE FILE: replaces FILE with the mark and the standard input.
+write_file() {
+    { echo "$mark"; cat; } >"$work/file"
+    install -m "$1" "$work/file" "$2"
+}
+
+save_options() {
+    local name
+    for name in "${!option[@]}"; do
+        [ -z "${option[$name]}" ] || install -Dm 600 "$work/$name" "$saved/$name"
+    done
+    [ -z "${option[ca]}" ] || chmod 644 "$saved/ca"
+}
+
+configure_sssd() {
+    local ca=/etc/ssl/certs/ca-certificates.crt
+    [ -z "${option[ca]}" ] || ca=$saved/ca
+    write_file 600 /etc/sssd/sssd.conf <<EOF
+[sssd]
+domains = herald
+
+[nss]
+filter_users = $local_names
+filter_groups = $local_names
+memcache_timeout = 5
+
+[domain/herald]
+id_provider = ldap
+chpass_provider = none
+sudo_provider = none
+autofs_provider = none
+ldap_uri = $servers
+ldap_tls_reqcert = demand
+ldap_tls_cacert = $ca
+ldap_default_bind_dn = cn=$app,ou=apps,$base
+ldap_default_authtok = ${option[secret]}
+ldap_schema = rfc2307
+ldap_search_base = ou=unix,$base
+ldap_user_search_base = ou=users,ou=unix,$base?subtree?$number_filter
+ldap_group_search_base = ou=groups,ou=unix,$base?subtree?$number_filter
+min_id = $min_id
+case_sensitive = true
+entry_cache_timeout = 60
+cache_credentials = true
+# While Herald is unreachable, retry at a fixed interval instead of backing off to an hour.
+offline_timeout = 30
+offline_timeout_max = 0
+EOF
+    systemctl stop sssd
+    # The cache may hold accounts that the new filters exclude.
+    rm -f /var/lib/sss/db/{cache,timestamps}_herald.ldb
+    systemctl reset-failed 'sssd*'
+    systemctl enable --quiet --now sssd sssd-{nss,pam,ssh}.socket
+}
+
+configure_pam() {
+    pam-auth-update --enable sss --enable mkhomedir
+    { grep -q '^[^#]*pam_sss' /etc/pam.d/common-auth && grep -q '^[^#]*pam_mkhomedir' /etc/pam.d/common-session; } ||
+        die 'the files /etc/pam.d/common-* were edited; add pam_sss and pam_mkhomedir to them, and run this script again'
+}
+
+configure_sshd() {
+    write_file 644 /etc/ssh/sshd_config.d/herald.conf <<EOF
+AuthorizedKeysCommand /usr/bin/sss_ssh_authorizedkeys
+AuthorizedKeysCommandUser nobody
+EOF
+    [[ $(sshd -T) == *sss_ssh_authorizedkeys* ]] ||
+        die 'sshd ignores its new settings; add "Include sshd_config.d/*.conf" to /etc/ssh/sshd_config, and run this script again'
+    systemctl try-restart ssh
+}
+
+# The rule uses the group's number, so that it does not apply to a local group that later gets the same name.
+configure_sudo() {
+    if [ -n "${option[sudo]}" ]; then
+        write_file 440 /etc/sudoers.d/herald <<<"%#$sudo_id ALL=(ALL:ALL) ALL"
+    else
+        rm -f /etc/sudoers.d/herald
+    fi
+}
+
+# An admin may have added a user of Herald to a local group on purpose, so these names are only reported.
+warn_of_local_memberships() {
+    awk -F: -v names=",$local_names," '{
+        for (i = split($4, members, ","); i > 0; i--)
+            if (members[i] ~ /^[a-z]/ && !index(names, "," members[i] ","))
+                print "warning: /etc/group gives the group " $1 " to a Herald user named " members[i]
+    }' /etc/group >&2
+}
+
+main() {
+    if [ "${1:-}" = --help ]; then
+        sed -n '2,/^set /s/^# \{0,1\}//p' "$0"
+        return
+    fi
+    [ "$EUID" -eq 0 ] || die 'run this script as root'
+    read_options "$@"
+    check_host
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    for name in "${!option[@]}"; do (umask 077 && printf %s "${option[$name]}" >"$work/$name"); done
+
+    install_packages ldap-utils ca-certificates
+    list_local_accounts
+    check_servers
+    find_sudo_group
+    install_packages sssd-ldap libnss-sss libpam-sss openssh-server sudo
+    list_local_accounts # The packages have added accounts.
+    save_options
+    configure_sssd
+    configure_pam
+    configure_sshd
+    configure_sudo
+    warn_of_local_memberships
+    echo "Herald's users can now log in. Group with sudo: ${option[sudo]:-none}"
+}
+
+main "$@"

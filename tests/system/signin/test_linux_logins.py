@@ -1,0 +1,226 @@
+"""Real logins with Debian's SSSD, nslcd, sshd and sudo, set up as docs/admin/linux-logins.md describes.
+
+Setting up a host is expensive, so one test runs all checks of SSSD in turn."""
+
+import re
+import shlex
+
+import pytest
+from herald_harness import eventually, factors
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.command import herald_run
+from herald_harness.directory import Directory, ldap_port
+from herald_harness.forward import add_password
+from herald_harness.linux_host import NAME, documented, linux_host
+
+pytestmark = pytest.mark.long
+SUDO = "sudo -kS id -un"
+# This is well above the minute for which a host caches, and below the defaults of SSSD.
+CACHE_DEADLINE = 240
+
+
+class Site(factors.Site):
+    """A server after step 2 of the manual, with alice in ops and bob in devs."""
+
+    def __init__(self, server, host, home):
+        super().__init__(server)
+        self.host, self.home, self.users, self.keys = host, home, {}, {}
+        self.groups = {name: self.manage("POST", "/v1/groups", {"name": name})["uuid"] for name in ("devs", "ops")}
+        self.add_member("alice", "ops")
+        self.add_member("bob", "devs")
+        added, *_, script = (self.herald(*shlex.split(line.partition(">")[0])[1:]) for line in documented("app add").splitlines())
+        self.secret = re.search(r"client_secret +(\S+)", added)[1]
+        host.path("/herald-login.sh").write_text(script)
+        host.path("/srv/secret").write_text(self.secret + "\n")
+
+    def herald(self, *words):
+        done = herald_run(self.home, *words, "--data", self.server.directory)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def set_member(self, method, group, login):
+        self.manage(method, f"/v1/groups/{self.groups[group]}/members/{self.users[login].uuid}", {} if method == "PUT" else None)
+
+    def add_member(self, login, *groups):
+        user = self.users[login] = self.add_user(login)
+        for group in groups:
+            self.set_member("PUT", group, login)
+        body = {"kind": "ssh_key", "label": "Laptop", "key": self.host.new_key(login)}
+        self.keys[login] = self.request("POST", factors.credentials_of(user), body, user=(login, user.password)).json["id"]
+
+    def add_unix_user(self, login, *options, groups=("devs",)):
+        self.add_member(login, *groups)
+        self.herald("unix", "add", login, *options)
+
+    def ways_in(self, login, name=None):
+        """Returns which of the user's credentials open the account `name`."""
+        credentials = {"key": login, "password": self.users[login].password}
+        return [way for way, value in credentials.items() if self.host.admits(name or login, **{way: value})]
+
+    def has_sudo(self, login):
+        done = self.host.ssh(login, SUDO, key=login, password=self.users[login].password)
+        assert done.stdout == "root\n" or "sudoers" in done.stderr, done
+        return done.returncode == 0
+
+    def run_script(self, *options, **more):
+        return self.host.run("bash", "herald-login.sh", *options, **more)
+
+
+def check_refused_setups(site, host):
+    def assert_refused(cause, *options):
+        done = site.run_script(*options, check=False)
+        assert done.returncode == 1 and cause in done.stderr and site.secret not in done.stdout + done.stderr, done
+        assert not host.path("/etc/herald-login").exists() and "sss" not in host.path("/etc/nsswitch.conf").read_text()
+
+    valid = "--secret", "/srv/secret", "--ca", "/srv/ca.pem"
+    assert_refused("is missing")
+    assert_refused("no server works", "--secret", "/srv/secret")
+    for cause, *options in (("unknown option", site.secret), ("readable file", "--secret", site.secret),
+                            ("needs a value", "--sudo"), ("at least 1000", "--min-id", "0"),
+                            ("ldaps://", "--servers", f"ldap://{NAME}"), ("no server works", "--servers", "ldaps://machine"),
+                            ("Invalid credentials", "--secret", "/etc/debian_version"), ("one group", "--sudo", "herald-*"),
+                            ("is a local", "--sudo", "users"), ("no Unix group ops", "--sudo", "ops")):
+        assert_refused(cause, *valid, *options)
+    host.path("/etc/sssd").mkdir()
+    for path, text in {"/etc/sssd/sssd.conf": "[sssd]", "/etc/ssh/sshd_config.d/other.conf":
+                       "AuthorizedKeysCommand /bin/true\nAuthorizedKeysCommandUser nobody"}.items():
+        host.path(path).write_text(text + "\n")
+        assert_refused(" first", *valid)
+        host.path(path).unlink()
+
+
+def check_first_logins(site, host):
+    host.run("script", "-qec", "bash herald-login.sh --ca /srv/ca.pem", "/dev/null", input=site.secret + "\n")
+    assert site.ways_in("alice") == ["key", "password"] and not site.has_sudo("alice")
+    assert host.ssh("alice", "pwd; stat -c '%U %G %a' .", key="alice").stdout == "/home/alice\nalice alice 700\n"
+    host.run("sh", "-ec", documented("--sudo"))
+    assert site.has_sudo("alice") and not site.has_sudo("bob")
+    assert site.ways_in("bob", "alice") == []
+    assert host.ssh("bob", f"grep -rls {site.secret} /etc /tmp /var/log /var/lib/sss", key="bob").stdout == ""
+    assert "sssd" not in host.output("systemctl", "--failed")
+    site.add_unix_user("outsider", groups=())
+    assert site.ways_in("outsider") == []
+
+    site.add_unix_user("careful")
+    password = add_password(site, site.users["careful"], "servers")["password"]
+    site.enrol(site.users["careful"])
+    assert site.ways_in("careful") == ["key"] and host.admits("careful", password=password)
+
+
+def check_local_accounts(site, host):
+    """The host first caches the Herald accounts, and gets the local accounts afterwards."""
+    numbers = {"shipper": 30000, "builder": 30001, "wheelers": 30002, "same-uid": 30003, "same-gid": 30004, "primary": 30005}
+    for login, number in (numbers | {"low": 1500}).items():
+        site.add_unix_user(login, "--id", str(number), groups=["ops"])
+    for name, number in ("releasers", 31000), ("same-number", 31001), ("low-number", 1000):
+        site.herald("unix", "add", "--group", site.add_group(site.users["bob"])["name"], "--name", name, "--id", str(number))
+    assert all(host.admits(login, key=login) for login in numbers)
+    for path, lines in {"/etc/passwd": ["shipper:x:1000:1000::/:", "Builder:x:1001:1000::/:", "high:x:30003:30005::/:"],
+                        "/etc/shadow": [f"{name}:*:::::::" for name in ("shipper", "Builder", "high")],
+                        "/etc/group": ["locals:x:1000:", "wheelers:x:1002:former", "releasers:x:1003:", "first:x:30004:",
+                                       "second:x:31001:"],
+                        "/etc/sudoers": ["Builder, %releasers, %second, %locals ALL=(ALL) ALL"]}.items():
+        host.run("tee", "-a", path, input="\n".join(lines) + "\n")
+    assert "the group wheelers to a Herald user named former" in site.run_script().stderr
+    # The first request starts the process that serves keys, which must already have its filters.
+    assert host.output("sss_ssh_authorizedkeys", "shipper") == ""
+    for login, name in (*((login, login) for login in (*numbers, "low")), ("builder", "Builder"), ("shipper", "SHIPPER"),
+                        ("shipper", "shipper@herald")):
+        assert site.ways_in(login, name) == [], name
+    assert host.output("id", "-Gn", "shipper") == "locals"
+    assert not {"1000", "1003", "31001"} & set(host.ssh("bob", "id -G", key="bob").stdout.split())
+    assert site.has_sudo("alice") and not site.has_sudo("bob")
+
+    host.path("/etc/herald-login/sudo").unlink()
+    site.run_script("--min-id", "1000")
+    assert host.admits("low", key="low") and "1000" not in host.output("id", "-G", "bob").split()
+    assert not site.has_sudo("alice")
+    site.run_script("--min-id", "20000", "--sudo", "herald-ops")
+
+
+def check_cache_expiry(site, host):
+    logins = "demoted", "disabled", "leaver", "keyless"
+    for login in logins:
+        site.add_unix_user(login, groups=["devs", "ops"] if login == "demoted" else ["devs"])
+        assert site.ways_in(login) == ["key", "password"]
+    assert site.has_sudo("demoted")
+    site.set_member("DELETE", "ops", "demoted")
+    site.change_user(site.users["disabled"], disabled=True)
+    site.set_member("DELETE", "devs", "leaver")
+    site.manage("DELETE", f"{factors.credentials_of(site.users['keyless'])}/{site.keys['keyless']}")
+    # A login would refresh the cache early, so this only asks for the key.
+    eventually(lambda: not host.output("sss_ssh_authorizedkeys", "keyless"), "the cache expires", CACHE_DEADLINE)
+    assert [site.ways_in(login) for login in logins[1:]] == [[], [], ["password"]]
+    assert not site.has_sudo("demoted")
+
+
+def check_replaced_secret(site, host):
+    assert host.admits("bob", key="bob")
+    secret = site.control("app_secret", name="servers")["client_secret"]
+    site.change_user(site.users["bob"], disabled=True)
+    host.run("systemctl", "restart", "sssd")
+    host.run("sss_cache", "--everything")
+    assert host.admits("bob", key="bob"), "the manual warns that the host falls back to its cache"
+    site.run_script("--secret", "/dev/stdin", input=secret)
+    assert host.admits("alice", key="alice") and not host.admits("bob", key="bob")
+    site.change_user(site.users["bob"], disabled=False)
+
+
+def check_outages(site, host, cluster):
+    names = NAME, f"b.{NAME}", f"c.{NAME}"
+    for login in "during-failover", "during-outage":
+        site.add_unix_user(login)
+    site.run_script("--servers", ",".join(f"ldaps://{name}:{ldap_port(node)}" for name, node in zip(names, cluster.members)))
+    assert site.has_sudo("alice") and host.admits("bob", key="bob")
+    cluster.kill(0)
+    assert site.ways_in("during-failover") == ["key", "password"]
+    cluster.kill(1)
+    cluster.kill(2)
+    assert "no server works" in site.run_script(check=False).stderr
+    host.run("sss_cache", "--everything")
+    assert [site.ways_in(login) for login in ("alice", "bob", "during-outage")] == [["key", "password"], ["key"], []]
+    assert site.has_sudo("alice")
+
+
+def check_large_group(site, host, server):
+    """It uses a single server, which creates the accounts faster than a cluster."""
+    school = Directory(server)
+    school.import_users("login,groups\n" + "".join(f"pupil{number},school\n" for number in range(2000)))
+    _, secret = school.add_app("servers", unix=True, directory=False, groups=["school"])
+    assert herald_run(site.home, "unix", "add", "--group", "school", "--data", server.directory, seconds=300).returncode == 0
+    done = site.run_script("--secret", "/dev/stdin", "--sudo", "herald-school", input=secret)
+    assert done.stderr.count("does not work") == 2, "the script warns of the other two nodes"
+    before = server.log_text().count('msg="LDAP search"')
+    assert "(herald-school)" in host.output("id", "pupil1234")
+    assert 0 < server.log_text().count('msg="LDAP search"') - before <= 20
+    assert host.output("getent", "group", "herald-school").count("pupil") == 2000
+
+
+@needs_etcd
+def test_the_printed_setup_works_with_sssd(start, tmp_path, home):
+    with linux_host(tmp_path, "sssd-ldap", "libnss-sss", "libpam-sss", "sudo", "ldap-utils", "sssd-tools") as host:
+        ports = [638, 637, 636]
+        cluster = Cluster.of_three(lambda **more: start(ldap=f"127.0.0.1:{ports.pop()}", **host.server_options, **more), tmp_path)
+        site = Site(cluster.members[0], host, home)
+        check_refused_setups(site, host)
+        check_first_logins(site, host)
+        check_local_accounts(site, host)
+        check_cache_expiry(site, host)
+        host.apt("install", "--no-install-recommends", "sssd-tools")
+        check_replaced_secret(site, host)
+        check_outages(site, host, cluster)
+        check_large_group(site, host, start(ldap="127.0.0.1:636", **host.server_options))
+
+
+def test_the_documented_setup_works_with_nslcd(start, tmp_path, home):
+    with linux_host(tmp_path, "nslcd", "libnss-ldapd", "libpam-ldapd") as host:
+        site = Site(start(ldap="127.0.0.1:636", **host.server_options), host, home)
+        site.herald("unix", "add", "--group", site.add_group(site.users["alice"])["name"], "--name", "low-number", "--id", "1000")
+        host.run("bash", "-ec", documented("nslcd.conf").replace("CLIENT_SECRET", site.secret)
+                 .replace("/etc/ssl/certs/ca-certificates.crt", "/srv/ca.pem"))
+        assert re.fullmatch(r"alice:.:(2\d{4}):\1:.*:/home/alice:/bin/bash", host.output("getent", "passwd", "alice"))
+        assert host.output("getent", "group", "herald-devs").endswith(":bob")
+        assert host.ssh("alice", "pwd; id -Gn", password=site.users["alice"].password).stdout == "/home/alice\nalice herald-ops\n"
+        assert site.ways_in("bob", "alice") == []
+        site.change_user(site.users["alice"], disabled=True)
+        assert site.ways_in("alice") == []
