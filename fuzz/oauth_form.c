@@ -46,9 +46,9 @@ static void check_response(const struct oauth_request *request) {
     check(oauth_response_uri(&response, &out) == 0);
     check(count_of(&out, "#") == (request->mode == OAUTH_MODE_FRAGMENT ? 1u : 0u));
     buf_truncate(&out, 0);
-    check(oauth_response_form(&response, &out) == 0);
+    check(oauth_response_form(&response, "Continue", &out) == 0);
     response.request = &plain;
-    check(oauth_response_form(&response, &expected) == 0);
+    check(oauth_response_form(&response, "Continue", &expected) == 0);
     check(count_of(&out, "<>\"'\r\n") == count_of(&expected, "<>\"'\r\n"));
     check(request->mode != OAUTH_MODE_FORM_POST || request->redirect_uri[0] == 'h');
     buf_free(&out);

@@ -4,6 +4,7 @@
 #include "auth/audit.h"
 #include "auth/policy.h"
 #include "base/log.h"
+#include "base/translatable.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/signin/apps.h"
@@ -14,7 +15,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define WRONG "unknown user or wrong password" // one sentence for both
+#define WRONG TRANSLATABLE("unknown user or wrong password") // one sentence for both
 
 static void on_answer(struct mail *mail, void *context);
 static void desk_go_on(struct desk *desk, const struct address *from);
@@ -38,7 +39,7 @@ static void on_answer(struct mail *mail, void *context) {
 }
 
 static void desk_busy(struct request *request) {
-    desk_answer(request, VERDICT_BUSY, "", "the server is overloaded; try again in a moment");
+    desk_answer(request, VERDICT_BUSY, "", TRANSLATABLE("the server is overloaded; try again in a moment"));
 }
 
 static struct throttle *throttle_of(const struct request *request) {

@@ -2,6 +2,7 @@
 #include "auth/policy.h"
 
 #include "base/glyph.h"
+#include "base/translatable.h"
 
 static size_t count_characters(struct str text) {
     size_t count = 0;
@@ -18,6 +19,7 @@ int policy_check_password(struct str password, unsigned least, struct err *err) 
     size_t count = count_characters(changes ? buf_str(&composed) : password);
     buf_wipe(&composed);
     if (count >= least) return 0;
-    return err_set(err, ERR_INVALID, "the password is too short; choose one with at least %u characters",
-                   least);
+    return translatable_error(
+        err, ERR_INVALID,
+        TRANSLATABLE("the password is too short; choose one with at least {number} characters"), least);
 }

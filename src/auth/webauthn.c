@@ -6,6 +6,7 @@
 #include "auth/cose.h"
 #include "base/base64.h"
 #include "base/secret.h"
+#include "base/translatable.h"
 #include "net/signature.h"
 
 #define FIELD_MAX   4096 // bytes of the client data, the authenticator data or a signature
@@ -116,7 +117,8 @@ static const char *check_client_data(const struct webauthn_response *response,
         return "the passkey's client data is malformed or belongs to another operation";
     if (!str_equal_text(value_member_text(data, "origin"), party->origin) ||
         value_is_true(value_member(data, "crossOrigin")))
-        return "the passkey was used on another site; open this server at its configured address";
+        return TRANSLATABLE(
+            "the passkey was used on another site; open this server at its configured address");
     if (!str_copy(sent, challenge, WEBAUTHN_CHALLENGE_MAX + 1) || strlen(challenge) != sent.len)
         return "the passkey's challenge is malformed";
     return NULL;
@@ -132,7 +134,8 @@ static const char *check_authenticator_data(const struct webauthn_response *resp
         return "the passkey belongs to another host name";
     unsigned flags = (uint8_t)data.ptr[FLAGS_AT];
     if ((flags & FLAG_USER_PRESENT) == 0 || (flags & FLAG_USER_VERIFIED) == 0)
-        return "the device did not verify you; set up a PIN, a fingerprint or a screen lock on it";
+        return TRANSLATABLE(
+            "the device did not verify you; set up a PIN, a fingerprint or a screen lock on it");
     if ((flags & (FLAG_BACKUP_ELIGIBLE | FLAG_BACKED_UP)) == FLAG_BACKED_UP)
         return "the passkey's flags contradict each other";
     if (response->ceremony == WEBAUTHN_GET) return NULL;

@@ -7,6 +7,8 @@
 // times as many before it, so longer input is refused unread.
 #include "base/text.h"
 
+#include "base/translatable.h"
+
 #include <assert.h>
 #include <string.h>
 #include <strings.h>
@@ -178,7 +180,7 @@ static const char *broken_rule(utf8proc_int32_t character) {
     switch ((utf8proc_category_t)property->category) {
     case UTF8PROC_CATEGORY_ZS:
     case UTF8PROC_CATEGORY_ZL:
-    case UTF8PROC_CATEGORY_ZP: return "a user name must not contain white space";
+    case UTF8PROC_CATEGORY_ZP: return TRANSLATABLE("a user name must not contain white space");
     case UTF8PROC_CATEGORY_CC: return "a user name must not contain control characters";
     case UTF8PROC_CATEGORY_CF: return "a user name must not contain invisible formatting characters";
     case UTF8PROC_CATEGORY_CN:
@@ -231,7 +233,7 @@ static bool parse_ascii(struct str raw, struct login *login) {
 int login_parse(struct str raw, struct login *login, struct err *err) {
     utf8proc_int32_t room[ROOM + 1];
     if (parse_ascii(raw, login)) return 0;
-    if (raw.len == 0) return err_set(err, ERR_INVALID, "a user name must not be empty");
+    if (raw.len == 0) return err_set(err, ERR_INVALID, TRANSLATABLE("a user name must not be empty"));
     if (raw.len > ROOM * 4) goto too_long;
     if (!text_is_utf8(raw)) return err_set(err, ERR_INVALID, "a user name must be valid UTF-8");
     utf8proc_ssize_t count = compose(raw, false, room);
@@ -253,7 +255,9 @@ int login_parse(struct str raw, struct login *login, struct err *err) {
     return 0;
 
 too_long:
-    return err_set(err, ERR_INVALID, "a user name must not have more than %d characters", LOGIN_MAX_CHARS);
+    return translatable_error(err, ERR_INVALID,
+                              TRANSLATABLE("a user name must not have more than {number} characters"),
+                              LOGIN_MAX_CHARS);
 }
 
 bool login_is_anonymous(const struct login *login) {

@@ -1,6 +1,7 @@
 // Writes all HTTP responses, and the JSON forms of database records and errors.
 #include "http/call_answer.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "cluster/log/order_batch.h"
 #include "cluster/members/member.h"
 #include "http/factors/credential_routes.h"
@@ -114,7 +115,7 @@ static void refuse(struct call *call, enum problem problem, const char *detail, 
         return;
     }
     if (problem == PROBLEM_STORAGE && call->asker == ASKER_NOBODY && call->worker->settings.is_private)
-        detail = "the server cannot handle this request at the moment; try again later";
+        detail = TRANSLATABLE("the server cannot handle this request at the moment; try again later");
     if (call->route->refuse != NULL) {
         call->route->refuse(call, problem_status(problem), detail);
         return;
@@ -154,7 +155,8 @@ bool call_refuse_large_body(struct conn *conn) {
 
 void call_broken(struct call *call, const struct err *err) {
     log_error(L_MSG("request failed"), L_STR("operation", call->route->operation), L_STR("why", err->text));
-    call_problem(call, PROBLEM_STORAGE, "the server cannot access its database; try again later", NULL);
+    call_problem(call, PROBLEM_STORAGE,
+                 TRANSLATABLE("the server cannot access its database; try again later"), NULL);
 }
 
 void call_again(struct call *call) {
@@ -300,8 +302,8 @@ static void answer_failed(struct call *call) {
     char lost[ROSTER_TROUBLE], detail[ROSTER_TROUBLE + 64];
     if (call->edit->proposal.err.code == ERR_VERSION) trouble = call->edit->proposal.err.text;
     if (trouble == NULL && member != NULL && member_say_trouble(member, lost)) trouble = lost;
-    (void)snprintf(detail, sizeof detail, "%s%snothing was changed; retry the request later",
-                   trouble != NULL ? trouble : "", trouble != NULL ? ": " : "");
+    (void)snprintf(detail, sizeof detail, "%s%s%s", trouble != NULL ? trouble : "",
+                   trouble != NULL ? ": " : "", TRANSLATABLE("nothing was changed; retry the request later"));
     // The field tells an import that it can repeat the request without the user attributes.
     unsigned attributes = user_list_bits(call->edit->proposal.change.attributes);
     bool unsupported =
@@ -315,8 +317,8 @@ static void answer_failed(struct call *call) {
 static void answer_taken(struct call *call, const struct answer *answer) {
     const struct change *change = &call->edit->proposal.change;
     if (answer->email) {
-        call_problem(call, PROBLEM_EMAIL, "another account has already verified this e-mail address",
-                     "email");
+        call_problem(call, PROBLEM_EMAIL,
+                     TRANSLATABLE("another account has already verified this e-mail address"), "email");
         return;
     }
     if (change_is_of_group(change->kind) && answer->refusal != NULL) {
@@ -336,13 +338,14 @@ static void answer_taken(struct call *call, const struct answer *answer) {
         call_problem(call, PROBLEM_UUID,
                      "an account with another login has this uuid; it may have been renamed", "uuid");
     else
-        call_problem(call, PROBLEM_TAKEN,
-                     answer->refusal != NULL ? answer->refusal
-                     : answer->reserved ? "another client is registering this login; choose another login"
-                     : strchr(change->login.fold, '@')
-                         ? "another account has this login or e-mail address; choose another login"
-                         : "another account has this login; choose another login",
-                     "login");
+        call_problem(
+            call, PROBLEM_TAKEN,
+            answer->refusal != NULL ? answer->refusal
+            : answer->reserved      ? "another client is registering this login; choose another login"
+            : strchr(change->login.fold, '@')
+                ? TRANSLATABLE("another account has this login or e-mail address; choose another login")
+                : TRANSLATABLE("another account has this login; choose another login"),
+            "login");
 }
 
 static enum problem absent(const struct call *call, enum change_kind kind) {
@@ -367,7 +370,7 @@ void call_changed(struct call *call, const struct answer *answer) {
     case OUTCOME_TAKEN: answer_taken(call, answer); break;
     case OUTCOME_ABSENT:
         call_problem(call, absent(call, answer->kind),
-                     "the resource does not exist; it may have been deleted", NULL);
+                     TRANSLATABLE("the resource does not exist; it may have been deleted"), NULL);
         break;
     case OUTCOME_VERSION: answer_version(call, answer); break;
     case OUTCOME_CREDENTIAL:
@@ -405,7 +408,8 @@ void call_changed(struct call *call, const struct answer *answer) {
     case OUTCOME_UNKNOWN:
         call_problem(
             call, PROBLEM_UNKNOWN,
-            "retry with the same Idempotency-Key to get the result; the change is applied at most once",
+            TRANSLATABLE(
+                "retry with the same Idempotency-Key to get the result; the change is applied at most once"),
             NULL);
         break;
     }

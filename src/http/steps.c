@@ -20,6 +20,7 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "http/signin/sessions.h"
+#include "http/step_refusals.h"
 #include "http/write_limit.h"
 
 #include <assert.h>
@@ -158,9 +159,7 @@ enum step_result step_request(struct call *call) {
 
 static bool is_stopping(struct call *call) {
     if (!call->worker->draining) return false;
-    call_problem(call, PROBLEM_STOPPING,
-                 call->edit != NULL ? "nothing was changed; use another server, or try again later"
-                                    : "use another server, or try again later",
+    call_problem(call, PROBLEM_STOPPING, call->edit != NULL ? REFUSAL_STOPPING_WRITE : REFUSAL_STOPPING,
                  NULL);
     return true;
 }
@@ -186,8 +185,7 @@ static enum step_result refuse_without_quorum(struct call *call) {
     char lost[ROSTER_TROUBLE] = "";
     struct member *member = call->worker->server->member;
     bool known = member != NULL && member_say_trouble(member, lost);
-    call_problem(call, PROBLEM_STORAGE, known ? lost : "the other nodes do not respond; try again later",
-                 NULL);
+    call_problem(call, PROBLEM_STORAGE, known ? lost : REFUSAL_NO_RESPONSE, NULL);
     return STEP_OVER;
 }
 
@@ -232,9 +230,7 @@ enum step_result step_started(struct call *call) {
     if (!call->timed_out && submit_barrier(call, 0, on_marked)) return STEP_WAITING;
     bool has_joined = proposer_revision(call->worker->proposer, NULL) > 0;
     if (!authenticates && call->route->who != WHO_CREATOR && has_joined) return STEP_DONE;
-    call_problem(
-        call, PROBLEM_BUSY,
-        "this node is starting and has not caught up with the cluster; try again, or use another node", NULL);
+    call_problem(call, PROBLEM_BUSY, REFUSAL_STARTING, NULL);
     return STEP_OVER;
 }
 
@@ -430,7 +426,7 @@ static enum step_result step_password(struct call *call) {
         call->principal = principal_of_login(call->told);
         credentials_restrict(call);
     }
-    return take_verdict(call, "too many failed logins from your address; wait for the time in Retry-After");
+    return take_verdict(call, REFUSAL_LOGIN_RATE);
 }
 
 enum step_result step_who(struct call *call) {
@@ -461,12 +457,7 @@ enum step_result step_may(struct call *call) {
 enum step_result step_allowance(struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     bool verifies = change->kind == CHANGE_SESSION_ADD && change->session == SESSION_VERIFY;
-    if (call->told != NULL)
-        return take_verdict(
-            call, verifies ? "too many e-mails requested from your address (registers_per_minute); wait for "
-                             "the time in Retry-After"
-                           : "too many new accounts from your address (registers_per_minute); wait for "
-                             "the time in Retry-After");
+    if (call->told != NULL) return take_verdict(call, verifies ? REFUSAL_EMAIL_RATE : REFUSAL_ACCOUNT_RATE);
     if ((change->kind != CHANGE_CREATE && !verifies) || call_is_admins(call) ||
         !call->worker->settings.counts_registrations)
         return STEP_DONE;
@@ -497,8 +488,7 @@ enum step_result step_hash(struct call *call) {
         edit->job = (struct job){.home = call->worker->mailbox, .work = hash_work, .mail.deliver = on_hashed};
         call->asked_us = timing_now_us();
         if (desk_hash(call->worker->server->on.desk, &edit->job)) return STEP_WAITING;
-        call_problem(call, PROBLEM_BUSY,
-                     "too many passwords are waiting to be hashed (hash_queue); try again", NULL);
+        call_problem(call, PROBLEM_BUSY, REFUSAL_HASH_QUEUE, NULL);
         return STEP_OVER;
     }
     metrics_time(&call->worker->metrics, METRICS_HASH, timing_now_us() - call->asked_us);

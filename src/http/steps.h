@@ -10,6 +10,7 @@
 //   };
 #pragma once
 
+#include "base/translatable.h"
 #include "http/proto/conn.h"
 
 struct call;
@@ -73,7 +74,7 @@ enum step_result steps_confirm_absence(struct call *call);
 // Returns whether this node is known to be unable to write to the cluster.
 bool steps_lack_quorum(const struct call *call);
 #define STEPS_NO_QUORUM                                                                                      \
-    "this node cannot reach a majority of the cluster; try again later, or use another node"
+    TRANSLATABLE("this node cannot reach a majority of the cluster; try again later, or use another node")
 // Suspends a request until the database reaches the revision `clock`, the timeout passes or the server stops.
 void steps_park(struct call *call, uint64_t clock, uint64_t timeout_ms);
 // Continues a request whose step returned STEP_WAITING, by running that step again.

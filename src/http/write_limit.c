@@ -3,6 +3,7 @@
 
 #include "auth/rate_table.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
@@ -35,9 +36,10 @@ static uint64_t take(const struct call *call, struct uuid id) {
 enum step_result write_limit_apply(struct call *call) {
     struct edit *edit = call->edit;
     if (edit->retry_after_ms > 0) {
-        call_problem_wait(call, PROBLEM_WAIT,
-                          "this client has made too many changes; wait a minute, and send fewer at once",
-                          edit->retry_after_ms);
+        call_problem_wait(
+            call, PROBLEM_WAIT,
+            TRANSLATABLE("this client has made too many changes; wait a minute, and send fewer at once"),
+            edit->retry_after_ms);
         return STEP_OVER;
     }
     if (edit->counted || !is_limited(call)) return STEP_DONE;

@@ -54,13 +54,18 @@ def read(path: pathlib.Path) -> dict[str, Entry]:
     for number, raw in enumerate(path.read_bytes().splitlines(), 1):
         try:
             line = raw.decode("utf-8-sig").strip()
+            if line.startswith("#~"):  # The comments so far belong to this obsolete entry.
+                comments = []
+                continue
             if not line or line.startswith("#"):
-                comments += [line] if line and not line.startswith("#~") else []
+                comments += [line] if line else []
                 continue
             keyword, string = LINE.findall(line)[0] if LINE.fullmatch(line) else ("", "")
             if keyword == "msgid":
                 entries.append(Entry(number, comments))
                 comments = []
+            if keyword in entries[-1].fields:
+                raise CatalogError(path, number, f"this {keyword} appears twice; remove one of them")
             field = keyword or field
             entries[-1].fields[field] = entries[-1].fields.get(field, "") + json.loads(string)
         except (ValueError, IndexError):

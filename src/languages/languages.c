@@ -33,7 +33,7 @@ const struct language *language_of_site(struct store *store) {
     bool is_set = store_setting(store, LANGUAGE_SETTING, &setting, &value, NULL) == 1;
     const struct language *language = is_set ? language_find(buf_str(&value)) : NULL;
     buf_free(&value);
-    return language != NULL ? language : &languages[0];
+    return language != NULL ? language : LANGUAGE_ENGLISH;
 }
 
 const char *language_text(const struct language *language, const char *english) {
@@ -43,7 +43,7 @@ const char *language_text(const struct language *language, const char *english) 
 }
 
 const struct language *language_of_text(const struct language *language, const char *english) {
-    return language_text(language, english) != english ? language : &languages[0];
+    return language_text(language, english) != english ? language : LANGUAGE_ENGLISH;
 }
 
 // Returns the placeholder at the start of `text`, or NULL.

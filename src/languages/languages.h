@@ -6,6 +6,7 @@
 #include "base/translatable.h"
 
 #define LANGUAGE_SETTING "herald.language"
+#define LANGUAGE_ENGLISH (&languages[0])
 
 struct store;
 

@@ -75,8 +75,9 @@ def problems() -> Iterator[Problem]:
     """Yields what lint reports. A missing translation is no problem, because English takes its place."""
     texts, unreadable = extract()
     yield from unreadable
-    for path in catalogs.paths().values():
+    for path in sorted(catalogs.FOLDER.glob("*.po")):
         try:
+            catalogs.check_tag(path.stem.replace("_", "-"), path)
             yield from check(path, texts)
         except catalogs.CatalogError as error:
             yield path, error.line, error.problem
@@ -100,6 +101,7 @@ def update(path: pathlib.Path, texts: dict[str, Text]) -> None:
         names = [f"msgstr[{index}]" for index in range(plural_count(entries))] if text.plural else ["msgstr"]
         fields = {"msgid": key} | ({"msgid_plural": text.plural} if text.plural else {})
         comments = [line for line in old.comments if not line.startswith("#:")] + [f"#: {' '.join(text.files[:3])}"]
+        comments.sort(key=lambda line: line.startswith(("#,", "#|")))  # gettext expects these right before the msgid.
         blocks.append(format_entry(comments, fields | {name: old.fields.get(name, "") for name in names}))
     path.write_text("\n".join(blocks), encoding="utf-8")
 

@@ -2,6 +2,7 @@
 #include "notify/push.h"
 
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "notify/push_health.h"
 #include "notify/push_queue.h"
 #include "notify/refusal_reason.h"
@@ -190,8 +191,9 @@ static int start_test(struct push *push, struct push_test *test) {
     struct push_payload payload = {0};
     struct err err = {.code = ERR_MEMORY, .text = "out of memory"};
     follow_settings(push);
-    int rc = push_payload_of_notice(&payload, "test", "Notifications work on this device.",
-                                    push->settings.address);
+    int rc =
+        push_payload_of_notice(&payload, sender_store(push->sender), "test",
+                               TRANSLATABLE("Notifications work on this device."), push->settings.address);
     if (rc == 0)
         rc = push_request_build(&test->request, &test->post, push->signer, sender_store(push->sender),
                                 &push->settings, &test->subscription.device, &payload, &err);

@@ -1,6 +1,7 @@
 // Decides whom a message concerns, and writes payloads. See push_message.h.
 #include "notify/push_message.h"
 
+#include "languages/languages.h"
 #include "render/activity_text.h"
 #include "render/excerpt.h"
 #include "render/mention.h"
@@ -185,9 +186,13 @@ static int hide_private_name(struct naming *naming, struct account *account) {
     return visible < 0 ? -1 : 0;
 }
 
-static int find_author(struct naming *naming, struct account *author) {
+static int find_author(struct naming *naming, const struct language *language, struct account *author) {
     int found = store_find_uuid(naming->store, &naming->message->author, author, NULL, &naming->err);
-    if (found == 0) *author = (struct account){.name = "Deleted user"};
+    if (found == 0) {
+        *author = (struct account){0};
+        str_copy(str_of(language_text(language, TRANSLATABLE("Deleted user"))), author->name,
+                 sizeof author->name);
+    }
     return found == 1 ? hide_private_name(naming, author) : found;
 }
 
@@ -212,12 +217,15 @@ static int update_excerpt(struct naming *naming, struct push_reader *reader) {
 }
 
 // Names the author and the room as the web UI does.
-static int write_title(struct buf *title, const struct account *author, const struct room_view *view) {
+static int write_title(struct buf *title, const struct language *language, const struct account *author,
+                       const struct room_view *view) {
     const char *name = author->name[0] != '\0' ? author->name : author->login;
     const char *room = room_is_general(&view->ref.uuid) ? GENERAL_NAME : view->name;
-    if (plain_append(title, str_of(name)) != 0) return -1;
-    if (!view->ref.direct && plain_append_after(title, " in ", str_of(room)) != 0) return -1;
-    return excerpt_shorten(title, TITLE_LENGTH);
+    const struct placeholder values[] = {{"author", str_of(name)}, {"room", str_of(room)}, {0}};
+    int rc = view->ref.direct
+                 ? plain_append(title, str_of(name))
+                 : language_format(title, language, TRANSLATABLE("{author} in {room}"), values, plain_append);
+    return rc != 0 ? -1 : excerpt_shorten(title, TITLE_LENGTH);
 }
 
 #define URL_SIZE 384 // for an issuer URL of 255 bytes and the fragment
@@ -231,20 +239,23 @@ int push_payload_of_message(struct push_payload *out, struct store *store, struc
     char uuid[UUID_TEXT_SIZE], url[URL_SIZE];
     struct account author;
     struct buf title = {0};
+    const struct language *language = language_of_site(store);
     uuid_format(&room->uuid, uuid);
     (void)snprintf(out->tag, sizeof out->tag, "%s=%s", room->direct ? "with" : "room", uuid);
     (void)snprintf(url, sizeof url, "%s/#stream?%s", settings->address, out->tag);
     bool written =
-        find_author(&naming, &author) == 0 && write_title(&title, &author, &recipient->view) == 0 &&
+        find_author(&naming, language, &author) == 0 &&
+        write_title(&title, language, &author, &recipient->view) == 0 &&
         update_excerpt(&naming, reader) == 0 &&
         write_payload(out, buf_str(&title), buf_str(&reader->excerpt), url, reader->message.id) == 0;
     buf_free(&title);
     return written ? 0 : err_set(err, naming.err.code, "%s", naming.err.text);
 }
 
-int push_payload_of_notice(struct push_payload *out, const char *tag, const char *text, const char *address) {
+int push_payload_of_notice(struct push_payload *out, struct store *store, const char *tag, const char *text,
+                           const char *address) {
     char url[URL_SIZE];
     str_copy(str_of(tag), out->tag, sizeof out->tag);
     (void)snprintf(url, sizeof url, "%s/#stream", address);
-    return write_payload(out, STR("Herald"), str_of(text), url, 0);
+    return write_payload(out, STR("Herald"), str_of(language_text(language_of_site(store), text)), url, 0);
 }

@@ -63,6 +63,7 @@ struct push_payload { // It starts as zeros, and its owner frees `json`.
 int push_payload_of_message(struct push_payload *out, struct store *store, struct push_reader *reader,
                             const struct push_recipient *recipient, const struct push_settings *settings,
                             struct err *err);
-// Does the same for a fixed text that belongs to no room. `address` is the issuer URL.
+// Does the same for a fixed text that belongs to no room, and translates it. `address` is the issuer URL.
 // Returns -1 if out of memory.
-int push_payload_of_notice(struct push_payload *out, const char *tag, const char *text, const char *address);
+int push_payload_of_notice(struct push_payload *out, struct store *store, const char *tag, const char *text,
+                           const char *address);

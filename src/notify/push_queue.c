@@ -2,6 +2,7 @@
 #include "notify/push_queue.h"
 
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "notify/push_health.h"
 
 #include <assert.h>
@@ -149,8 +150,8 @@ static bool has_lapsed(const struct push_subscription *subscription) {
 }
 
 // Returns 1 after writing the payload, 0 if the device is not to be reminded now, and -1 on error.
-static int write_reminder(const struct push_entry *entry, const struct push_subscription *subscription,
-                          struct err *err) {
+static int write_reminder(const struct push_entry *entry, struct store *store,
+                          const struct push_subscription *subscription, struct err *err) {
     struct push_queue *queue = entry->queue;
     int64_t now_ms = clock_wall_ms();
     if (subscription->first_reminded_ms != 0 &&
@@ -159,8 +160,8 @@ static int write_reminder(const struct push_entry *entry, const struct push_subs
         return 0;
     }
     if (now_ms < subscription->reminded_ms + REMINDER_GAP_MS) return 0;
-    return push_payload_of_notice(&queue->payload, "sign-in", "Sign in to see new messages",
-                                  queue->settings->address) == 0
+    return push_payload_of_notice(&queue->payload, store, "sign-in",
+                                  TRANSLATABLE("Sign in to see new messages"), queue->settings->address) == 0
                ? 1
                : err_set(err, ERR_MEMORY, "out of memory");
 }
@@ -179,7 +180,7 @@ static int write_payload(const struct push_entry *entry, struct store *store,
         queue->counters.dropped++;
         return 0;
     }
-    if (entry->key.room == REMINDER_ROOM) return write_reminder(entry, subscription, err);
+    if (entry->key.room == REMINDER_ROOM) return write_reminder(entry, store, subscription, err);
     if (has_lapsed(subscription)) return 0; // The next message causes a reminder.
     return push_payload_of_message(&queue->payload, store, &queue->reader, &recipient, queue->settings,
                                    err) == 0

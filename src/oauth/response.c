@@ -38,9 +38,9 @@ static int add_input(struct buf *out, const char *name, struct str value) {
     return oauth_html_append(out, " value=\"", value, "\">\n");
 }
 
-int oauth_response_form(const struct oauth_response *response, struct buf *out) {
+int oauth_response_form(const struct oauth_response *response, const char *button, struct buf *out) {
     int rc = oauth_html_append(out, "<form method=\"post\" action=\"",
                                str_of(response->request->redirect_uri), "\">\n");
     rc |= write_fields(response, add_input, out);
-    return rc | buf_append_text(out, "<button class=\"main\">Continue</button>\n</form>\n");
+    return rc | oauth_html_append(out, "<button class=\"main\">", str_of(button), "</button>\n</form>\n");
 }

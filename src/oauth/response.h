@@ -19,7 +19,7 @@ struct oauth_response {
 
 // Writes the address for the modes query and fragment.
 int oauth_response_uri(const struct oauth_response *response, struct buf *out);
-// Writes the form element for the mode form_post, with its button.
-int oauth_response_form(const struct oauth_response *response, struct buf *out);
+// Writes the form element for the mode form_post, whose button has the label `button`.
+int oauth_response_form(const struct oauth_response *response, const char *button, struct buf *out);
 // Writes `text` between two pieces of markup. It is escaped for the content of an element and for a quoted attribute.
 int oauth_html_append(struct buf *out, const char *before, struct str text, const char *after);

@@ -9,6 +9,7 @@
 // therefore waits for the connection's outstanding ones. Everything here runs on the connection's worker thread.
 #pragma once
 
+#include "base/translatable.h"
 #include "stream/clients/subscriber.h"
 #include "wire/message.h"
 #include "wire/room.h"
@@ -20,18 +21,19 @@ struct stream;
 // name, error code, reason. The codes are those of the HTTP API. No reason reveals whether a group or user exists.
 #define PUBLISH_REFUSALS(X)                                                                                  \
     X(NO_GROUP, "group_absent",                                                                              \
-      "you are not a member of a room with that name; check the spelling (a user room's name starts with "   \
-      "@), "                                                                                                 \
-      "join the room, or ask an admin")                                                                      \
+      TRANSLATABLE("you are not a member of a room with that name; check the spelling (a user room's name "  \
+                   "starts with @), join the room, or ask an admin"))                                        \
     X(NO_USER, "identity_absent",                                                                            \
-      "no user with that name accepts direct messages from you; check the spelling")                         \
+      TRANSLATABLE("no user with that name accepts direct messages from you; check the spelling"))           \
     X(NO_SPEAKER, "not_a_speaker",                                                                           \
-      "you cannot post here, because you are muted or only certain users may post; ask an admin")            \
-    X(BLOCKED, "blocked", "this user has blocked your direct messages")                                      \
+      TRANSLATABLE(                                                                                          \
+          "you cannot post here, because you are muted or only certain users may post; ask an admin"))       \
+    X(BLOCKED, "blocked", TRANSLATABLE("this user has blocked your direct messages"))                        \
     X(STREAM_OFF, "not_a_speaker",                                                                           \
       ROOM_STREAM_OFF " (herald.public_stream); post to a room, or ask an admin")                            \
     X(NO_MESSAGE, "activity_absent",                                                                         \
-      "the message is not yours, was published on another server, was already deleted or is too old")        \
+      TRANSLATABLE(                                                                                          \
+          "the message is not yours, was published on another server, was already deleted or is too old"))   \
     X(MISADDRESSED, "field_invalid",                                                                         \
       "ACTIVITY_MESSAGE is public and has no `to` or `with` field; send ROOM_MESSAGE to publish to a room")  \
     X(FORBIDDEN, "forbidden", "your credentials do not allow this; sign in with an account that may do it")  \
@@ -44,7 +46,7 @@ struct stream;
     X(BAD_FILES, "field_invalid",                                                                            \
       "files can be attached only to a new message in a room or conversation that keeps history")            \
     X(TOO_MANY_FILES, "full", "a message can have at most 20 files; send the others in another message")     \
-    X(UNAVAILABLE, "storage_unavailable", "nothing was stored; try again later")                             \
+    X(UNAVAILABLE, "storage_unavailable", TRANSLATABLE("nothing was stored; try again later"))               \
     X(UNKNOWN, "outcome_unknown",                                                                            \
       "the request may or may not have been applied; to find out, repeat it with the same key")
 
@@ -133,7 +135,8 @@ const char *publish_reason(enum publish_status status);
 // These also check for revoked credentials and apply publish_limit. After PUBLISH_RETRY, *wait_ms is the time
 // to wait, which is more than 1 only because of publish_limit.
 
-#define PUBLISH_LIMIT_EXCEEDED "rate limit exceeded (publish_limit); wait for the time in Retry-After"
+#define PUBLISH_LIMIT_EXCEEDED                                                                               \
+    TRANSLATABLE("rate limit exceeded (publish_limit); wait for the time in Retry-After")
 
 // `activity` is the JSON text for request->activity, or has a NULL pointer if the command takes none.
 enum publish_progress stream_publish(struct stream *stream, unsigned worker, const struct sender *sender,

@@ -3,6 +3,7 @@
 
 #include "base/glyph.h"
 #include "base/text.h"
+#include "base/translatable.h"
 
 #include <string.h>
 
@@ -16,9 +17,10 @@ static bool is_visible(struct str text) {
 }
 
 static int refuse(struct err *err) {
-    return err_set(err, ERR_INVALID,
-                   "an e-mail address must look like name@example.org and have at most %d bytes",
-                   CHANGE_EMAIL_MAX);
+    return translatable_error(
+        err, ERR_INVALID,
+        TRANSLATABLE("an e-mail address must look like name@example.org and have at most {number} bytes"),
+        CHANGE_EMAIL_MAX);
 }
 
 int email_parse_stored(struct str raw, struct email *email, struct err *err) {

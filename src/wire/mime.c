@@ -81,6 +81,7 @@ static int put_headers(struct buf *out, const struct mime_message *message) {
     rc |= buf_printf(out, "\r\n <%s>\r\nTo: <%s>\r\nSubject: ", message->from, message->to);
     rc |= put_header_text(out, message->subject, "");
     rc |= buf_printf(out, "\r\nMessage-ID: <%s%s>\r\n", id, strchr(message->from, '@'));
+    if (message->language != NULL) rc |= buf_printf(out, "Content-Language: %s\r\n", message->language);
     return rc | buf_append_text(out, "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n"
                                      "Content-Type: text/plain; charset=utf-8\r\n");
 }

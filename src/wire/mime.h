@@ -11,9 +11,10 @@ struct mime_message {
     const char *from, *to; // Both must satisfy mime_address_is_safe.
     // The sender's display name and the subject. Line breaks and control characters become spaces.
     struct str from_name, subject;
-    struct str body; // UTF-8, with "\n" at the end of each line
-    int64_t date_ms; // Unix time
-    struct uuid id;  // for Message-ID
+    struct str body;      // UTF-8, with "\n" at the end of each line
+    const char *language; // a built-in tag for Content-Language, or NULL
+    int64_t date_ms;      // Unix time
+    struct uuid id;       // for Message-ID
 };
 
 // Returns whether an address can stand in a header and in an SMTP command as it is. This is stricter than

@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "base/scan.h"
 #include "base/secret.h"
+#include "base/translatable.h"
 
 #include <stdio.h>
 
@@ -12,8 +13,7 @@
 #define RSA_EXPONENT_BITS_MAX 64
 #define APPLICATION_MAX       255 // bytes of the name under which a security key holds the key, such as "ssh:"
 
-#define CREATE_KEY "create a key with: ssh-keygen -t ed25519"
-#define DAMAGED    "the key is incomplete or damaged; copy the whole .pub file again, as one line"
+#define DAMAGED TRANSLATABLE("the key is incomplete or damaged; copy the whole .pub file again, as one line")
 
 static const struct key_type {
     const char *name;
@@ -67,7 +67,8 @@ static const char *check_rsa(struct str blob) {
     if (exponent_bits < 2 || exponent_bits > RSA_EXPONENT_BITS_MAX || bits == 0 || blob.len > 0)
         return DAMAGED;
     if (bits < RSA_BITS_MIN || bits > RSA_BITS_MAX)
-        return "an RSA key must have 2048 to 8192 bits; " CREATE_KEY;
+        return TRANSLATABLE(
+            "an RSA key must have 2048 to 8192 bits; create a key with: ssh-keygen -t ed25519");
     return NULL;
 }
 
@@ -108,24 +109,28 @@ static bool contains_key(struct str text) {
 static const char *check_format(struct str text) {
     if (contains(text, "PRIVATE KEY-") || contains(text, "PRIVATE KEY -") ||
         contains(text, "PuTTY-User-Key-File"))
-        return "this is a private key, which must stay on your computer; use the public key, from the file "
-               "that ends in .pub or from the top of PuTTYgen's window";
+        return TRANSLATABLE("this is a private key, which must stay on your computer; use the public key, "
+                            "from the file that ends in .pub or from the top of PuTTYgen's window");
     if (str_starts_with(text, "---- BEGIN SSH2 PUBLIC KEY"))
-        return "the key is in the SSH2 format (RFC 4716); convert it with: ssh-keygen -i -f FILE";
+        return TRANSLATABLE(
+            "the key is in the SSH2 format (RFC 4716); convert it with: ssh-keygen -i -f FILE");
     if (contains(text, "\n") || contains(text, "\r"))
-        return "the text has several lines; add one key at a time, as one line in the OpenSSH format";
+        return TRANSLATABLE(
+            "the text has several lines; add one key at a time, as one line in the OpenSSH format");
     return NULL;
 }
 
 static const char *explain_unknown_type(struct str name, struct str rest) {
-    if (str_equal_text(name, "ssh-dss")) return "DSA keys are too weak; " CREATE_KEY;
+    if (str_equal_text(name, "ssh-dss"))
+        return TRANSLATABLE("DSA keys are too weak; create a key with: ssh-keygen -t ed25519");
     if (contains(name, "-cert-v01@openssh.com"))
-        return "this is a certificate; use the public key, from the .pub file without -cert in its name";
+        return TRANSLATABLE(
+            "this is a certificate; use the public key, from the .pub file without -cert in its name");
     if (contains_key(rest))
-        return "options such as from= and command= are not supported; remove everything before the key's "
-               "type";
-    return "this is not an Ed25519, ECDSA or RSA public key; use the contents of a file such as "
-           "~/.ssh/id_ed25519.pub";
+        return TRANSLATABLE(
+            "options such as from= and command= are not supported; remove everything before the key's type");
+    return TRANSLATABLE("this is not an Ed25519, ECDSA or RSA public key; use the contents of a file such as "
+                        "~/.ssh/id_ed25519.pub");
 }
 
 int ssh_key_parse(struct str text, struct buf *stored, struct err *err) {

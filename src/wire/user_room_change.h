@@ -26,6 +26,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/translatable.h"
 #include "base/uuid.h"
 #include "wire/preference_change.h"
 
@@ -56,7 +57,8 @@ struct user_room_change {
 // Returns false if the name is invalid.
 bool user_room_name_parse(struct str raw, struct login *name);
 #define USER_ROOM_NAME_RULE                                                                                  \
-    "a room's name must have 1 to 63 visible characters after its @, with single spaces between words"
+    TRANSLATABLE(                                                                                            \
+        "a room's name must have 1 to 63 visible characters after its @, with single spaces between words")
 
 // Appends the encoding. Returns -1 if out of memory.
 int user_room_change_encode(const struct user_room_change *fields, struct buf *out);

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "base/hash_text.h"
 #include "base/imported_hash.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -256,8 +257,10 @@ static bool take_name(struct call *call, const struct value *value, struct chang
     bool fits = str_copy(name, change->name, sizeof change->name);
     for (size_t i = 0; i < name.len; i++) fits &= (unsigned char)name.ptr[i] >= 0x20 && name.ptr[i] != 0x7f;
     if (!fits)
-        call_problem(call, PROBLEM_FIELD,
-                     "the full name must be at most 256 bytes of UTF-8 without control characters", "name");
+        call_problem(
+            call, PROBLEM_FIELD,
+            TRANSLATABLE("the full name must be at most 256 bytes of UTF-8 without control characters"),
+            "name");
     return fits;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/fields.h"
 #include "http/oauth/keyring.h"
@@ -107,7 +108,7 @@ const char *passkey_check(struct call *call, const struct webauthn_response *res
     enum challenge_kind kind = response->ceremony == WEBAUTHN_GET ? CHALLENGE_SIGN_IN : CHALLENGE_PASSKEY;
     const char *refusal = webauthn_check(response, party, call->worker->parser, text);
     if (refusal != NULL || challenge_open(call, kind, str_of(text), challenge)) return refusal;
-    return "the challenge is invalid or older than five minutes; try the passkey again";
+    return TRANSLATABLE("the challenge is invalid or older than five minutes; try the passkey again");
 }
 
 static void put_base64url(struct json_writer *json, const char *name, struct str bytes) {
@@ -176,7 +177,7 @@ static bool permit_enrolment(struct call *call, enum challenge_kind kind) {
     if (kind != CHALLENGE_TOTP || store_totp(worker_store(call->worker), &call->target, NULL, NULL) != 1)
         return true;
     call_problem(call, PROBLEM_CREDENTIAL_TAKEN,
-                 "the account already has an authenticator app; remove it first", NULL);
+                 TRANSLATABLE("the account already has an authenticator app; remove it first"), NULL);
     return false;
 }
 

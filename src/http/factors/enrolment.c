@@ -1,6 +1,7 @@
 // Adds an authenticator app, a passkey, new recovery codes, an app password or an SSH key to the user's own account.
 #include "auth/app_password.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/factors/challenges.h"
@@ -80,12 +81,15 @@ static bool add_totp(struct call *call, struct enrolment *enrolment, const struc
     int rc = valid ? buf_append(&enrolment->value, challenge.seed, sizeof challenge.seed) : 0;
     secret_wipe(&challenge, sizeof challenge);
     if (!valid)
-        return refuse(call, "the QR code is invalid or older than ten minutes; start the setup again",
+        return refuse(call,
+                      TRANSLATABLE("the QR code is invalid or older than ten minutes; start the setup again"),
                       "challenge");
     if (!has_memory(call, rc == 0)) return false;
     if (!totp_verify(buf_str(&enrolment->value), &call->target, &code, clock_wall_ms(), &signin->once))
-        return refuse(call, "the code is wrong; enter the app's current code, and check the device's clock",
-                      "code");
+        return refuse(
+            call,
+            TRANSLATABLE("the code is wrong; enter the app's current code, and check the device's clock"),
+            "code");
     if (call->credentials.kind == CREDENTIALS_COOKIE) signin->session = call->session.id;
     return add_recovery_codes(call, enrolment);
 }
@@ -166,9 +170,10 @@ static bool read_label(struct call *call, struct str label) {
     struct change *change = &call->edit->proposal.change;
     bool valid = str_copy(label, change->label, sizeof change->label);
     for (size_t i = 0; i < label.len && valid; i++) valid = (unsigned char)label.ptr[i] >= ' ';
-    if (!valid) return refuse(call, "the label must be one line of at most 128 bytes", "label");
+    if (!valid) return refuse(call, TRANSLATABLE("the label must be one line of at most 128 bytes"), "label");
     if (label.len > 0 || change->signin.credential_kind != CREDENTIAL_APP_PASSWORD) return true;
-    return refuse(call, "an app password needs a label, such as the name of its device", "label");
+    return refuse(call, TRANSLATABLE("an app password needs a label, such as the name of its device"),
+                  "label");
 }
 
 static bool add_credential(struct call *call, struct enrolment *enrolment, const struct field *fields) {

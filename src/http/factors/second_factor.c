@@ -4,6 +4,7 @@
 #include "auth/otp.h"
 #include "auth/rate_table.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/directory/edit.h"
@@ -78,8 +79,8 @@ void second_factor_refuse_reuse(struct call *call) {
     const struct presented *presented = call->kept;
     (void)refuse(call, presented->has_passkey ? "this challenge has been used; try the passkey again"
                        : presented->code.kind == OTP_TOTP
-                           ? "this code has been used; wait for the next one"
-                           : "this recovery code has been used; enter another one");
+                           ? TRANSLATABLE("this code has been used; wait for the next one")
+                           : TRANSLATABLE("this recovery code has been used; enter another one"));
 }
 
 // Records a verified factor in the request and in its pending write. `once` may be NULL.
@@ -129,13 +130,15 @@ enum step_result step_passkey(struct call *call) {
     if (found == 0 || call->account.disabled ||
         !webauthn_verify(response, (struct str){(const char *)passkey.data, passkey.data_len},
                          &passkey.account))
-        return refuse(call, "this passkey is unknown or was removed; sign in with your password");
+        return refuse(call,
+                      TRANSLATABLE("this passkey is unknown or was removed; sign in with your password"));
     signin->passkey = passkey.id;
     signin->with_password = call->credentials.kind == CREDENTIALS_BASIC;
     if (passkey.suspended && !signin->with_password) {
         call_problem(
             call, PROBLEM_PASSWORD_REQUIRED,
-            "a password reset has suspended this passkey; use it once together with the new password",
+            TRANSLATABLE(
+                "a password reset has suspended this passkey; use it once together with the new password"),
             "password");
         return STEP_OVER;
     }
@@ -158,11 +161,10 @@ enum step_result step_accept_passkey(struct call *call) {
 // --- recovery codes ---------------------------------------------------------------------------------------
 
 static enum step_result refuse_recovery_code(struct call *call) {
-    call_problem(
-        call, PROBLEM_STORAGE,
-        "recovery codes do not work while the database is not writable; use your authenticator app, or "
-        "try again later",
-        "code");
+    call_problem(call, PROBLEM_STORAGE,
+                 TRANSLATABLE("recovery codes do not work while the database is not writable; use your "
+                              "authenticator app, or try again later"),
+                 "code");
     return STEP_OVER;
 }
 
@@ -218,23 +220,23 @@ static enum step_result check_code(struct call *call, const struct stored_creden
     struct err err;
     if (code->kind == OTP_ABSENT) {
         call_problem(call, PROBLEM_CODE_REQUIRED,
-                     "enter the code from your authenticator app, or a recovery code", "code");
+                     TRANSLATABLE("enter the code from your authenticator app, or a recovery code"), "code");
         return STEP_OVER;
     }
     uint64_t wait_ms = rate_table_take(wrong_codes, &totp->id, clock_monotonic_ms());
     if (wait_ms > 0) {
-        call_problem_wait(
-            call, PROBLEM_WAIT,
-            "the limit is five wrong codes an hour; try again later, use a passkey, or ask an admin "
-            "to reset your second factors",
-            wait_ms);
+        call_problem_wait(call, PROBLEM_WAIT,
+                          TRANSLATABLE("the limit is five wrong codes an hour; try again later, use a "
+                                       "passkey, or ask an admin to reset your second factors"),
+                          wait_ms);
         return STEP_OVER;
     }
     int right = code->kind == OTP_RECOVERY
                     ? find_recovery_code(call, code, &presented->recovery_code, &err)
                     : totp_verify((struct str){(const char *)totp->data, totp->data_len}, &call->account.uuid,
                                   code, clock_wall_ms(), &once);
-    if (right == 0) return refuse(call, "the code is wrong or has expired; enter the current code");
+    if (right == 0)
+        return refuse(call, TRANSLATABLE("the code is wrong or has expired; enter the current code"));
     rate_table_refund(wrong_codes, &totp->id);
     if (right < 0) return fail(call, &err);
     return code->kind == OTP_RECOVERY ? spend_recovery_code(call) : accept_factor(call, FACTOR_TOTP, &once);

@@ -4,6 +4,7 @@
 #include "auth/rate_table.h"
 #include "base/clock.h"
 #include "base/media_type.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -108,7 +109,8 @@ static bool is_rate_limited(const struct call *call) {
 static bool put_image(struct call *call) {
     if (!begin_change(call)) return false;
     if (image_type_of(call->request->body) == NULL) {
-        call_problem(call, PROBLEM_MEDIA, "the body must be a PNG, JPEG, GIF or WebP image", NULL);
+        call_problem(call, PROBLEM_MEDIA, TRANSLATABLE("the body must be a PNG, JPEG, GIF or WebP image"),
+                     NULL);
         return false;
     }
     struct rate_table *changes = call->worker->server->avatar_changes;
@@ -116,7 +118,8 @@ static bool put_image(struct call *call) {
         is_rate_limited(call) ? rate_table_take(changes, &call->target, clock_monotonic_ms()) : 0;
     if (wait_ms > 0) {
         call_problem_wait(call, PROBLEM_WAIT,
-                          "you can change your avatar 20 times in an hour; try again later", wait_ms);
+                          TRANSLATABLE("you can change your avatar 20 times in an hour; try again later"),
+                          wait_ms);
         return false;
     }
     uuid_random(&call->edit->proposal.change.uuid);

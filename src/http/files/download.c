@@ -1,6 +1,7 @@
 // Responds with an uploaded file. See download.h. Everything but `run_step` runs on the connection's worker thread.
 #include "http/files/download.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/files/download_reader.h"
@@ -265,9 +266,11 @@ static void send_head(struct call *call, struct download *download) {
 }
 
 static void refuse_missing(struct call *call) {
-    call_problem(call, PROBLEM_FILE_MISSING,
-                 "this server's copy of the file is missing or damaged; try again later, or ask an admin",
-                 NULL);
+    call_problem(
+        call, PROBLEM_FILE_MISSING,
+        TRANSLATABLE(
+            "this server's copy of the file is missing or damaged; try again later, or ask an admin"),
+        NULL);
 }
 
 static void refuse_unreadable(struct call *call, const struct download *download) {

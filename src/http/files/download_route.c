@@ -1,14 +1,15 @@
 // GET /v1/files/ID, which decides who may download a file.
 #include "http/files/download.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 static void refuse_absent(struct call *call) {
-    call_problem(call, PROBLEM_NO_FILE, "you cannot read a file with this ID; it may have been deleted",
-                 NULL);
+    call_problem(call, PROBLEM_NO_FILE,
+                 TRANSLATABLE("you cannot read a file with this ID; it may have been deleted"), NULL);
 }
 
 static void refuse_incomplete(struct call *call, const struct stored_file *file) {

@@ -9,6 +9,7 @@
 #include "http/files/file_routes.h"
 
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -91,17 +92,16 @@ enum step_result file_refuse_change(struct call *call) {
 static bool permit_size(struct call *call, uint64_t size) {
     struct room_settings settings;
     struct err err;
-    char detail[160];
     if (store_room_settings(worker_store(call->worker), &settings, &err) != 0) {
         call_broken(call, &err);
         return false;
     }
     if (size <= settings.files.max) return true;
-    (void)snprintf(detail, sizeof detail,
-                   "a file can have at most %" PRIu64
-                   " bytes; send a smaller file, or ask an admin to raise herald.files.max",
-                   settings.files.max);
-    call_problem(call, PROBLEM_TOO_LARGE, detail, "size");
+    (void)translatable_error(&err, ERR_LIMIT,
+                             TRANSLATABLE("a file can have at most {number} bytes; send a smaller file, or "
+                                          "ask an admin to raise herald.files.max"),
+                             settings.files.max);
+    call_problem(call, PROBLEM_TOO_LARGE, err.text, "size");
     return false;
 }
 

@@ -7,6 +7,7 @@
 // A callback that is merely out of date returns to the first URL without the site's cookie, which starts a new
 // sign-in. A failure that the new sign-in could repeat gets 403, so that the browser does not loop.
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/forward/site.h"
@@ -19,7 +20,6 @@
 #include <stdio.h>
 
 #define GRANT_MIN_MS 1000
-#define TRY_AGAIN    "open the site's address again"
 
 static_assert(APP_ORIGIN_MAX + FORWARD_RETURN_MAX <= OAUTH_URI_MAX, "the return address must fit");
 
@@ -37,13 +37,14 @@ static enum step_result step_read_callback(struct call *call) {
     }
     state->for_site = true;
     if (str_equal_text(state->form.error, "access_denied"))
-        return refuse(call, "the sign-in was cancelled, or your account may not use this site; ask an admin "
-                            "for access, or " TRY_AGAIN);
+        return refuse(call, TRANSLATABLE("the sign-in was cancelled, or your account may not use this site; "
+                                         "ask an admin for access, or open the site's address again"));
     if (state->form.error.len > 0)
-        return refuse(call, "the sign-in has failed; wait a moment, and " TRY_AGAIN);
+        return refuse(
+            call, TRANSLATABLE("the sign-in has failed; wait a moment, and open the site's address again"));
     if (state->form.invalid != NULL || state->form.code.len == 0 || state->form.state.len == 0)
-        return refuse(call,
-                      "the callback needs the parameters code and state, each exactly once; " TRY_AGAIN);
+        return refuse(call, "the callback needs the parameters code and state, each exactly once; open the "
+                            "site's address again");
     return STEP_DONE;
 }
 
@@ -64,7 +65,9 @@ static enum step_result step_open_state(struct call *call) {
     struct oauth_call *state = oauth_call_of(call);
     if (!provider_load_keys(call)) return STEP_OVER;
     if (site_open_state(call, state->form.state, state->request.redirect_uri)) return STEP_DONE;
-    return steps_catch_up(call) ? STEP_WAITING : refuse(call, "the state is not valid; " TRY_AGAIN);
+    return steps_catch_up(call)
+               ? STEP_WAITING
+               : refuse(call, TRANSLATABLE("the state is not valid; open the site's address again"));
 }
 
 static enum step_result step_open_code(struct call *call) {
@@ -76,7 +79,9 @@ static enum step_result step_open_code(struct call *call) {
     opened = redeem_open(call, OAUTH_PURPOSE_SITE_CODE) &&
              oauth_code_is_for(&state->code, &state->app.uuid, str_of(uri)) && state->code.challenge.present;
     if (opened) return STEP_DONE;
-    return steps_catch_up(call) ? STEP_WAITING : refuse(call, "the code is not valid; " TRY_AGAIN);
+    return steps_catch_up(call)
+               ? STEP_WAITING
+               : refuse(call, TRANSLATABLE("the code is not valid; open the site's address again"));
 }
 
 static enum step_result send_back(struct call *call, int rc) {
@@ -108,8 +113,8 @@ static bool has_retry_cookie(const struct call *call, const struct forward_site 
 static enum step_result replace_expired_code(struct call *call) {
     const struct forward_site site = site_of(&oauth_call_of(call)->app);
     if (has_retry_cookie(call, &site))
-        return refuse(call, "the code has expired again; if this continues, ask an admin to check the "
-                            "clocks of Herald's nodes");
+        return refuse(call, TRANSLATABLE("the code has expired again; if this continues, ask an admin to "
+                                         "check the clocks of Herald's nodes"));
     log_restart(call, "the code has expired");
     call_fresh(call);
     return send_back(call, forward_set_retry_cookie(&site, &call->worker->header));
@@ -140,8 +145,8 @@ static enum step_result step_needs_grant(struct call *call) {
     // This browser accepts cookies, and the new sign-in uses the start cookie that it has.
     if (site_find_verifier(call, &state->app, NULL).len > 0)
         return start_again(call, "the start cookie belongs to another sign-in");
-    return refuse(call,
-                  "this browser did not start the sign-in; allow cookies for this site, and " TRY_AGAIN);
+    return refuse(call, TRANSLATABLE("this browser did not start the sign-in; allow cookies for this site, "
+                                     "and open the site's address again"));
 }
 
 static enum step_result step_find_session(struct call *call) {

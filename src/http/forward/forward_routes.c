@@ -7,6 +7,7 @@
 #include "auth/signed_in.h"
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/forward/site.h"
@@ -176,8 +177,8 @@ static enum step_result divert(struct call *call, const struct app *app, enum fo
                       "a page of another origin sent this request; an admin can allow that origin with "
                       "`herald app modify --allow-origin`");
     }
-    return site_send_text(call, 401,
-                          "you are not signed in; open this site in a browser, or reload the page");
+    return site_send_text(
+        call, 401, TRANSLATABLE("you are not signed in; open this site in a browser, or reload the page"));
 }
 
 static enum step_result refuse_unknown(struct call *call) {
@@ -192,7 +193,8 @@ static enum step_result refuse_unknown(struct call *call) {
                       STR(""));
     return site_send_text(
         call, 404,
-        "this site is not registered for sign-in; ask an admin, who can find the cause in Herald's log");
+        TRANSLATABLE(
+            "this site is not registered for sign-in; ask an admin, who can find the cause in Herald's log"));
 }
 
 // Points *app at the cached application, or at `loaded`. Returns 1, 0 if no site has that name, or -1.
@@ -221,7 +223,9 @@ static enum step_result step_check(struct call *call) {
     if (member_is_stale(call->worker->server->member)) {
         call_problem(
             call, PROBLEM_STORAGE,
-            "this node has been behind the cluster for a minute; try again later, or use another node", NULL);
+            TRANSLATABLE(
+                "this node has been behind the cluster for a minute; try again later, or use another node"),
+            NULL);
         return STEP_OVER;
     }
     site_cache_begin(call->worker->provider->sites, cache_version(call->worker));

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/oauth/keyring.h"
+#include "http/oauth/page.h"
 #include "http/oauth/provider.h"
 #include "http/server_private.h"
 #include "http/signin/extension.h"
@@ -145,23 +146,33 @@ static int put_page_policy(struct buf *header) {
     return rc | buf_append_text(header, "'\r\n");
 }
 
-// The page is shown under the site's origin, where Herald's style sheets are out of reach. `text` is not empty.
-static int put_page(struct http_worker *worker, unsigned status, const char *text) {
-    const char *title = status >= 500 ? "Sign-in is unavailable" : "Access denied";
+// Turns the detail of a refusal, which is not empty, into a sentence. A translation may have its own full stop.
+static void put_sentence(struct page *page, const char *english) {
+    const char *text = language_text(page->language, english);
     const char capital = (char)toupper((unsigned char)text[0]);
-    const struct str issuer = str_of(provider_issuer(worker));
-    struct buf *out = &worker->body;
-    int rc = buf_printf(out,
-                        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
-                        "<meta name=\"viewport\" content=\"width=device-width\">\n"
-                        "<title>%s</title>\n<style>%s</style>\n<main><h1>%s</h1>\n",
-                        title, FORWARD_PAGE_STYLE, title);
-    rc |= oauth_html_append(out, "<p>", (struct str){&capital, 1}, "");
-    rc |= oauth_html_append(out, "", str_of(text + 1), ".\n<p><a href=\"/\">Try again</a>\n");
-    if (worker->settings.web == WEB_YES)
-        rc |= oauth_html_append(out, "<p><a href=\"", issuer, "/#my-apps\">My applications</a>\n");
-    rc |= oauth_html_append(out, "<p><a href=\"", issuer, "/oauth/logout\">Sign out</a>\n</main>\n</html>\n");
-    return rc | put_page_policy(&worker->header);
+    page->rc |=
+        oauth_html_append(page->out, page_paragraph_tag(page, english), (struct str){&capital, 1}, "");
+    page->rc |=
+        oauth_html_append(page->out, "", str_of(text + 1), text[strlen(text) - 1] == '.' ? "\n" : ".\n");
+}
+
+// The page is shown under the site's origin, where Herald's style sheets are out of reach.
+static int put_page(struct call *call, unsigned status, const char *text) {
+    const char *title =
+        status >= 500 ? TRANSLATABLE("Sign-in is unavailable") : TRANSLATABLE("Access denied");
+    const struct str issuer = str_of(provider_issuer(call->worker));
+    struct page page = page_begin(call);
+    page_put(&page, "<title>", title, "</title>\n<style>" FORWARD_PAGE_STYLE "</style>\n");
+    page_put(&page, "<main><h1>", title, "</h1>\n");
+    put_sentence(&page, text);
+    page_put(&page, "<p><a href=\"/\">", TRANSLATABLE("Try again"), "</a>\n");
+    if (call->worker->settings.web == WEB_YES) {
+        page.rc |= oauth_html_append(page.out, "<p><a href=\"", issuer, "/#my-apps\">");
+        page_put(&page, "", TRANSLATABLE("My applications"), "</a>\n");
+    }
+    page.rc |= oauth_html_append(page.out, "<p><a href=\"", issuer, "/oauth/logout\">");
+    page_put(&page, "", TRANSLATABLE("Sign out"), "</a>\n</main>\n</html>\n");
+    return page.rc | put_page_policy(&call->worker->header);
 }
 
 static bool wants_page(const struct call *call) {
@@ -184,7 +195,7 @@ enum step_result site_send_with_header(struct call *call, unsigned status, const
     rc |= buf_append_text(&worker->header, header);
     if (status == 405) rc |= buf_append_text(&worker->header, "Allow: GET, HEAD\r\n");
     if (status == 503) rc |= buf_append_text(&worker->header, "Retry-After: 1\r\n");
-    rc |= is_page ? put_page(worker, status, text) : buf_printf(&worker->body, "%s\n", text);
+    rc |= is_page ? put_page(call, status, text) : buf_printf(&worker->body, "%s\n", text);
     if (rc != 0) call->conn->doomed = true;
     call_reply(call, status_for_proxy(call, status),
                is_page ? "text/html; charset=utf-8" : "text/plain; charset=utf-8");

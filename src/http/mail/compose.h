@@ -1,7 +1,8 @@
-// The texts of Herald's e-mails.
+// The texts of Herald's e-mails, in the language of the setting herald.language.
 #pragma once
 
 #include "http/worker.h"
+#include "languages/languages.h"
 #include "notify/mailer.h"
 
 // The texts state these lifetimes, and that of SIGNED_IN_LINK_MS for invitations.
@@ -16,5 +17,5 @@ struct outgoing_email *email_compose(struct http_worker *worker, enum email_kind
                                      const struct account *account, const char *token);
 
 // Writes the headers and the body into email->message. Returns -1 if email->to is unsafe or memory runs out.
-int email_write(struct mailer *mailer, struct outgoing_email *email, const char *site, struct str subject,
-                struct str body);
+int email_write(struct mailer *mailer, struct outgoing_email *email, const char *site,
+                const struct language *language, struct str subject, struct str body);

@@ -1,6 +1,7 @@
 // The routes that send e-mail: password resets, invitations, address verification, and the test e-mail.
 #pragma once
 
+#include "base/translatable.h"
 #include "http/api_section.h"
 #include "http/call.h"
 
@@ -11,7 +12,8 @@ extern const struct api_section mail_api;
 bool mailed_link_changed(struct call *call, const struct answer *answer);
 
 // --- private to this folder -------------------------------------------------------------------------------
-#define MAIL_ADDRESS_UNSAFE "e-mail cannot be sent to this address; use one like name@example.org"
+#define MAIL_ADDRESS_UNSAFE                                                                                  \
+    TRANSLATABLE("e-mail cannot be sent to this address; use one like name@example.org")
 
 // Checks that mail is configured and that the queue has room. Returns false after it has sent an error response.
 bool mail_permit_sending(struct call *call);

@@ -3,6 +3,7 @@
 
 #include "auth/signed_in.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -42,7 +43,8 @@ static const char *unreachable(const struct account *account, enum email_kind ki
     if (account->disabled) return "the account is disabled; enable it first";
     if (account->email[0] == '\0') return "the account has no e-mail address; add one first";
     if (!mime_address_is_safe(account->email)) return MAIL_ADDRESS_UNSAFE;
-    if (kind == EMAIL_VERIFICATION && account->verified) return "the e-mail address is already verified";
+    if (kind == EMAIL_VERIFICATION && account->verified)
+        return TRANSLATABLE("the e-mail address is already verified");
     return NULL;
 }
 
@@ -110,9 +112,10 @@ static enum step_result step_limit_recipient(struct call *call) {
     uint64_t wait_ms =
         mail_limits_verification(call->worker->server->mail_limits, email->to, clock_monotonic_ms());
     if (wait_ms == 0) return STEP_DONE;
-    call_problem_wait(call, PROBLEM_WAIT,
-                      "too many e-mails were sent to this address; check the spam folder, or try again later",
-                      wait_ms);
+    call_problem_wait(
+        call, PROBLEM_WAIT,
+        TRANSLATABLE("too many e-mails were sent to this address; check the spam folder, or try again later"),
+        wait_ms);
     return STEP_OVER;
 }
 
@@ -180,7 +183,8 @@ bool verifications_confirm(struct call *call) {
 
 static enum step_result refuse_link(struct call *call) {
     call_problem(call, PROBLEM_FIELD,
-                 "this link has been used, has expired or was replaced; request a new one", "link");
+                 TRANSLATABLE("this link has been used, has expired or was replaced; request a new one"),
+                 "link");
     return STEP_OVER;
 }
 
@@ -203,8 +207,10 @@ static enum step_result step_find_verification(struct call *call) {
         email_parse_stored(str_of(owner.email), &change->email, NULL) != 0)
         return refuse_link(call);
     if (!uuid_equal(&owner.uuid, &call->account.uuid)) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "this link is for another account; sign in with the username in the e-mail", "link");
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            TRANSLATABLE("this link is for another account; sign in with the username in the e-mail"),
+            "link");
         return STEP_OVER;
     }
     change->uuid = owner.uuid;

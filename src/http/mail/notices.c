@@ -3,6 +3,7 @@
 
 #include "auth/audit.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/mail/compose.h"
@@ -10,6 +11,7 @@
 #include "http/server_private.h"
 #include "wire/mime.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define RETRY_MS (3 * 24u * 3600 * 1000) // A daily quota must not make the mailer give up.
@@ -30,33 +32,36 @@ struct notice {
 static const char *describe_address(const struct change *change, const struct answer *answer) {
     struct email before;
     if (change->kind != CHANGE_MODIFY || (change->sets & CHANGE_SETS_EMAIL) == 0) return NULL;
-    if (change->email.text[0] == '\0') return "The e-mail address was removed.";
+    if (change->email.text[0] == '\0') return TRANSLATABLE("The e-mail address was removed.");
     if (email_parse_stored(str_of(answer->before.verified_email), &before, NULL) != 0 ||
         strcmp(before.fold, change->email.fold) != 0)
-        return "The e-mail address was changed.";
-    return answer->account.verified ? NULL : "The e-mail address is no longer verified.";
+        return TRANSLATABLE("The e-mail address was changed.");
+    return answer->account.verified ? NULL : TRANSLATABLE("The e-mail address is no longer verified.");
 }
 
 static const char *describe_credential(const struct change *change, const struct answer *answer) {
-    static const char *const added[] = {[CREDENTIAL_TOTP] = "An authenticator app was added.",
-                                        [CREDENTIAL_PASSKEY] = "A passkey was added.",
-                                        [CREDENTIAL_RECOVERY_CODE] = "The recovery codes were replaced.",
-                                        [CREDENTIAL_APP_PASSWORD] = "An app password was added.",
-                                        [CREDENTIAL_SSH_KEY] = "An SSH key was added."};
-    static const char *const removed[] = {[CREDENTIAL_TOTP] = "The authenticator app was removed.",
-                                          [CREDENTIAL_PASSKEY] = "A passkey was removed.",
-                                          [CREDENTIAL_RECOVERY_CODE] = "A recovery code was removed.",
-                                          [CREDENTIAL_APP_PASSWORD] = "An app password was removed.",
-                                          [CREDENTIAL_SSH_KEY] = "An SSH key was removed."};
+    static const char *const added[] = {
+        [CREDENTIAL_TOTP] = TRANSLATABLE("An authenticator app was added."),
+        [CREDENTIAL_PASSKEY] = TRANSLATABLE("A passkey was added."),
+        [CREDENTIAL_RECOVERY_CODE] = TRANSLATABLE("The recovery codes were replaced."),
+        [CREDENTIAL_APP_PASSWORD] = TRANSLATABLE("An app password was added."),
+        [CREDENTIAL_SSH_KEY] = TRANSLATABLE("An SSH key was added.")};
+    static const char *const removed[] = {
+        [CREDENTIAL_TOTP] = TRANSLATABLE("The authenticator app was removed."),
+        [CREDENTIAL_PASSKEY] = TRANSLATABLE("A passkey was removed."),
+        [CREDENTIAL_RECOVERY_CODE] = TRANSLATABLE("A recovery code was removed."),
+        [CREDENTIAL_APP_PASSWORD] = TRANSLATABLE("An app password was removed."),
+        [CREDENTIAL_SSH_KEY] = TRANSLATABLE("An SSH key was removed.")};
     if (change->kind == CHANGE_CREDENTIAL_ADD) return added[change->signin.credential_kind];
     if (change->kind == CHANGE_CREDENTIAL_REMOVE) return removed[answer->before.removed_kind];
     if (change->kind == CHANGE_CREDENTIAL_RESET)
-        return answer->before.had_factors ? "All second factors were removed." : NULL;
+        return answer->before.had_factors ? TRANSLATABLE("All second factors were removed.") : NULL;
     // No notice is sent for the first password of a user who had no way to sign in.
     if (change->kind != CHANGE_MODIFY || (change->sets & CHANGE_SETS_SECRET) == 0 ||
         !(answer->before.had_password || answer->before.had_factors))
         return NULL;
-    return answer->account.has_secret ? "The password was changed." : "The password was removed.";
+    return answer->account.has_secret ? TRANSLATABLE("The password was changed.")
+                                      : TRANSLATABLE("The password was removed.");
 }
 
 static bool is_by_admin(const struct change *change) {
@@ -65,33 +70,42 @@ static bool is_by_admin(const struct change *change) {
 
 // --- the e-mail -------------------------------------------------------------------------------------------
 
+static const char opening[] =
+    TRANSLATABLE("Hello,\n\nYour account at {site} was changed on {date} at {time} UTC:");
+static const char last_notice[] =
+    TRANSLATABLE("This address no longer gets password reset links or security notices.");
+static const char advice[] =
+    TRANSLATABLE("If you made or requested the change, you do not need to do anything.\n"
+                 "Otherwise, contact an admin at once, because someone else may control your account.\n"
+                 "The admin can restore your access with these details:\n\nSite: {link}\nAccount ID: {id}\n");
+
 // An intruder can choose the login, the name, the new address and the labels, and mail programs turn such text
 // into links. The notice therefore contains none of them. A verified address belongs to only one account.
-static int write_body(const struct notice *notice, struct str site, struct buf *out) {
+static int write_body(const struct notice *notice, const struct language *language, struct str site,
+                      struct buf *out) {
     const char *home =
         notice->settings->address[0] ? notice->settings->address : notice->server->listener_url;
-    const char *actor = is_by_admin(notice->change) ? "An admin made this change."
+    const char *actor = is_by_admin(notice->change) ? TRANSLATABLE("An admin made this change.")
                         : uuid_is_nil(&notice->change->link)
-                            ? "Someone who was signed in to your account made this change."
-                            : "Someone used a password reset link to make this change.";
+                            ? TRANSLATABLE("Someone who was signed in to your account made this change.")
+                            : TRANSLATABLE("Someone used a password reset link to make this change.");
     char time[CLOCK_RFC3339_SIZE], uuid[UUID_TEXT_SIZE];
     clock_rfc3339(notice->change->at_ms, time);
     uuid_format(&notice->answer->account.uuid, uuid);
-    int rc = buf_append_text(out, "Hello,\n\nYour account at ");
-    rc |= mime_append_line(out, site);
-    rc |= buf_printf(out, " was changed on %.10s at %.5s UTC:\n\n", time, time + 11);
-    if (notice->address != NULL) rc |= buf_printf(out, "- %s\n", notice->address);
-    if (notice->credential != NULL) rc |= buf_printf(out, "- %s\n", notice->credential);
-    rc |= buf_printf(out, "\n%s\n", actor);
-    if (notice->address != NULL)
-        rc |= buf_append_text(out, "This address no longer gets password reset links or security notices.\n");
-    return rc |
-           buf_printf(out,
-                      "\nIf you made or requested the change, you do not need to do anything.\n"
-                      "Otherwise, contact an admin at once, because someone else may control your account.\n"
-                      "The admin can restore your access with these details:\n\n"
-                      "Site: %s/\nAccount ID: %s\n",
-                      home, uuid);
+    char link[sizeof notice->settings->address + sizeof notice->server->listener_url];
+    (void)snprintf(link, sizeof link, "%s/", home);
+    const struct placeholder values[] = {{"site", site},           {"date", {time, 10}},
+                                         {"time", {time + 11, 5}}, {"link", str_of(link)},
+                                         {"id", str_of(uuid)},     {0}};
+    int rc = language_format(out, language, opening, values, mime_append_line);
+    rc |= buf_append_text(out, "\n\n");
+    if (notice->address != NULL) rc |= buf_printf(out, "- %s\n", language_text(language, notice->address));
+    if (notice->credential != NULL)
+        rc |= buf_printf(out, "- %s\n", language_text(language, notice->credential));
+    rc |= buf_printf(out, "\n%s\n", language_text(language, actor));
+    if (notice->address != NULL) rc |= buf_printf(out, "%s\n", language_text(language, last_notice));
+    rc |= buf_append_text(out, "\n");
+    return rc | language_format(out, language, advice, values, mime_append_line);
 }
 
 // Returns NULL if the address is unsafe or memory runs out.
@@ -104,9 +118,13 @@ static struct outgoing_email *compose(const struct notice *notice) {
     email->lasts_ms = RETRY_MS;
     str_copy(str_of(notice->answer->before.verified_email), email->to, sizeof email->to);
     const char *site = site_name_read(notice->store, name) ? name : "Herald";
-    int rc = buf_printf(&subject, "Security notice for your account at %s", site) |
-             write_body(notice, str_of(site), &body);
-    if (rc == 0) rc = email_write(notice->server->mailer, email, site, buf_str(&subject), buf_str(&body));
+    const struct language *language = language_of_text(language_of_site(notice->store), opening);
+    const struct placeholder values[] = {{"site", str_of(site)}, {0}};
+    int rc = language_format(&subject, language, TRANSLATABLE("Security notice for your account at {site}"),
+                             values, mime_append_line) |
+             write_body(notice, language, str_of(site), &body);
+    if (rc == 0)
+        rc = email_write(notice->server->mailer, email, site, language, buf_str(&subject), buf_str(&body));
     buf_free(&subject);
     buf_free(&body);
     if (rc == 0) return email;

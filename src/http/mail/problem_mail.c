@@ -160,8 +160,8 @@ static bool send_copy(const struct account *admin, void *context) {
         .tracker = &tracker, .context = mail->mailing, .kind = EMAIL_PROBLEM, .lasts_ms = LASTS_MS};
     mail->mailing->references++;
     (void)str_copy(str_of(admin->email), email->to, sizeof email->to);
-    if (email_write(mail->mailer, email, letter->site, buf_str(&letter->subject), buf_str(&letter->body)) ==
-        0)
+    if (email_write(mail->mailer, email, letter->site, LANGUAGE_ENGLISH, buf_str(&letter->subject),
+                    buf_str(&letter->body)) == 0)
         (void)mailer_submit(mail->mailer, email);
     else
         outgoing_email_free(email);

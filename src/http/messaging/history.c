@@ -2,6 +2,7 @@
 #include "http/messaging/history.h"
 
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -233,7 +234,8 @@ static bool read_query(struct call *call, struct page_request *request) {
     struct str value;
     if (!call_search_parameter(call, "q", &request->searches, &value)) return false;
     if (!request->searches || str_copy(value, request->query, sizeof request->query)) return true;
-    call_problem(call, PROBLEM_PARAMETER, "a search can have at most 256 bytes; use fewer words", "q");
+    call_problem(call, PROBLEM_PARAMETER,
+                 TRANSLATABLE("a search can have at most 256 bytes; use fewer words"), "q");
     return false;
 }
 

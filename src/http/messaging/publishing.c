@@ -2,6 +2,7 @@
 // publish() (stream/publish.h), and respond once the result is reported.
 #include "http/handlers.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -80,7 +81,8 @@ static void respond(const struct publication *publication) {
     } problems[] = {
         [PUBLISH_INVALID] = {PROBLEM_JSON, NULL, NULL},
         [PUBLISH_TOO_LONG] = {PROBLEM_TOO_LARGE, NULL,
-                              "the message and its envelope exceed max_message; send a shorter message"},
+                              TRANSLATABLE(
+                                  "the message and its envelope exceed max_message; send a shorter message")},
         [PUBLISH_REVOKED] = {PROBLEM_CREDENTIALS_WRONG, "Authorization",
                              "the account was changed during the request; send its new credentials"},
         [PUBLISH_NO_MEMORY] = {PROBLEM_BUSY, NULL, NULL},
@@ -179,8 +181,8 @@ static void retry(struct call *call, uint64_t wait_ms) {
     else if (call->tries++ < TRIES_MAX && !call->worker->draining)
         call_again(call);
     else
-        call_problem(call, PROBLEM_BUSY, "the server is busy and did not publish the message; try again",
-                     NULL);
+        call_problem(call, PROBLEM_BUSY,
+                     TRANSLATABLE("the server is busy and did not publish the message; try again"), NULL);
 }
 
 static void submit(struct publication *publication, struct message *request) {

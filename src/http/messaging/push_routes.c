@@ -2,6 +2,7 @@
 #include "http/messaging/push_routes.h"
 
 #include "base/base64.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -185,11 +186,10 @@ static enum step_result read_device(struct call *call, struct push_device *devic
         return refuse(call, PROBLEM_FIELD, "an endpoint must have 1 to 2048 visible ASCII characters",
                       "endpoint");
     if (push_origins_match(call->worker->settings.push_origins, endpoint).len == 0)
-        return refuse(
-            call, PROBLEM_FIELD,
-            "this server does not use your browser's push service; an admin can add it to the option "
-            "push_origins",
-            "endpoint");
+        return refuse(call, PROBLEM_FIELD,
+                      TRANSLATABLE("this server does not use your browser's push service; an admin can add "
+                                   "it to the option push_origins"),
+                      "endpoint");
     if (value_kind(keys) != VALUE_OBJECT || value_count(keys) != 2 ||
         !read_key(keys, "p256dh", device->public_key, sizeof device->public_key) ||
         !read_key(keys, "auth", device->auth, sizeof device->auth) ||
@@ -209,9 +209,11 @@ static enum step_result step_subscribe(struct call *call) {
     uint8_t public_key[WEB_PUSH_PUBLIC_SIZE];
     struct err err;
     if (!call->session.kept)
-        return refuse(call, PROBLEM_FORBIDDEN,
-                      "push notifications need a lasting session; sign in again with \"Keep me signed in\"",
-                      NULL);
+        return refuse(
+            call, PROBLEM_FORBIDDEN,
+            TRANSLATABLE(
+                "push notifications need a lasting session; sign in again with \"Keep me signed in\""),
+            NULL);
     if (read_device(call, &device) != STEP_DONE) return STEP_OVER;
     int found = find_public_key(call, public_key, &err);
     if (found < 0) return fail(call, &err);
@@ -256,7 +258,8 @@ static enum step_result step_send_test(struct call *call) {
     if (test->home != NULL) return STEP_DONE;
     if (!state->subscribed)
         return refuse(call, PROBLEM_NO_SUBSCRIPTION,
-                      "this session has no push subscription; turn on notifications first", NULL);
+                      TRANSLATABLE("this session has no push subscription; turn on notifications first"),
+                      NULL);
     if (call->worker->draining)
         return refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
     test->done.deliver = on_tested;

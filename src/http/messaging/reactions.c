@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/emoji.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -73,8 +74,9 @@ static bool prepare_pin(struct call *call) {
 
 static const char *missing_right(const struct call *call) {
     return call->route->prepare == prepare_reaction
-               ? "you cannot react here, because you are muted; ask a moderator"
-               : "only users who may post in a room can pin and unpin its messages; ask a moderator";
+               ? TRANSLATABLE("you cannot react here, because you are muted; ask a moderator")
+               : TRANSLATABLE(
+                     "only users who may post in a room can pin and unpin its messages; ask a moderator");
 }
 
 static enum step_result step_respond(struct call *call) {

@@ -1,6 +1,7 @@
 // Reads and writes the names of rooms. See room_name.h.
 #include "http/messaging/room_name.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/signin/credentials.h"
@@ -68,8 +69,10 @@ void room_name_refuse_credentials(struct call *call) {
 
 void room_name_refuse(struct call *call, bool direct) {
     if (direct)
-        call_problem(call, PROBLEM_NO_IDENTITY,
-                     "no user with that name accepts direct messages from you; check the spelling", "with");
+        call_problem(
+            call, PROBLEM_NO_IDENTITY,
+            TRANSLATABLE("no user with that name accepts direct messages from you; check the spelling"),
+            "with");
     else
         call_problem(call, PROBLEM_NO_GROUP, publish_reason(PUBLISH_NO_GROUP), "to");
 }

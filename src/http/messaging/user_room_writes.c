@@ -3,6 +3,7 @@
 #include "http/messaging/user_room_routes.h"
 
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/fields.h"
@@ -68,8 +69,8 @@ static bool take_name(struct call *call, const struct field *field, struct user_
     else if (!call_is_admins(call) && user_room_name_deceives(&fields->name))
         call_problem(
             call, PROBLEM_FIELD,
-            "a word of the name mixes letters of several scripts or contains look-alike characters, and "
-            "could imitate another room; only admins can assign it",
+            TRANSLATABLE("a word of the name mixes letters of several scripts or contains look-alike "
+                         "characters, and could imitate another room; only admins can assign it"),
             "name");
     else
         return true;
@@ -83,12 +84,14 @@ static bool permit_creation(struct call *call) {
     int allowed = user_rooms_may_create(call, &err);
     if (allowed < 0) call_broken(call, &err);
     if (allowed == 0)
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     permit_readers(&call->worker->settings, call->asker, false)
-                         ? "only admins can create rooms on this server (setting " ROOM_CREATORS_SETTING
-                           "); ask an admin"
-                         : "only admins can create rooms on this server (option directory); ask an admin",
-                     NULL);
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            permit_readers(&call->worker->settings, call->asker, false)
+                ? TRANSLATABLE(
+                      "only admins can create rooms on this server (setting herald.rooms); ask an admin")
+                : TRANSLATABLE(
+                      "only admins can create rooms on this server (option directory); ask an admin"),
+            NULL);
     return allowed == 1;
 }
 

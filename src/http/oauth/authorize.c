@@ -7,6 +7,7 @@
 // for that form, and so keeps the policy that stops it from posting to other origins.
 #include "base/clock.h"
 #include "base/seal.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/fields.h"
@@ -157,23 +158,26 @@ static int write_remedy(const struct oauth_form *form, const struct app *app, st
 // Redirecting to an unregistered URI would make this server an open redirector, so it shows a page instead.
 static enum step_result refuse_unregistered(struct call *call, const struct app *app) {
     const struct oauth_form *form = &oauth_call_of(call)->form;
-    struct buf text = {0}, command = {0};
+    struct buf command = {0};
     oauth_log_refusal(call,
                       oauth_error("invalid_request", "the %s is not registered",
                                   app != NULL ? "redirect URI" : "client ID"),
                       form->redirect_uri);
-    int rc = buf_printf(
-        &text,
-        "The application sent the client ID \"%.*s\" and the redirect URI \"%.*s\", but this %s is not "
-        "registered. If you are an admin and you have just set up this application, register it with "
-        "this command. Never register an address that you do not know.",
-        (int)form->client_id.len, form->client_id.ptr, (int)form->redirect_uri.len, form->redirect_uri.ptr,
-        app != NULL ? "redirect URI" : "client ID");
-    if ((rc | write_remedy(form, app, &command)) != 0) call->conn->doomed = true;
+    const struct placeholder values[] = {{"id", form->client_id}, {"uri", form->redirect_uri}, {0}};
+    const char *text = app != NULL
+                           ? TRANSLATABLE("The application sent the client ID \"{id}\" and the redirect URI "
+                                          "\"{uri}\", but this redirect URI is not registered. If you are an "
+                                          "admin and you have just set up this application, register it with "
+                                          "this command. Never register an address that you do not know.")
+                           : TRANSLATABLE("The application sent the client ID \"{id}\" and the redirect URI "
+                                          "\"{uri}\", but this client ID is not registered. If you are an "
+                                          "admin and you have just set up this application, register it with "
+                                          "this command. Never register an address that you do not know.");
+    if (write_remedy(form, app, &command) != 0) call->conn->doomed = true;
     call_fresh(call);
-    (void)oauth_send_page(call, 400, app != NULL ? "Unknown redirect URI" : "Unknown application",
-                          buf_str(&text), buf_str(&command));
-    buf_free(&text);
+    (void)oauth_send_page(
+        call, 400, app != NULL ? TRANSLATABLE("Unknown redirect URI") : TRANSLATABLE("Unknown application"),
+        text, values, buf_str(&command));
     buf_free(&command);
     return STEP_OVER;
 }
@@ -185,7 +189,9 @@ static enum step_result step_find_client(struct call *call) {
     if (form->client_id.len == 0 || form->redirect_uri.len == 0) {
         call_problem(
             call, PROBLEM_PARAMETER,
-            "The application must send the parameters client_id and redirect_uri, each exactly once.", NULL);
+            TRANSLATABLE(
+                "The application must send the parameters client_id and redirect_uri, each exactly once."),
+            NULL);
         return STEP_OVER;
     }
     int found = store_app_by_client_id(worker_store(call->worker), form->client_id, &state->app, &err);
@@ -328,7 +334,8 @@ static enum step_result refuse_request(struct call *call) {
         call, oauth_error("invalid_request", "the login page's request is invalid or has expired"), STR(""));
     call_problem(
         call, PROBLEM_FIELD,
-        "this request is invalid or more than 15 minutes old; return to the application and try again",
+        TRANSLATABLE(
+            "this request is invalid or more than 15 minutes old; return to the application and try again"),
         "request");
     return STEP_OVER;
 }
@@ -444,8 +451,10 @@ static enum step_result step_open_finished_request(struct call *call) {
     state->may_redirect =
         valid && !has_expired(&state->request) && state->request.mode == OAUTH_MODE_FORM_POST;
     if (state->may_redirect) return state->request.cancelled ? redirect(call, cancellation()) : STEP_DONE;
-    call_problem(call, PROBLEM_PARAMETER,
-                 "This sign-in is invalid or has expired, so return to the application and try again.", NULL);
+    call_problem(
+        call, PROBLEM_PARAMETER,
+        TRANSLATABLE("This sign-in is invalid or has expired, so return to the application and try again."),
+        NULL);
     return STEP_OVER;
 }
 

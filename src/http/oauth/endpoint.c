@@ -3,12 +3,14 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
+#include "http/oauth/page.h"
 #include "http/oauth/provider.h"
 #include "http/routes.h"
 #include "http/signin/cookie.h"
@@ -96,15 +98,15 @@ enum step_result oauth_send_to_login_page(struct call *call) {
     return oauth_send_redirect(call, rc, &location);
 }
 
-static int begin_page(struct buf *out, const char *title, struct str text) {
-    int rc = buf_append_text(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
-                                  "<meta name=\"viewport\" content=\"width=device-width\">\n"
-                                  "<link rel=\"stylesheet\" href=\"../web/herald.css\">\n"
-                                  "<link rel=\"stylesheet\" href=\"../web/authorize.css\">\n");
-    rc |= oauth_html_append(out, "<title>", str_of(title), "</title>\n");
-    rc |= oauth_html_append(out, "<main class=\"gate\"><div class=\"form notice\"><h1>", str_of(title),
-                            "</h1>\n");
-    return rc | oauth_html_append(out, "<p>", text, "</p>\n");
+static struct page begin_page(struct call *call, const char *title, const char *text,
+                              const struct placeholder *values) {
+    struct page page = page_begin(call);
+    page.rc |= buf_append_text(page.out, "<link rel=\"stylesheet\" href=\"../web/herald.css\">\n"
+                                         "<link rel=\"stylesheet\" href=\"../web/authorize.css\">\n");
+    page_put(&page, "<title>", title, "</title>\n");
+    page_put(&page, "<main class=\"gate\"><div class=\"form notice\"><h1>", title, "</h1>\n");
+    page_format(&page, page_paragraph_tag(&page, text), text, values, "</p>\n");
+    return page;
 }
 
 static enum step_result finish_page(struct call *call, unsigned status, int rc) {
@@ -120,17 +122,15 @@ struct str oauth_app_address(const struct oauth_call *state) {
     return str_of(knows_app ? app_address(&state->app) : "");
 }
 
-static int put_links(struct call *call) {
+static void put_links(struct call *call, struct page *page) {
     const struct oauth_call *state = oauth_call_of(call);
-    struct buf *out = &call->worker->body;
-    int rc = 0;
     if (state != NULL && oauth_app_address(state).len > 0) {
-        rc |= oauth_html_append(out, "<a href=\"", oauth_app_address(state), "\">");
-        rc |= oauth_html_append(out, "Open ", str_of(app_title(&state->app)), "</a>\n");
+        const struct placeholder values[] = {{"application", str_of(app_title(&state->app))}, {0}};
+        page->rc |= oauth_html_append(page->out, "<a href=\"", oauth_app_address(state), "\">");
+        page_format(page, "", TRANSLATABLE("Open {application}"), values, "</a>\n");
     }
     if (call->worker->settings.web == WEB_YES)
-        rc |= buf_append_text(out, "<a href=\"../#my-apps\">My applications</a>\n");
-    return rc;
+        page_put(page, "<a href=\"../#my-apps\">", TRANSLATABLE("My applications"), "</a>\n");
 }
 
 // Appends a script, and the policy that allows it.
@@ -149,25 +149,24 @@ enum step_result oauth_send_to_login_page_with_fragment(struct call *call) {
     struct buf location = {0};
     int rc = oauth_request_location(call, "/signin#", &location);
     call_fresh(call);
-    rc |= oauth_html_append(
-        &call->worker->body,
-        "<!doctype html>\n<html lang=\"en\">\n<meta name=\"color-scheme\" content=\"light dark\">\n"
-        "<title>Sign in</title>\n<main><div><a href=\"",
-        buf_str(&location), "\">Continue to the sign-in</a>\n");
+    struct page page = page_begin(call);
+    page_put(&page, "<meta name=\"color-scheme\" content=\"light dark\">\n<title>", TRANSLATABLE("Sign in"),
+             "</title>\n");
+    rc |= oauth_html_append(page.out, "<main><div><a href=\"", buf_str(&location), "\">");
+    page_put(&page, "", TRANSLATABLE("Continue to the sign-in"), "</a>\n");
     buf_free(&location);
     rc |= put_script(call, "location.replace(document.links[0].href+location.hash)");
     add_header(call, "Referrer-Policy: no-referrer\r\n");
-    return finish_page(call, 200, rc);
+    return finish_page(call, 200, rc | page.rc);
 }
 
-enum step_result oauth_send_page(struct call *call, unsigned status, const char *title, struct str text,
-                                 struct str command) {
-    struct buf *out = &call->worker->body;
-    int rc = begin_page(out, title, text);
-    if (command.len > 0) rc |= oauth_html_append(out, "<pre>", command, "</pre>\n");
-    rc |= put_links(call);
+enum step_result oauth_send_page(struct call *call, unsigned status, const char *title, const char *text,
+                                 const struct placeholder *values, struct str command) {
+    struct page page = begin_page(call, title, text, values);
+    if (command.len > 0) page.rc |= oauth_html_append(page.out, "<pre>", command, "</pre>\n");
+    put_links(call, &page);
     add_header(call, PAGE_POLICY "\r\nReferrer-Policy: no-referrer\r\n");
-    return finish_page(call, status, rc);
+    return finish_page(call, status, page.rc);
 }
 
 // The policy has no form-action, because browsers would also apply it to the redirects of the callback. With
@@ -176,20 +175,22 @@ enum step_result oauth_send_form(struct call *call, int rc, const struct oauth_r
     // The class hides the button for a moment, because posting the code twice would end its grant.
     static const char script[] =
         "document.querySelector('main').classList.add('leaving');document.forms[0].submit()";
-    struct buf *out = &call->worker->body;
     call_fresh(call);
-    rc |= begin_page(out, "Returning to the application", STR("If nothing happens, press Continue."));
-    rc |= oauth_response_form(response, out);
+    struct page page = begin_page(call, TRANSLATABLE("Returning to the application"),
+                                  TRANSLATABLE("If nothing happens, press Continue."), NULL);
+    rc |= oauth_response_form(response, language_text(page.language, TRANSLATABLE("Continue")), page.out);
     rc |= put_script(call, script);
     add_header(call, "Referrer-Policy: origin\r\n");
-    return finish_page(call, 200, rc);
+    return finish_page(call, 200, rc | page.rc);
 }
 
 void oauth_refuse_browser(struct call *call, unsigned status, const char *detail) {
     oauth_log_refusal(call, oauth_error_of_status(status, detail), STR(""));
     call_fresh(call);
-    (void)oauth_send_page(call, status, status >= 500 ? "Sign-in is unavailable" : "Invalid request",
-                          str_of(detail), (struct str){0});
+    (void)oauth_send_page(call, status,
+                          status >= 500 ? TRANSLATABLE("Sign-in is unavailable")
+                                        : TRANSLATABLE("Invalid request"),
+                          detail, NULL, (struct str){0});
 }
 
 // --- reading the request ----------------------------------------------------------------------------------

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "http/oauth/access_tokens.h"
+#include "languages/languages.h"
 #include "oauth/authorization.h"
 #include "oauth/claims.h"
 #include "oauth/response.h"
@@ -85,9 +86,9 @@ enum step_result oauth_send_to_login_page(struct call *call);
 // Does the same with a page whose script appends the browser's URL fragment, which a redirect would replace.
 enum step_result oauth_send_to_login_page_with_fragment(struct call *call);
 // Sends an HTML page with links to the state's application and to the web UI, and keeps the headers in
-// worker->header. All text is escaped. `command` may be empty.
-enum step_result oauth_send_page(struct call *call, unsigned status, const char *title, struct str text,
-                                 struct str command);
+// worker->header. It translates `title` and `text`, and escapes everything. `values` may be NULL, and `command` empty.
+enum step_result oauth_send_page(struct call *call, unsigned status, const char *title, const char *text,
+                                 const struct placeholder *values, struct str command);
 // Sends the page of response_mode=form_post. `rc` is not 0 if creating the code has failed.
 enum step_result oauth_send_form(struct call *call, int rc, const struct oauth_response *response);
 

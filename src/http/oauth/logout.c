@@ -7,6 +7,7 @@
 // grants, therefore end even if the browser no longer has that cookie.
 #include "auth/audit.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/handlers.h"
@@ -26,7 +27,8 @@ static enum step_result send_signed_out(struct call *call) {
     struct buf location = {0};
     int rc = oauth_logout_location(&oauth_call_of(call)->request, &location);
     if (rc != 0 || location.len > 0) return oauth_send_redirect(call, rc, &location);
-    return oauth_send_page(call, 200, "Signed out", STR("You are signed out. You can close this page."),
+    return oauth_send_page(call, 200, TRANSLATABLE("Signed out"),
+                           TRANSLATABLE("You are signed out. You can close this page."), NULL,
                            (struct str){0});
 }
 
@@ -40,7 +42,8 @@ static enum step_result step_has_apps(struct call *call) {
     else if (steps_catch_up(call))
         return STEP_WAITING;
     else
-        call_problem(call, PROBLEM_PARAMETER, "No application is registered on this server.", NULL);
+        call_problem(call, PROBLEM_PARAMETER, TRANSLATABLE("No application is registered on this server."),
+                     NULL);
     return STEP_OVER;
 }
 
@@ -97,7 +100,8 @@ static enum step_result step_read_logout(struct call *call) {
 }
 
 static enum step_result refuse_unwritten(struct call *call) {
-    call_problem(call, PROBLEM_STORAGE, "The server could not end your session. Try again later.", NULL);
+    call_problem(call, PROBLEM_STORAGE,
+                 TRANSLATABLE("The server could not end your session. Try again later."), NULL);
     return STEP_OVER;
 }
 

@@ -5,6 +5,7 @@
 #include "auth/signed_in.h"
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/factors/credential_routes.h"
@@ -333,7 +334,7 @@ static const char *cure(const struct call *call) {
         [WHO_ADMIN] = NEEDS_TOKEN,
     };
     if (call->lacks_factor) return LACKS_FACTOR;
-    if (call->lapsed) return "your session has ended; sign in again";
+    if (call->lapsed) return TRANSLATABLE("your session has ended; sign in again");
     if (call->route->who == WHO_READER && call->worker->settings.directory == DIRECTORY_ADMIN)
         return "users can look up only their own account on this server; send an admin token (Bearer)";
     if (call->asker == ASKER_ACCOUNT && call->route->method != METHOD_GET &&
@@ -400,8 +401,8 @@ bool call_has_old_cookie(const struct call *call) {
 bool permit_recent(struct call *call) {
     if (!call_has_old_cookie(call)) return true;
     call_problem(call, PROBLEM_CREDENTIALS_MISSING,
-                 "this request needs a sign-in within the last ten minutes; sign in again, or send your "
-                 "current password (Basic)",
+                 TRANSLATABLE("this request needs a sign-in within the last ten minutes; sign in again, or "
+                              "send your current password (Basic)"),
                  "Authorization");
     return false;
 }
@@ -424,9 +425,11 @@ bool permit_credential_change(struct call *call) {
         factors = session_lacks_factor(call, &err);
     if (factors < 0) call_broken(call, &err);
     if (factors > 0)
-        call_problem(call, PROBLEM_CREDENTIALS_MISSING,
-                     "this request needs a sign-in with your second factor; sign in again with your passkey",
-                     "Authorization");
+        call_problem(
+            call, PROBLEM_CREDENTIALS_MISSING,
+            TRANSLATABLE(
+                "this request needs a sign-in with your second factor; sign in again with your passkey"),
+            "Authorization");
     return factors == 0;
 }
 
@@ -521,8 +524,10 @@ bool permit_self_service(struct call *call) {
     call_problem(
         call, PROBLEM_FORBIDDEN,
         call->worker->configured.self_service == SELF_SERVICE_ALL
-            ? "on this server you can only change your password and avatar; ask an admin for other changes"
-            : "on this server you can only change your password; ask an admin for other changes",
+            ? TRANSLATABLE("on this server you can only change your password and avatar; ask an admin for "
+                           "other changes")
+            : TRANSLATABLE(
+                  "on this server you can only change your password; ask an admin for other changes"),
         NULL);
     return false;
 }

@@ -1,11 +1,12 @@
 // Authenticates an HTTP request and checks its permissions.
 #pragma once
 
+#include "base/translatable.h"
 #include "http/call.h"
 
 #define LOGIN_LOOKS_ALIKE                                                                                    \
-    "the login mixes letters of several scripts or contains look-alike characters, and could "               \
-    "imitate another login; only admins can assign it"
+    TRANSLATABLE("the login mixes letters of several scripts or contains look-alike characters, and could "  \
+                 "imitate another login; only admins can assign it")
 
 // --- authentication ---------------------------------------------------------------------------------------
 // Unless stated otherwise, these functions return false after they have sent an error response.

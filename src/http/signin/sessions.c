@@ -5,6 +5,7 @@
 #include "http/signin/sessions.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -343,8 +344,10 @@ int link_write(struct buf *out, const char *address, const char *secret) {
 }
 
 void sessions_refuse_link(struct call *call) {
-    call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                 "this link has been used, has expired or was revoked; ask an admin for a new link", "link");
+    call_problem(
+        call, PROBLEM_CREDENTIALS_WRONG,
+        TRANSLATABLE("this link has been used, has expired or was revoked; ask an admin for a new link"),
+        "link");
 }
 
 bool sessions_link(struct call *call) {

@@ -2,6 +2,7 @@
 #include "auth/desk.h"
 #include "auth/rate_table.h"
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/directory/edit.h"
@@ -14,19 +15,24 @@
 #define PRIVILEGED_LOGINS                                                                                    \
     "abuse admin administrator admins herald hostmaster moderator postmaster root security superuser "       \
     "support sysadmin system webmaster"
-#define LOGIN_IS_PRIVILEGED "only admins can assign this login; choose another login"
+#define LOGIN_IS_PRIVILEGED TRANSLATABLE("only admins can assign this login; choose another login")
 
 static const struct {
     const char *name, *refusal;
 } states[] = {
     [SIGNUP_ACTIVE] = {"active", ""},
-    [SIGNUP_ENDED] = {"ended", "this sign-up link is no longer valid; ask an admin for a new link"},
-    [SIGNUP_DELETED] = {"deleted", "this sign-up link was deleted; ask an admin for a new link"},
-    [SIGNUP_USED_UP] = {"used_up", "this sign-up link has been used up; ask an admin for a new link"},
-    [SIGNUP_EXPIRED] = {"expired", "this sign-up link has expired; ask an admin for a new link"},
+    [SIGNUP_ENDED] = {"ended",
+                      TRANSLATABLE("this sign-up link is no longer valid; ask an admin for a new link")},
+    [SIGNUP_DELETED] = {"deleted",
+                        TRANSLATABLE("this sign-up link was deleted; ask an admin for a new link")},
+    [SIGNUP_USED_UP] = {"used_up",
+                        TRANSLATABLE("this sign-up link has been used up; ask an admin for a new link")},
+    [SIGNUP_EXPIRED] = {"expired",
+                        TRANSLATABLE("this sign-up link has expired; ask an admin for a new link")},
     [SIGNUP_UNKNOWN] =
         {"unknown",
-         "this sign-up link is unknown; check that it is complete, or ask an admin for a new link"},
+         TRANSLATABLE(
+             "this sign-up link is unknown; check that it is complete, or ask an admin for a new link")},
 };
 
 const char *signup_state_name(enum signup_state state) {
@@ -171,9 +177,10 @@ static bool count_attempt(struct call *call) {
     struct uuid id = rate_id(call, call->target);
     uint64_t wait_ms = rate_table_take(call->worker->server->signup_attempts, &id, clock_monotonic_ms());
     if (wait_ms > 0)
-        call_problem_wait(call, PROBLEM_WAIT,
-                          "too many attempts with this sign-up link from your address; try again in a minute",
-                          wait_ms);
+        call_problem_wait(
+            call, PROBLEM_WAIT,
+            TRANSLATABLE("too many attempts with this sign-up link from your address; try again in a minute"),
+            wait_ms);
     return wait_ms == 0;
 }
 

@@ -1,4 +1,5 @@
 // Applies the changes of files, attaches files to messages, and removes the files that expire or lose their owner.
+#include "base/translatable.h"
 #include "store/files/files_private.h"
 #include "store/messages/moderation.h"
 
@@ -88,11 +89,11 @@ enum outcome files_permit_total(struct store *store, uint64_t size, struct answe
     if (store_room_settings(store, &settings, err) != 0) return OUTCOME_FAILED;
     if (settings.files.size == 0)
         return refuse_over_quota(
-            answer, "uploads are turned off on this server; ask an admin to set herald.files.size");
+            answer,
+            TRANSLATABLE("uploads are turned off on this server; ask an admin to set herald.files.size"));
     if (store->history.file_bytes + size > settings.files.size)
-        return refuse_over_quota(answer,
-                                 "the server has no space for this file; delete other files, or ask an "
-                                 "admin to raise herald.files.size");
+        return refuse_over_quota(answer, TRANSLATABLE("the server has no space for this file; delete other "
+                                                      "files, or ask an admin to raise herald.files.size"));
     return OUTCOME_DONE;
 }
 
@@ -109,12 +110,12 @@ static enum outcome permit_upload(struct store *store, const struct stored_file 
         return OUTCOME_FAILED;
     if (usage.bytes + file->size > settings.files.user)
         return refuse_over_quota(answer,
-                                 "this file would exceed your quota; delete some of your files, or ask "
-                                 "an admin to raise herald.files.user");
+                                 TRANSLATABLE("this file would exceed your quota; delete some of your files, "
+                                              "or ask an admin to raise herald.files.user"));
     if (unattached >= UNATTACHED_FILES_MAX)
-        return answer_refuse(
-            answer, OUTCOME_FULL,
-            "an account can have at most 100 files that are not attached to a message; delete some of them");
+        return answer_refuse(answer, OUTCOME_FULL,
+                             TRANSLATABLE("an account can have at most 100 files that are not attached to a "
+                                          "message; delete some of them"));
     if (usage.count >= ACCOUNT_FILES_MAX)
         return answer_refuse(answer, OUTCOME_FULL,
                              "an account can have at most 100,000 files; delete some of yours");
@@ -182,7 +183,8 @@ enum outcome files_permit_attaching(struct store *store, const struct message_ch
             (message->restricted && file.confidential))
             return answer_refuse(
                 answer, OUTCOME_TAKEN,
-                "one of the files is not yours, or was deleted or has expired; upload it again");
+                TRANSLATABLE(
+                    "one of the files is not yours, or was deleted or has expired; upload it again"));
         if (file.role == FILE_ATTACHED || is_listed_before(&message->files, i))
             return answer_refuse(answer, OUTCOME_TAKEN,
                                  "a file can be attached only once, to one message; upload it again");

@@ -1,6 +1,7 @@
 // Applies REACT, UNREACT, EMOJI_CLEAR, PIN and UNPIN, and removes annotations together with their message or account.
 #include "store/messages/annotations.h"
 
+#include "base/translatable.h"
 #include "store/files/files_private.h"
 #include "store/messages/moderation.h"
 #include "store/messages/room_members.h"
@@ -40,8 +41,9 @@ static enum outcome permit_reaction(struct store *store, const struct change *ch
     }
     int blocked = store_blocks(store, &target->message.author, &target->user.uuid, err);
     if (blocked != 1) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
-    return answer_refuse(answer, OUTCOME_FORBIDDEN,
-                         "you cannot react to this message, because its author has blocked you");
+    return answer_refuse(
+        answer, OUTCOME_FORBIDDEN,
+        TRANSLATABLE("you cannot react to this message, because its author has blocked you"));
 }
 
 // Every reader of the message can remove their own reaction, except in an archived room.
@@ -125,8 +127,9 @@ static enum outcome add_reaction(struct store *store, const struct change *chang
     row_end(&row);
     if (exists) return OUTCOME_DONE;
     if (other_emoji >= MESSAGE_EMOJI_MAX)
-        return answer_refuse(answer, OUTCOME_FULL,
-                             "a message can have at most 20 different emoji; choose one of those");
+        return answer_refuse(
+            answer, OUTCOME_FULL,
+            TRANSLATABLE("a message can have at most 20 different emoji; choose one of those"));
     if (total >= ACCOUNT_REACTIONS_MAX)
         return answer_refuse(answer, OUTCOME_FULL,
                              "an account can have at most 100,000 reactions; remove some of yours");
@@ -191,7 +194,7 @@ static enum outcome permit_unpinning(struct store *store, const struct change *c
     if (store_member_of(store, view, &answer->account, &author, err) < 0) return OUTCOME_FAILED;
     if (author.moderator && !view->moderator && pinner != (int64_t)target->user.created)
         return answer_refuse(answer, OUTCOME_MUTED,
-                             "only a moderator or an admin can unpin a moderator's message");
+                             TRANSLATABLE("only a moderator or an admin can unpin a moderator's message"));
     return OUTCOME_DONE;
 }
 
@@ -209,8 +212,9 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
     row_put_number(&row, target->message.view.number);
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     if (pins && count >= ROOM_PINS_MAX)
-        return answer_refuse(answer, OUTCOME_FULL,
-                             "a room can have at most 100 pinned messages; unpin another one first");
+        return answer_refuse(
+            answer, OUTCOME_FULL,
+            TRANSLATABLE("a room can have at most 100 pinned messages; unpin another one first"));
     if (annotations_renew_notice(store, change, target->message.id, err) != 0 ||
         run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->message.id, pins, err) != 0)
         return OUTCOME_FAILED;

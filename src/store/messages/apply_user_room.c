@@ -1,4 +1,5 @@
 // Applies the changes of user rooms, their names and their members. See wire/user_room_change.h.
+#include "base/translatable.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
 #include "store/messages/room_joins.h"
@@ -89,7 +90,8 @@ static bool only_joins_or_leaves(const struct room_edit *edit) {
 
 // --- members -------------------------------------------------------------------------------------------------
 
-#define NO_SUCH_USER "no user with that UUID accepts direct messages from you, so you cannot add the user"
+#define NO_SUCH_USER                                                                                         \
+    TRANSLATABLE("no user with that UUID accepts direct messages from you, so you cannot add the user")
 #define NOT_A_MEMBER "the user is not a member of this room"
 
 static enum outcome find_account(struct room_edit *edit, const char *refusal) {
@@ -181,21 +183,23 @@ static int may_reach(struct room_edit *edit) {
 // Decides whether an actor who is not an admin may make the account a member.
 static enum outcome permit_addition(struct room_edit *edit) {
     if (is_locked(edit, LOCK_REMOVED))
-        return refuse(edit, OUTCOME_FORBIDDEN,
-                      is_about_actor(edit)
-                          ? "an admin has removed you from this room; ask an admin to add you again"
-                          : "an admin has removed the user from this room; ask an admin to add the user");
+        return refuse(
+            edit, OUTCOME_FORBIDDEN,
+            is_about_actor(edit)
+                ? TRANSLATABLE("an admin has removed you from this room; ask an admin to add you again")
+                : "an admin has removed the user from this room; ask an admin to add the user");
     if (edit->of_account.removed && !moderates(edit))
-        return refuse(edit, OUTCOME_FORBIDDEN,
-                      is_about_actor(edit)
-                          ? "you were removed from this room; ask a moderator to add you again"
-                          : "the user was removed from this room; ask a moderator to add the user");
+        return refuse(
+            edit, OUTCOME_FORBIDDEN,
+            is_about_actor(edit)
+                ? TRANSLATABLE("you were removed from this room; ask a moderator to add you again")
+                : TRANSLATABLE("the user was removed from this room; ask a moderator to add the user"));
     if (is_about_actor(edit)) return OUTCOME_DONE;
     int blocked = store_blocks(edit->store, &edit->account.uuid, &edit->actor.uuid, edit->err);
     if (blocked != 0)
-        return blocked < 0
-                   ? OUTCOME_FAILED
-                   : refuse(edit, OUTCOME_MUTED, "this user has blocked you, so you cannot add the user");
+        return blocked < 0 ? OUTCOME_FAILED
+                           : refuse(edit, OUTCOME_MUTED,
+                                    TRANSLATABLE("this user has blocked you, so you cannot add the user"));
     // Nodes before batch level 16 let a moderator add any removed user.
     int allowed = edit->of_account.removed && !edit->change->moderation.enforced ? 1 : may_reach(edit);
     return allowed < 0    ? OUTCOME_FAILED
@@ -252,7 +256,8 @@ int user_rooms_drop_account(struct store *store, uint64_t account, struct err *e
 // --- names ---------------------------------------------------------------------------------------------------
 
 #define NAME_TAKEN                                                                                           \
-    "a room has this name, or had it before; choose another name, or ask an admin to release it"
+    TRANSLATABLE("a room has this name, or had it before; choose another name, or ask an admin to release "  \
+                 "it")
 
 enum outcome user_rooms_permit_group_name(struct store *store, const char *fold, struct answer *answer,
                                           struct err *err) {
@@ -268,7 +273,7 @@ static enum outcome check_name(struct room_edit *edit, bool *is_own) {
     uint64_t owner = 0;
     if (strcmp(fold, GENERAL_ALIAS) == 0)
         return refuse(edit, OUTCOME_TAKEN,
-                      "this name is reserved for the room of all users; choose another name");
+                      TRANSLATABLE("this name is reserved for the room of all users; choose another name"));
     int found = store_group_named(edit->store, fold, &(struct group){0}, edit->err);
     if (found == 0) found = store_room_name_owner(edit->store, fold, &owner, edit->err);
     if (found < 0) return OUTCOME_FAILED;
@@ -324,7 +329,8 @@ static enum outcome check_creator(struct room_edit *edit) {
     if (!change->machine)
         outcome = check_limit(
             edit, STATEMENT_USER_ROOMS_CREATED, edit->account.created, CREATED_ROOMS_MAX,
-            "an account can create at most 100 rooms; reuse a room, or ask an admin to delete one");
+            TRANSLATABLE(
+                "an account can create at most 100 rooms; reuse a room, or ask an admin to delete one"));
     return outcome == OUTCOME_DONE && edit->fields.sets & USER_ROOM_JOINS ? check_space_for_member(edit)
                                                                           : outcome;
 }

@@ -1,6 +1,7 @@
 // Checks what a moderator may do to admins and their decisions. See moderation.h.
 #include "store/messages/moderation.h"
 
+#include "base/translatable.h"
 #include "store/messages/messages_private.h"
 
 bool moderation_restricts(const struct change *change) {
@@ -16,7 +17,7 @@ static const char *refusal_of(const struct account *account, const struct room_m
                               const struct room_member *after) {
     bool restricts = (after->muted && !before->muted) || (after->removed && !before->removed) ||
                      (before->moderator && !after->moderator);
-    if (restricts && account->admin) return "only an admin can mute, demote or remove an admin";
+    if (restricts && account->admin) return TRANSLATABLE("only an admin can mute, demote or remove an admin");
     if (restricts && before->locks & LOCK_PROMOTED)
         return "an admin has appointed this moderator, so only an admin can mute, demote or remove the user";
     if (before->locks & LOCK_MUTED && !after->muted)

@@ -3,6 +3,8 @@
 // A refused change is not rolled back, so every check precedes the first write.
 #include "store/signin/signups_private.h"
 
+#include "base/translatable.h"
+
 #include <string.h>
 
 // --- reading -----------------------------------------------------------------------------------------------
@@ -143,8 +145,9 @@ static enum outcome check_use(struct store *store, const struct change *use, str
     int waiting = approval == 1 ? store_count_signup_requests(store, use->at_ms, err) : 0;
     if (approval < 0 || waiting < 0) return OUTCOME_FAILED;
     if (waiting >= SIGNUP_REQUESTS_MAX)
-        return answer_refuse(answer, OUTCOME_FULL,
-                             "too many sign-ups await approval; ask an admin to approve or reject them");
+        return answer_refuse(
+            answer, OUTCOME_FULL,
+            TRANSLATABLE("too many sign-ups await approval; ask an admin to approve or reject them"));
     *waits = approval == 1;
     enum outcome outcome = check_login(store, request, answer, err);
     return outcome == OUTCOME_DONE ? check_groups(store, &request->groups, answer, err) : outcome;

@@ -1,6 +1,7 @@
 // TOTP, passkeys, recovery codes, app passwords and SSH keys. See user_credentials.h.
 #include "store/signin/user_credentials.h"
 
+#include "base/translatable.h"
 #include "store/signin/apps.h"
 #include "store/signin/signin_private.h"
 
@@ -340,7 +341,7 @@ static enum outcome has_room(struct store *store, const struct change *change, s
     if (kept + signin->recovery_codes <= ACCOUNT_CREDENTIALS_MOST) return OUTCOME_DONE;
     return refuse_with(
         answer, OUTCOME_FULL,
-        "the limit is 50 credentials per account, including recovery codes; remove some first");
+        TRANSLATABLE("the limit is 50 credentials per account, including recovery codes; remove some first"));
 }
 
 // The application may have been deleted since the request was checked, or on the other side of a split.
@@ -391,10 +392,11 @@ enum outcome apply_credential_add(struct store *store, const struct change *chan
     if (credential.kind != CREDENTIAL_RECOVERY_CODE) {
         if (insert(store, change, account, &credential, err) != 0) return OUTCOME_FAILED;
         if (sqlite3_changes(store->db) == 0)
-            return refuse_with(answer, OUTCOME_TAKEN,
-                               credential.kind == CREDENTIAL_SSH_KEY
-                                   ? "your account already has this key; to rename it, remove it first"
-                                   : "this credential is already registered");
+            return refuse_with(
+                answer, OUTCOME_TAKEN,
+                credential.kind == CREDENTIAL_SSH_KEY
+                    ? TRANSLATABLE("your account already has this key; to rename it, remove it first")
+                    : TRANSLATABLE("this credential is already registered"));
     }
     struct str codes = {codes_len > 0 ? change->value.ptr + credential.data.len : "", codes_len};
     if (((1u << credential.kind) & KINDS_TOTP &&
