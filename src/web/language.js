@@ -51,7 +51,7 @@ export function translator({ language, texts }) {
 /** @param {string} tag */
 const offered = (tag) => (tag in CATALOGS ? tag : Object.keys(CATALOGS).find((one) => baseOf(one) === baseOf(tag)));
 const chosen = [localStorage.getItem("language") ?? "", ...navigator.languages].map(offered).find(Boolean);
-const page = translator(await loadCatalog(chosen ? CATALOGS[chosen] : SITE_CATALOG));
+export const page = translator(await loadCatalog(chosen ? CATALOGS[chosen] : SITE_CATALOG));
 
 export const language = (document.documentElement.lang = page.language);
 // The locale for Intl.

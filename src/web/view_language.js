@@ -1,8 +1,7 @@
 // The admin tabs and their dialogs stay English. Controls that appear both there and elsewhere take t() and tn() from this module.
-import { known, language, translator } from "./language.js";
+import { page, translator } from "./language.js";
 
-const english = translator({ language: "en", texts: {} }),
-  own = translator({ language, texts: Object.fromEntries(known) });
+const english = translator({ language: "en", texts: {} });
 let opening = 0;
 
 // Only the admin tabs and their dialogs have a `lang` of their own.
@@ -20,7 +19,7 @@ export async function inUserLanguage(open) {
   }
 }
 
-/** @type {typeof own.t} */
-export const t = (...text) => (isAdminView() ? english : own).t(...text);
-/** @type {typeof own.tn} */
-export const tn = (...text) => (isAdminView() ? english : own).tn(...text);
+/** @type {typeof page.t} */
+export const t = (...text) => (isAdminView() ? english : page).t(...text);
+/** @type {typeof page.tn} */
+export const tn = (...text) => (isAdminView() ? english : page).tn(...text);

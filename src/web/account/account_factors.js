@@ -13,11 +13,6 @@ import { t, tn, withNodes } from "../language.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
-/** @param {Page} page */
-const pathOf = ({ herald }) => `/v1/identities/${herald.me?.uuid}/credentials`;
-/** @param {Page} page @param {Record<string, unknown>} credential */
-const add = (page, credential) => page.herald.request("POST", pathOf(page), credential);
-
 // The admin tabs are chosen when the page loads.
 /** @param {AccountState} state */
 export function adminNotice({ page, credentials }) {
@@ -71,7 +66,7 @@ function showRecoveryCodes({ herald, about }, codes) {
 }
 
 /** @param {AccountState} state */
-async function setUpTotp({ page, refresh }) {
+async function setUpTotp({ page, path, refresh }) {
   const { challenge, secret, qr_code: rows } = await page.herald.request("POST", "/v1/challenges", { kind: "totp" });
   const field = {
     name: "code",
@@ -93,7 +88,7 @@ async function setUpTotp({ page, refresh }) {
       [field],
       t("Turn on"),
       async ({ code }) => {
-        const { recovery_codes: codes } = await add(page, { kind: "totp", challenge, code });
+        const { recovery_codes: codes } = await page.herald.request("POST", path, { kind: "totp", challenge, code });
         dialog.close();
         // This session now has a second factor, so an admin gets the admin tabs back.
         showRecoveryCodes(page, codes).addEventListener("close", () =>
@@ -106,7 +101,7 @@ async function setUpTotp({ page, refresh }) {
 }
 
 /** @param {AccountState} state */
-function renewRecoveryCodes({ page, refresh }) {
+function renewRecoveryCodes({ page, path, refresh }) {
   const dialog = box(
     t("Create new recovery codes?"),
     make("p", {}, t("Your current recovery codes will stop working.")),
@@ -114,7 +109,7 @@ function renewRecoveryCodes({ page, refresh }) {
       [],
       t("Create codes"),
       async () => {
-        const { recovery_codes: codes } = await add(page, { kind: "recovery_codes" });
+        const { recovery_codes: codes } = await page.herald.request("POST", path, { kind: "recovery_codes" });
         dialog.close();
         showRecoveryCodes(page, codes).addEventListener("close", refresh);
       },
@@ -175,7 +170,7 @@ export function passkeys(state) {
         [{ ...LABEL, required: false, hint: t("Optional, such as the name of this device") }],
         t("Continue"),
         async ({ label }) => {
-          await add(page, {
+          await page.herald.request("POST", state.path, {
             kind: "passkey",
             label,
             passkey: await createPasskey(page.herald, siteName(page.about)).catch(explainPasskey),
@@ -227,9 +222,8 @@ export function passkeys(state) {
 /** @param {AccountState} state */
 export function appPasswords(state) {
   const { herald } = state.page;
-  const isUnix = (/** @type {string | undefined} */ app) => state.unixApps.some((one) => one.name === app);
   const create = async () => {
-    const sites = [...(await herald.loadApps()).filter((app) => app.app_passwords && !isUnix(app.name)), ...state.unixApps];
+    const sites = [...(await herald.loadApps()).filter((app) => app.app_passwords), ...state.unixApps];
     const site = make(
       "select",
       { name: "app" },
@@ -248,7 +242,7 @@ export function appPasswords(state) {
         t("Create"),
         async ({ label, short }) => {
           const app = site.value;
-          const { password } = await add(state.page, {
+          const { password } = await herald.request("POST", state.path, {
             kind: "app_password",
             label,
             ...(short && { short }),
@@ -257,7 +251,7 @@ export function appPasswords(state) {
           dialog.close();
           await state.refresh();
           const typing = short ? ` ${t("Capitals and hyphens do not matter.")}` : "";
-          const atSite = isUnix(app)
+          const atSite = state.unixApps.some((one) => one.name === app)
             ? t("Enter this where a Linux machine asks for the password of {username}.", { username: state.unixName })
             : t("Enter this with the username {username} where the program asks for Basic authentication.", {
                 username: herald.me?.login ?? "",

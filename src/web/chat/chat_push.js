@@ -15,7 +15,7 @@ const NOT_INSTALLED = t(
   "On an iPhone or iPad, only an installed page can notify you. Choose Share, then Add to Home Screen, and open the new icon.",
 );
 const DENIED = t("Your browser blocks notifications from this site. Allow them in its site settings.");
-const NOT_KEPT = t("They work only while you stay signed in, and you signed in without “Keep me signed in”.");
+const NOT_KEPT = t("Push notifications work only while you stay signed in, and you signed in without “Keep me signed in”.");
 const NO_SERVICE = t(
   "The browser could not register with its push service. Check the network and the browser's privacy settings.",
 );
