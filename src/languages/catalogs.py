@@ -1,7 +1,7 @@
 """Reads the translations in this folder. Each language is one gettext PO file, named after its tag: de.po, or pt_BR.po.
 
-The English text is the key. A plural entry has one form for each of the language's plural categories, in Unicode's order (zero, one,
-two, few, many, other). The last form also serves the remaining categories."""
+The English text is the key. A plural entry has one form for each of the language's plural categories, in Unicode's order
+(zero, one, two, few, many, other). The last form also serves the remaining categories."""
 
 import dataclasses
 import json
@@ -69,7 +69,8 @@ def read(path: pathlib.Path) -> dict[str, Entry]:
             field = keyword or field
             entries[-1].fields[field] = entries[-1].fields.get(field, "") + json.loads(string)
         except (ValueError, IndexError):
-            raise CatalogError(path, number, 'expected msgid or msgstr with a quoted UTF-8 string; write a quote as \\"') from None
+            raise CatalogError(path, number,
+                               'expected msgid or msgstr with a quoted UTF-8 string; write a quote as \\"') from None
     by_key: dict[str, Entry] = {}
     for entry in entries:
         if by_key.setdefault(entry.fields["msgid"], entry) is not entry:

@@ -1,4 +1,4 @@
-"""table.py OUT: writes the C table of languages.h, with the texts that the C source marks. OUT.d gets the rule that rebuilds it."""
+"""table.py OUT: writes the C table of languages.h, with the texts that C files mark. OUT.d gets the rule that rebuilds it."""
 
 import pathlib
 import sys

@@ -36,10 +36,14 @@ def extract(suffixes: tuple[str, ...] = (".c", ".h", ".js")) -> tuple[dict[str, 
     for path in sorted(path for path in SOURCE.rglob("*") if path.suffix in suffixes):
         code, name = COMMENT_LINE.sub("", path.read_text(encoding="utf-8")), path.relative_to(SOURCE.parent).as_posix()
         for call in CALL.finditer(code) if path.suffix == ".js" or "TRANSLATABLE" in code else ():
-            strings, at, line = [], call.end(), code.count("\n", 0, call.start()) + 1
+            strings: list[str] = []
+            at, line = call.end(), code.count("\n", 0, call.start()) + 1
             wanted = 1 if call[1] or call[2] else 2
             while len(strings) < wanted and (argument := ARGUMENT.match(code, at)):
-                strings.append(ast.literal_eval(f"({argument[1]})"))
+                try:
+                    strings.append(ast.literal_eval(f"({argument[1]})"))
+                except SyntaxError:  # The string has an escape sequence that Python lacks.
+                    break
                 at = argument.end()
             if len(strings) < wanted:
                 problems.append((path, line, "a translated text must be one plain string: use placeholders such as {name}"))
@@ -69,6 +73,8 @@ def check(path: pathlib.Path, texts: dict[str, Text]) -> Iterator[Problem]:
             yield path, entry.line, f"the number of forms (msgstr) must be {count}"
         if any(set(catalogs.PLACEHOLDER.findall(form)) - optional != names - optional for form in entry.forms):
             yield path, entry.line, f"the translation must have exactly these placeholders: {', '.join(sorted(names)) or 'none'}"
+        elif "{count}" in texts[key].plural and "{count}" not in entry.forms[-1]:
+            yield path, entry.line, "the last form must have the placeholder {count}"
 
 
 def problems() -> Iterator[Problem]:

@@ -123,7 +123,8 @@ def with_languages(sources: Files) -> Files:
     texts = {tag: catalogs.translations(path) for tag, path in catalogs.paths().items()}
     addresses = json.dumps({"en": ""} | {tag: f"./{tag}.json" for tag in texts})
     return sources | {"language.js": sources["language.js"].replace(b'{ en: "" }', addresses.encode())} | {
-        f"{tag}.json": json.dumps({"language": tag, "texts": texts.get(tag, {})}, ensure_ascii=False, separators=(",", ":")).encode()
+        f"{tag}.json": json.dumps({"language": tag, "texts": texts.get(tag, {})},
+                                  ensure_ascii=False, separators=(",", ":")).encode()
         for tag in ["en", *texts]}
 
 
@@ -157,7 +158,8 @@ class Joiner:
 
         def add(module: str, importers: list[str]) -> None:
             if module in importers:
-                sys.exit(f"pack.py: cannot join modules that import each other; break the cycle {' > '.join([*importers, module])}")
+                sys.exit("pack.py: cannot join modules that import each other; "
+                         f"break the cycle {' > '.join([*importers, module])}")
             for statement in IMPORT.finditer(self.sources[module]):
                 if statement[2] not in self.holders:
                     add(statement[2], [*importers, module])
@@ -178,7 +180,8 @@ class Joiner:
         names = EXPORT.findall(self.sources[module])
         code = EXPORT.sub("", IMPORT.sub(constants, self.sources[module]))
         if other := re.search(r"(?m)^(import|export) .*", code):
-            sys.exit(f"pack.py: cannot join {module}; use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
+            sys.exit(f"pack.py: cannot join {module}; "
+                     f"use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
         if not has_long_literal(code.encode()):
             code = SPACED_CODE.sub(lambda found: found[0].replace(" ", ""), code)
             code = CONTINUED_LINE.sub(r"\1\2", re.sub(r"(?m)^\n", "", code))

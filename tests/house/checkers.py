@@ -108,14 +108,14 @@ def _pythons(*folders: str) -> list[pathlib.Path]:
 
 def flake8() -> Iterator[Fault]:
     """flake8 finds nothing in new Python."""
-    new = _pythons("tests", "bench", "clients", *SCRIPTS)
+    new = _pythons("src", "tests", "bench", "clients", *SCRIPTS)
     if new:
         yield from _say(_run("flake8", "--format=%(path)s:%(row)d: error: %(text)s  [%(code)s]", *new), "flake8")
 
 
 def mypy() -> Iterator[Fault]:
     """New Python has type annotations, and mypy finds nothing in it. Tests need none."""
-    new = [path for path in _pythons("tests/house", "bench", *SCRIPTS) if not path.name.startswith("test_")]
+    new = [path for path in _pythons("src", "tests/house", "bench", *SCRIPTS) if not path.name.startswith("test_")]
     for folder in sorted({path.parent for path in new}):  # separately, because folders may reuse module names
         here = [path for path in new if path.parent == folder]
         run = _run("mypy", "--cache-dir", ROOT / "build-test" / "mypy" / folder.relative_to(ROOT), "--no-error-summary",

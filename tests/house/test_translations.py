@@ -67,6 +67,7 @@ def test_a_text_without_a_translation_is_listed_and_stays_english(project, text)
 
 @pytest.mark.parametrize("name, content, problem", [
     ("it.po", GREETING.replace("Ciao {name}", "Ciao {nome}").encode(), "1 the translation must have exactly these placeholders"),
+    ("it.po", PLURAL.replace('[1] "{count} ', '[1] "').encode(), "1 the last form must have the placeholder {count}"),
     ("it.po", b'msgid "Old"\nmsgstr "Vecchio"', "1 the source no longer has this text"),
     ("it.po", PLURAL.encode() + b'msgstr[2] "molti"', "1 the number of forms (msgstr) must be 2"),
     ("it.po", GREETING.encode() * 2, "3 this msgid appears twice"),
@@ -74,6 +75,7 @@ def test_a_text_without_a_translation_is_listed_and_stays_english(project, text)
     ("it.po", GREETING.encode("latin-1"), "2 expected msgid or msgstr"),
     ("it.po", b'msgid "a "quote""', "1 expected msgid or msgstr"),
     ("Italian.po", b"", "1 the name must be the tag"),
+    ("escape.js", rb't("Done \u{2713}")', "1 a translated text must be one plain string"),
     ("joined.c", b'TRANSLATABLE("Hello " NAME)', "1 a translated text must be one plain string")])
 def test_lint_names_the_line_of_a_mistake(project, name, content, problem):
     (project.folder / name).write_bytes(content)
