@@ -69,6 +69,10 @@ static uint8_t combining_class(utf8proc_int32_t character) {
     return (uint8_t)utf8proc_get_property(character)->combining_class;
 }
 
+uint32_t glyph_capital(uint32_t character) {
+    return (uint32_t)utf8proc_totitle((utf8proc_int32_t)character);
+}
+
 bool glyph_is_reordered(uint32_t character) {
     return combining_class((utf8proc_int32_t)character) != 0;
 }

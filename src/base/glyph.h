@@ -26,6 +26,8 @@ struct glyph glyph_of(uint32_t character); // any value
 struct glyph glyph_next(struct str text);  // the first of `text`, which is not empty
 unsigned glyph_encode(uint32_t character,
                       char bytes[GLYPH_MAX_BYTES]); // of a character of Unicode; its bytes
+// Returns the form that a character has at the start of a sentence.
+uint32_t glyph_capital(uint32_t character);
 
 // --- text in one normal form, so that what looks the same is the same --------------------------------------
 

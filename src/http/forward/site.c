@@ -4,6 +4,7 @@
 #include "auth/signed_in.h"
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/glyph.h"
 #include "http/call_answer.h"
 #include "http/oauth/keyring.h"
 #include "http/oauth/page.h"
@@ -11,7 +12,6 @@
 #include "http/server_private.h"
 #include "http/signin/extension.h"
 
-#include <ctype.h>
 #include <string.h>
 
 struct forward_visit site_read_visit(const struct call *call) {
@@ -146,14 +146,21 @@ static int put_page_policy(struct buf *header) {
     return rc | buf_append_text(header, "'\r\n");
 }
 
-// Turns the detail of a refusal, which is not empty, into a sentence. A translation may have its own full stop.
+static bool ends_sentence(struct str text) {
+    size_t last = text.len - 1;
+    while (last > 0 && ((unsigned char)text.ptr[last] & 0xc0) == 0x80) last--;
+    return text_has(". ! ? … 。 ！ ？ ।", (struct str){text.ptr + last, text.len - last});
+}
+
+// Turns the detail of a refusal, which is not empty, into a sentence. A translation may have its own final mark.
 static void put_sentence(struct page *page, const char *english) {
-    const char *text = language_text(page->language, english);
-    const char capital = (char)toupper((unsigned char)text[0]);
+    const struct str text = str_of(language_text(page->language, english));
+    const struct glyph first = glyph_next(text);
+    char bytes[GLYPH_MAX_BYTES];
+    const struct str capital = {bytes, glyph_encode(glyph_capital(first.character), bytes)};
+    page->rc |= oauth_html_append(page->out, page_paragraph_tag(page, english), capital, "");
     page->rc |=
-        oauth_html_append(page->out, page_paragraph_tag(page, english), (struct str){&capital, 1}, "");
-    page->rc |=
-        oauth_html_append(page->out, "", str_of(text + 1), text[strlen(text) - 1] == '.' ? "\n" : ".\n");
+        oauth_html_append(page->out, "", str_of(text.ptr + first.len), ends_sentence(text) ? "\n" : ".\n");
 }
 
 // The page is shown under the site's origin, where Herald's style sheets are out of reach.

@@ -11,6 +11,8 @@ from herald_harness.mail_requests import add_user, invite, reset, use
 from herald_harness.mail_server import MailServer
 from herald_harness.openid import Page, Provider
 from herald_harness.push import PushService
+from herald_harness.room_delivery import request
+from herald_harness.rooms import School
 from herald_harness.server import Server, binary
 from herald_harness.ssh_keys import new_key
 
@@ -114,6 +116,22 @@ def test_a_push_uses_the_sites_language(start):
     assert phone.texts() == ["Benachrichtigungen funktionieren auf diesem Gerät."]
 
 
+@pytest.mark.long
+def test_a_message_push_translates_its_title_and_leaves_users_text_alone(start):
+    service = start.keep(PushService(503))  # The service accepts no push until the author has been deleted.
+    school = School(start(push_origins=service.origin), {"team": ["ann", "bo"], "choir": ["cy", "bo"]})
+    put(Provider(school.server), "de")
+    school.change("ann", name="{room}" + "ö" * 100)
+    phone = service.subscribe(school.server, school["bo"].user)
+    for login, room in ("ann", "team"), ("cy", "choir"):
+        note = {"type": "Note", "content": "@bo Grüße {author}"}
+        assert request(school, login, "POST", f"/v1/activities?to={room}", note).status == 202
+    school.ask("DELETE", f"/v1/identities/{school['cy'].uuid}")
+    service.status = 201
+    assert {push["title"] for push in phone.wait(2)} == {"Gelöschter Benutzer in choir", "{room}" + "ö" * 94 + "…"}
+    assert phone.texts() == ["@bo Grüße {author}"] * 2
+
+
 @pytest.mark.parametrize("accepted, language", [
     ("", "de"), ("xx, *", "de"), ("en-US,de", "en"), ("xx, DE-at;q=0.9, en;q=0.8", "de"), ("de;q=0.5, en", "en"),
     ("en;q=0", "de"), (';,-,"><b>;q=,en;q=x', "de"), ("den, en;q=0.1", "en")])
@@ -138,17 +156,41 @@ def test_programs_get_english_and_a_page_marks_an_untranslated_detail(site):
     assert b'<p lang="en">the form exceeds' in too_large.body
 
 
-def test_markup_in_a_translation_or_a_value_stays_text(start, tmp_path, monkeypatch):
-    """Replacing translations in a copy of the program saves a build."""
-    program, copy = binary().read_bytes(), tmp_path / "heraldd"
-    for text in b"Unbekannte Anwendung", b"Zugriff verweigert", b"diese Website ist nicht":
-        program = program.replace(text, b"<b>%s&amp;".ljust(len(text)))
-    copy.write_bytes(program)
-    copy.chmod(0o700)
-    with monkeypatch.context() as patch:
-        patch.setattr("herald_harness.server.binary", lambda: copy)
-        site = Provider(start(real_hashing=True))
-    put(site, "de")
+@pytest.fixture
+def start_reworded(start, tmp_path, monkeypatch):
+    """Starts a German site. Replacing texts in a copy of the program saves a build."""
+    def start_copy(replacements, **options):
+        program, copy = binary().read_bytes(), tmp_path / "heraldd"
+        for old, new in replacements.items():
+            assert old.encode() in program and len(new.encode()) <= len(old.encode())
+            program = program.replace(old.encode(), new.encode().ljust(len(old.encode())))
+        copy.write_bytes(program)
+        copy.chmod(0o700)
+        with monkeypatch.context() as patch:
+            patch.setattr("herald_harness.server.binary", lambda: copy)
+            site = Provider(start(real_hashing=True, **options))
+        put(site, "de")
+        return site
+    return start_copy
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("translation, sentence", [("échec", "Échec."), ("wirklich?", "Wirklich?"), ("未登録。", "未登録。")])
+def test_a_translated_refusal_becomes_a_sentence(start_reworded, translation, sentence):
+    site = start_reworded({"diese Website ist nicht": f"{translation}\0"})
+    assert f"<p>{sentence}\n" in Site(site).with_route("/forward/unknown").check(headers=NAVIGATION).body.decode()
+
+
+def test_a_line_break_in_a_translated_subject_adds_no_header(start_reworded, smtp):
+    site = start_reworded({"Willkommen bei {site}": "Hi\r\nX-Added: {site}\0"},
+                          address="https://id.example.org", **smtp.options())
+    user = add_user(site, password=None)
+    invite(site, user)
+    assert "X-Added" not in german_mail(smtp, user, "Hi  X-Added: Herald").message
+
+
+def test_markup_in_a_translation_or_a_value_stays_text(start_reworded):
+    site = start_reworded(dict.fromkeys(["Unbekannte Anwendung", "Zugriff verweigert", "diese Website ist nicht"], "<b>%s&amp;"))
     denied = Site(site).with_route("/forward/unknown").check(headers=NAVIGATION)
     unknown = site.visit("/oauth/authorize", client_id="<b>{uri}", redirect_uri="https://app.example/")
     for response in denied, unknown:
