@@ -81,7 +81,7 @@ def main(words: list[str]) -> int:
             build("heraldd", "herald")
         programs = arguments.programs or BUILD
         with stoppable():
-            describe()
+            describe(arguments.programs)
             for number in range(1, arguments.runs + 1):
                 with tempfile.TemporaryDirectory(dir=ROOT / programs, prefix="push-") as name:
                     cost, seconds = run(pathlib.Path(name), programs, arguments.subscriptions)

@@ -53,8 +53,12 @@ def facts():
         "build": f"meson setup {BUILD} {' '.join(RELEASE)} -Dtests=true (assertions enabled)"}
 
 
-def describe():
-    for what, text in facts().items():
+def describe(programs: str | None = None) -> None:
+    """Prints the facts. `programs` is a folder with an existing build, whose commit and compiler are unknown."""
+    known = facts()
+    if programs is not None:
+        known |= {"versions": told([ROOT / programs / "heraldd", "--version"]), "build": f"the existing programs in {programs}"}
+    for what, text in known.items():
         say(f"{what:<9} {text}")
 
 

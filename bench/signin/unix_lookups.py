@@ -122,7 +122,7 @@ def main(words: list[str]) -> int:
         if arguments.programs is None:
             build("heraldd")
         with stoppable():
-            describe()
+            describe(arguments.programs)
             report(arguments.sizes, run(arguments.programs or BUILD, arguments.sizes, arguments.runs))
     except Failed as failure:
         print(f"scripts/bench: {failure}", file=sys.stderr)

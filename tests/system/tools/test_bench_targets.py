@@ -33,10 +33,17 @@ def test_a_comparison_writes_its_page_and_fails_if_it_misses_a_target(words, rat
 
 @pytest.mark.parametrize("factor, status", [(1.0, 0), (1.1, 1)])
 def test_the_push_benchmark_fails_if_it_misses_its_target(factor, status, tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr(push_fanout, "describe", lambda: None)
     monkeypatch.setattr(push_fanout, "run", lambda *_: (push_fanout.TARGET_MS * factor, 1.0))
     assert push_fanout.main(["--programs", str(tmp_path)]) == status
     assert ("misses the target" in capsys.readouterr().err) == bool(status)
+
+
+@pytest.mark.parametrize("mode, result", [(push_fanout, (0.1, 1.0)), (unix_lookups, {"by name": [[100, 100]]})])
+def test_the_header_names_the_programs_that_were_measured(mode, result, tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(mode, "run", lambda *_: result)
+    assert mode.main(["--programs", str(tmp_path)]) == 0
+    output = capsys.readouterr().out
+    assert str(tmp_path) in output and "meson setup" not in output and "heraldd at" not in output
 
 
 def test_a_full_run_of_the_account_benchmark_includes_openldap():
@@ -45,6 +52,5 @@ def test_a_full_run_of_the_account_benchmark_includes_openldap():
 
 @pytest.mark.parametrize("large, status", [(149, 0), (151, 1)])
 def test_the_unix_benchmark_fails_if_any_lookup_misses_its_target(monkeypatch, tmp_path, large, status):
-    monkeypatch.setattr(unix_lookups, "describe", lambda: None)
     monkeypatch.setattr(unix_lookups, "run", lambda *_: {"by name": [[100, large]], "by number": [[100, 100]]})
     assert unix_lookups.main(["--programs", str(tmp_path)]) == status
