@@ -27,8 +27,7 @@ static const char *find_obstacle(const struct http_settings *settings, const str
                "https://id.example.org";
     if (!consists_of(settings->ldap_base, PLAIN "=, "))
         return "the script cannot use this ldap_base; use only ASCII letters, digits, spaces, dots, hyphens "
-               "and "
-               "underscores in its values";
+               "and underscores in its values";
     return NULL;
 }
 

@@ -7,6 +7,8 @@
 #   --ca FILE           trust these CA certificates instead of the system's
 #   --secret FILE       read the application's secret from FILE instead of asking for it
 #   --min-id NUMBER     ignore Herald's users and groups below this number (default: 20000)
+#   --allow-members NAME,NAME
+#                       admit these users of Herald although local groups list them as members
 #
 # Later runs reuse the options, which are saved in /etc/herald-login. Delete a file there to restore its default.
 set -euo pipefail
@@ -16,7 +18,7 @@ umask 022
 app='' base='' default_server=''
 saved=/etc/herald-login
 mark='# Written by the script from herald app show --sssd, which overwrites any changes.'
-declare -A option=([sudo]='' [servers]='' [ca]='' [secret]='' [min-id]='')
+declare -A option=([sudo]='' [servers]='' [ca]='' [secret]='' [min-id]='' [allow-members]='')
 
 die() {
     echo "$0: $*" >&2
@@ -24,22 +26,25 @@ die() {
 }
 
 read_options() {
-    local name
+    local name given=' '
     for name in "${!option[@]}"; do
         [ ! -e "$saved/$name" ] || option[$name]=$(<"$saved/$name")
     done
     while [ $# -gt 0 ]; do
         case $1 in
-            --sudo | --servers | --min-id) option[${1#--}]=${2:-} ;;
+            --sudo | --servers | --min-id | --allow-members) option[${1#--}]=${2:-} ;;
             --ca | --secret) option[${1#--}]=$(cat -- "${2:-}" 2>/dev/null) || die "$1 needs the name of a readable file" ;;
-            *) die "unknown option; the options are --sudo, --servers, --ca, --secret and --min-id" ;;
+            *) die "unknown option; the options are --sudo, --servers, --ca, --secret, --min-id and --allow-members" ;;
         esac
         [ -n "${option[${1#--}]}" ] || die "$1 needs a value that is not empty"
+        [[ $given != *" $1 "* ]] || die "$1 can be given only once"
+        given+="$1 "
         shift 2
     done
     servers=${option[servers]:-$default_server} min_id=${option[min-id]:-20000}
     [[ $servers, =~ ^(ldaps://[][A-Za-z0-9.:_-]+,)+$ ]] || die '--servers needs ldaps:// URLs, separated by commas'
-    [[ $min_id =~ ^[1-9][0-9]{3,9}$ ]] || die '--min-id needs a number of at least 1000'
+    [[ $min_id =~ ^[1-9][0-9]{3,8}$ ]] || die '--min-id needs a number from 1000 to 999999999'
+    [[ ${option[allow-members]} =~ ^[a-z0-9._,-]*$ ]] || die '--allow-members needs Unix names, separated by commas'
     [[ ${option[sudo]} =~ ^[a-z0-9._-]*$ ]] || die '--sudo needs the Unix name of one group; see herald unix list'
     if [ -z "${option[secret]}" ] && [ -t 0 ]; then
         read -rsp "Secret of the application $app: " 'option[secret]'
@@ -69,6 +74,10 @@ install_packages() {
 # The names are also listed in lower case, because sudo ignores case.
 list_local_accounts() {
     local_names=$(awk -F: '$1 ~ /^[A-Za-z][A-Za-z0-9._-]*$/ { print $1; print tolower($1) }' /etc/passwd /etc/group |
+        sort -u | paste -sd,)
+    # A local group may still list a deleted user, whose rights would pass to a Herald user of that name.
+    hidden_members=$({ cut -d: -f4 /etc/group; [ ! -e /etc/gshadow ] || cut -d: -f3,4 /etc/gshadow; } | tr ':,[:blank:]' '\n' |
+        awk -v known=",$local_names,${option[allow-members]}," '/^[a-z][a-z0-9._-]*$/ && !index(known, "," $0 ",")' |
         sort -u | paste -sd,)
     local_numbers=$({ cut -d: -f3,4 /etc/passwd; cut -d: -f3 /etc/group; } | tr : '\n' | sort -nu |
         awk -v least="$min_id" '$1 + 0 >= least { printf "(!(gidNumber=%s))", $1 }')
@@ -126,7 +135,7 @@ configure_sssd() {
 domains = herald
 
 [nss]
-filter_users = $local_names
+filter_users = $local_names${hidden_members:+,$hidden_members}
 filter_groups = $local_names
 memcache_timeout = 5
 
@@ -159,6 +168,12 @@ EOF
     systemctl enable --quiet --now sssd sssd-{nss,pam,ssh}.socket
 }
 
+# libnss-sss edits this file only when it is first installed.
+check_nsswitch() {
+    [ "$(grep -cE '^\s*(passwd|group):[^#]*\bsss\b' /etc/nsswitch.conf)" -ge 2 ] ||
+        die '/etc/nsswitch.conf does not use SSSD; add sss to its lines passwd and group, and run this script again'
+}
+
 configure_pam() {
     pam-auth-update --enable sss --enable mkhomedir
     { grep -q '^[^#]*pam_sss' /etc/pam.d/common-auth && grep -q '^[^#]*pam_mkhomedir' /etc/pam.d/common-session; } ||
@@ -184,15 +199,6 @@ configure_sudo() {
     fi
 }
 
-# An admin may have added a user of Herald to a local group on purpose, so these names are only reported.
-warn_of_local_memberships() {
-    awk -F: -v names=",$local_names," '{
-        for (i = split($4, members, ","); i > 0; i--)
-            if (members[i] ~ /^[a-z]/ && !index(names, "," members[i] ","))
-                print "warning: /etc/group gives the group " $1 " to a Herald user named " members[i]
-    }' /etc/group >&2
-}
-
 main() {
     if [ "${1:-}" = --help ]; then
         sed -n '2,/^set /s/^# \{0,1\}//p' "$0"
@@ -213,10 +219,12 @@ main() {
     list_local_accounts # The packages have added accounts.
     save_options
     configure_sssd
+    check_nsswitch
     configure_pam
     configure_sshd
     configure_sudo
-    warn_of_local_memberships
+    [ -z "$hidden_members" ] || echo "$0: warning: local groups list these names, so Herald users who have them" \
+        "cannot log in: $hidden_members; remove them from /etc/group and /etc/gshadow, or use --allow-members" >&2
     echo "Herald's users can now log in. Group with sudo: ${option[sudo]:-none}"
 }
 

@@ -31,7 +31,7 @@ class Site(factors.Site):
         added, *_, script = (self.herald(*shlex.split(line.partition(">")[0])[1:]) for line in documented("app add").splitlines())
         self.secret = re.search(r"client_secret +(\S+)", added)[1]
         host.path("/herald-login.sh").write_text(script)
-        host.path("/srv/secret").write_text(self.secret + "\n")
+        host.run("install", "-m644", "/dev/stdin", "/srv/secret", input=self.secret + "\n")
 
     def herald(self, *words):
         done = herald_run(self.home, *words, "--data", self.server.directory)
@@ -72,13 +72,18 @@ def check_refused_setups(site, host):
         assert done.returncode == 1 and cause in done.stderr and site.secret not in done.stdout + done.stderr, done
         assert not host.path("/etc/herald-login").exists() and "sss" not in host.path("/etc/nsswitch.conf").read_text()
 
-    valid = "--secret", "/srv/secret", "--ca", "/srv/ca.pem"
+    assert "--allow-members" in site.run_script("--help").stdout
+    assert "as root" in host.run("runuser", "-u", "nobody", "bash", "herald-login.sh", check=False).stderr
+    trust = "--ca", "/srv/ca.pem"
+    valid = "--secret", "/srv/secret", *trust
     assert_refused("is missing")
     assert_refused("no server works", "--secret", "/srv/secret")
-    for cause, *options in (("unknown option", site.secret), ("readable file", "--secret", site.secret),
-                            ("needs a value", "--sudo"), ("at least 1000", "--min-id", "0"),
+    assert_refused("readable file", *trust, "--secret", site.secret)
+    assert_refused("Invalid credentials", *trust, "--secret", "/etc/debian_version")
+    for cause, *options in (("unknown option", site.secret), ("only once", "--sudo", "herald-devs", "--sudo", "herald-ops"),
+                            ("needs a value", "--sudo"), ("from 1000", "--min-id", "0"), ("from 1000", "--min-id", "9" * 10),
                             ("ldaps://", "--servers", f"ldap://{NAME}"), ("no server works", "--servers", "ldaps://machine"),
-                            ("Invalid credentials", "--secret", "/etc/debian_version"), ("one group", "--sudo", "herald-*"),
+                            ("Unix names", "--allow-members", "ann bob"), ("one group", "--sudo", "herald-*"),
                             ("is a local", "--sudo", "users"), ("no Unix group ops", "--sudo", "ops")):
         assert_refused(cause, *valid, *options)
     host.path("/etc/sssd").mkdir()
@@ -96,7 +101,8 @@ def check_first_logins(site, host):
     host.run("sh", "-ec", documented("--sudo"))
     assert site.has_sudo("alice") and not site.has_sudo("bob")
     assert site.ways_in("bob", "alice") == []
-    assert host.ssh("bob", f"grep -rls {site.secret} /etc /tmp /var/log /var/lib/sss", key="bob").stdout == ""
+    readable = host.ssh("bob", "grep -rlsFf /srv/secret /srv/secret /etc /tmp /var/log /var/lib/sss", key="bob").stdout
+    assert readable == "/srv/secret\n", "a user can read only the test's own copy of the secret"
     assert "sssd" not in host.output("systemctl", "--failed")
     site.add_unix_user("outsider", groups=())
     assert site.ways_in("outsider") == []
@@ -109,7 +115,8 @@ def check_first_logins(site, host):
 
 def check_local_accounts(site, host):
     """The host first caches the Herald accounts, and gets the local accounts afterwards."""
-    numbers = {"shipper": 30000, "builder": 30001, "wheelers": 30002, "same-uid": 30003, "same-gid": 30004, "primary": 30005}
+    numbers = {"shipper": 30000, "builder": 30001, "wheelers": 30002, "same-uid": 30003, "same-gid": 30004, "primary": 30005,
+               "former": 30006, "keeper": 30007}
     for login, number in (numbers | {"low": 1500}).items():
         site.add_unix_user(login, "--id", str(number), groups=["ops"])
     for name, number in ("releasers", 31000), ("same-number", 31001), ("low-number", 1000):
@@ -119,9 +126,10 @@ def check_local_accounts(site, host):
                         "/etc/shadow": [f"{name}:*:::::::" for name in ("shipper", "Builder", "high")],
                         "/etc/group": ["locals:x:1000:", "wheelers:x:1002:former", "releasers:x:1003:", "first:x:30004:",
                                        "second:x:31001:"],
+                        "/etc/gshadow": ["wheelers:!:keeper:"],
                         "/etc/sudoers": ["Builder, %releasers, %second, %locals ALL=(ALL) ALL"]}.items():
         host.run("tee", "-a", path, input="\n".join(lines) + "\n")
-    assert "the group wheelers to a Herald user named former" in site.run_script().stderr
+    assert "cannot log in: former,keeper;" in site.run_script().stderr
     # The first request starts the process that serves keys, which must already have its filters.
     assert host.output("sss_ssh_authorizedkeys", "shipper") == ""
     for login, name in (*((login, login) for login in (*numbers, "low")), ("builder", "Builder"), ("shipper", "SHIPPER"),
@@ -132,10 +140,21 @@ def check_local_accounts(site, host):
     assert site.has_sudo("alice") and not site.has_sudo("bob")
 
     host.path("/etc/herald-login/sudo").unlink()
-    site.run_script("--min-id", "1000")
-    assert host.admits("low", key="low") and "1000" not in host.output("id", "-G", "bob").split()
+    assert "cannot log in: keeper;" in site.run_script("--min-id", "1000", "--allow-members", "former,shipper").stderr
+    assert "wheelers" in host.ssh("former", "id -Gn", key="former").stdout and site.ways_in("shipper") == []
+    assert host.admits("low", key="low") and "1000" not in host.run("id", "-G", "bob").stdout.split()
     assert not site.has_sudo("alice")
     site.run_script("--min-id", "20000", "--sudo", "herald-ops")
+
+
+def check_edited_system_files(site, host):
+    for path, edit, remedy in (("/etc/nsswitch.conf", "/^group:/s/ sss//", "add sss"),
+                               ("/etc/pam.d/common-auth", "/pam_sss/d", "add pam_sss"),
+                               ("/etc/ssh/sshd_config", "/^Include/d", 'add "Include')):
+        host.run("sed", "-i.before", edit, path)
+        done = site.run_script(check=False)
+        assert done.returncode == 1 and remedy in done.stderr, done
+        host.run("mv", f"{path}.before", path)
 
 
 def check_cache_expiry(site, host):
@@ -204,6 +223,7 @@ def test_the_printed_setup_works_with_sssd(start, tmp_path, home):
         site = Site(cluster.members[0], host, home)
         check_refused_setups(site, host)
         check_first_logins(site, host)
+        check_edited_system_files(site, host)
         check_local_accounts(site, host)
         check_cache_expiry(site, host)
         host.apt("install", "--no-install-recommends", "sssd-tools")
