@@ -143,7 +143,8 @@ struct answer {
     uint64_t version;  // DONE, REPEATED: of the thing after it (0: deleted); VERSION: the current one, or 0
     uint64_t message;  // DONE, REPEATED: The ID of the room message (wire/message_change.h).
     uint64_t received; // Only for the changes of wire/file_change.h.
-    uint32_t unix_number; // Only for the changes of wire/unix_change.h.
+    uint32_t unix_number;   // Only for the changes of wire/unix_change.h.
+    const char *unix_field; // The same.
     bool over_quota;
     // DONE, REPEATED: as it is after it, or last was. change_is_of_group: the group's uuid and name, the member's login
     struct account account;

@@ -11,6 +11,7 @@
 //   UNIX_RETIRE  Only reserves the values for the owner, who need not exist. A merge proposes it.
 //
 // In the result, account.login is the owner's login or name, account.name the Unix name, and unix_number the number.
+// After TAKEN, unix_field is the API's name of the refused field, or NULL if the owner has an entry.
 #pragma once
 
 #include "wire/coder.h"

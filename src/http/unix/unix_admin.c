@@ -176,7 +176,9 @@ bool unix_prepare(struct store *store, struct member *node, const struct value *
 // --- responses ---------------------------------------------------------------------------------------------
 
 bool unix_check_outcome(const struct answer *answer, struct app_refusal *refusal) {
-    if (answer->outcome == OUTCOME_TAKEN) return refuse(refusal, PROBLEM_UNIX_TAKEN, "", answer->refusal);
+    if (answer->outcome == OUTCOME_TAKEN)
+        return refuse(refusal, PROBLEM_UNIX_TAKEN, answer->unix_field ? answer->unix_field : "",
+                      answer->refusal);
     if (answer->outcome == OUTCOME_FULL) return refuse(refusal, PROBLEM_FULL, "id", answer->refusal);
     return answer->outcome != OUTCOME_ABSENT ||
            refuse(refusal, PROBLEM_NO_UNIX, "",
@@ -196,7 +198,7 @@ void unix_write(struct json_writer *json, const struct unix_entry *entry) {
     if (fields->number < UNIX_NUMBER_FIRST)
         json_put_text(json, "warning",
                       "an ID below 20000 may belong to a host's own user, and hosts ignore it until you "
-                      "lower min_id in sssd.conf");
+                      "run their setup script with --min-id");
 }
 
 void unix_write_result(struct json_writer *json, struct store *store, const struct answer *answer) {

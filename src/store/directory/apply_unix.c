@@ -11,12 +11,12 @@
 
 static const struct claim {
     unsigned field;
-    const char *in_use, *reserved;
+    const char *name, *in_use, *reserved;
 } claims[] = {
-    {UNIX_NAME, "another user or group has this Unix name; choose another (--name)",
+    {UNIX_NAME, "name", "another user or group has this Unix name; choose another (--name)",
      RESERVED("Unix name", "--name")},
-    {UNIX_NUMBER, "another user or group has this ID; choose another (--id)", RESERVED("ID", "--id")},
-    {UNIX_HOME, NULL, RESERVED("home directory", "--home")}, // An admin may let users share a home.
+    {UNIX_NUMBER, "id", "another user or group has this ID; choose another (--id)", RESERVED("ID", "--id")},
+    {UNIX_HOME, "home", NULL, RESERVED("home directory", "--home")}, // An admin may let users share a home.
 };
 
 static int find_claimant(struct store *store, unsigned field, const struct unix_fields *fields,
@@ -38,9 +38,10 @@ static enum outcome check_claims(struct store *store, const struct unix_entry *e
         int found = find_claimant(store, claim->field, &entry->fields, &other, err);
         if (found < 0) return OUTCOME_FAILED;
         if (found == 0 || uuid_equal(&other.owner, &entry->owner)) continue;
-        if (other.holder != 0 && claim->in_use != NULL)
-            return answer_refuse(answer, OUTCOME_TAKEN, claim->in_use);
-        if ((chosen & claim->field) == 0) return answer_refuse(answer, OUTCOME_TAKEN, claim->reserved);
+        bool in_use = other.holder != 0 && claim->in_use != NULL;
+        if (!in_use && (chosen & claim->field) != 0) continue;
+        answer->unix_field = claim->name;
+        return answer_refuse(answer, OUTCOME_TAKEN, in_use ? claim->in_use : claim->reserved);
     }
     return OUTCOME_DONE;
 }

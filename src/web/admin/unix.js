@@ -31,14 +31,13 @@ const KINDS = {
     fields: [{ ...NAME, hint: "The default is herald- followed by the group's name." }, ID],
   },
 };
-// The server ends a refusal with the option of `herald unix` that corrects it. Options and fields have the same names.
-const OPTION = / \(--(\w+)\)$/;
+// The server ends a refusal with the option of `herald unix` that corrects it, which is of no use in a form.
+const OPTION = / \(--\w+\)$/;
 
 /** @param {unknown} why @returns {never} */
 function explain(why) {
   if (why instanceof Refused) {
     const { detail = why.message } = /** @type {{detail?: string}} */ (why);
-    why.field ||= OPTION.exec(detail)?.[1] ?? "";
     // A 401 arrives here only if the admin has declined to sign in again.
     why.message = why.status === 401 ? "This change needs a recent sign-in." : detail.replace(OPTION, "");
   }
@@ -228,7 +227,7 @@ export async function unixSection(herald, kind, uuid) {
     herald.request("GET", "/v1/apps"),
     herald.request("GET", "/v1/unix?limit=1"),
   ]);
-  if (!entries.length && !apps.some((/** @type {{unix?: boolean}} */ app) => app.unix)) return null;
+  if (!entries.length && !apps.some((/** @type {App} */ app) => app.unix)) return null;
   const section = new UnixSection(herald, kind, uuid);
   await section.load();
   return section;

@@ -52,7 +52,7 @@ def test_the_command_adds_a_group_with_its_members_and_names_those_that_it_skips
                                                                "20002  bob  /home/bob  /bin/bash  user bob"])
     assert all(words in done.stderr for words in ("system user", "skipped root", "ASCII", "skipped Zoë", "LOGIN --name NAME"))
     assert unix("list").stdout == done.stdout
-    assert "lower min_id" in unix("add", "Zoë", "--name", "zoe", "--id", "1001", "--home", "/srv/zoe").stderr
+    assert "--min-id" in unix("add", "Zoë", "--name", "zoe", "--id", "1001", "--home", "/srv/zoe").stderr
     assert unix("add", "root", "--name", "rt").returncode == 0
     assert "herald unix add --group 'Dev Team'" in with_token(site, home, "group", "add", "Dev Team", "carl").stderr
     assert "carl" not in unix_numbers(site)
@@ -113,7 +113,10 @@ def test_a_bad_value_is_refused_with_its_cause_and_changes_nothing(site):
     for body in {}, {"user": "bob", "group": group["name"]}, {"user": "bob", "group": 5}, {"group": group["name"], "home": "/a"}:
         assert send(site, "POST", **body).status == 422
     for body in {"user": "bob", "name": "ann"}, {"group": group["uuid"], "name": "ann"}, {"user": "bob", "id": 20000}:
-        assert send(site, "POST", **body).code == "unix_taken"
+        refusal = send(site, "POST", **body)
+        assert (refusal.code, refusal.json["field"]) == ("unix_taken", "id" if "id" in body else "name")
+    repeated = send(site, "POST", user="ann")
+    assert repeated.code == "unix_taken" and "field" not in repeated.json
     for method in "GET", "PATCH", "DELETE":
         assert send(site, method, f"/{bob.uuid}", name="b").code == "unix_absent"
     assert send(site, "POST", group="none").code == send(site, "GET", "-candidates?group=none").code == "group_absent"
@@ -148,7 +151,8 @@ def test_a_successor_gets_nothing_of_a_leaver_unless_an_admin_chooses_it(site, h
     assert unix_numbers(site) == {}
     successor = site.add_user("ann")
     assert "Unix name is reserved" in send(site, "POST", user="ann").json["detail"]
-    assert "home directory is reserved" in send(site, "POST", user="ann", name="ann").json["detail"]
+    refusal = send(site, "POST", user="ann", name="ann").json
+    assert "home directory is reserved" in refusal["detail"] and refusal["field"] == "home"
     assert send(site, "POST", user="ann", name="ann", home="/home/ann").json["id"] == 20001
     assert send(site, "PATCH", f"/{successor.uuid}", id=20000).json["id"] == 20000
 

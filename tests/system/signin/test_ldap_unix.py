@@ -171,3 +171,11 @@ def test_a_user_with_an_authenticator_app_binds_with_an_app_password_for_the_hos
     site.application("lab", unix=True, everyone=True)
     site.manage("DELETE", f"/v1/groups/{site.devs['uuid']}/members/{site.bob.uuid}")
     assert client.bind(unix_dn("bob"), own) == INVALID_CREDENTIALS
+
+
+def test_unsetting_unix_removes_the_app_passwords_and_another_change_keeps_them(site):
+    site.add(site.bob, site.enrol(site.bob).cookie, "app_password", label="x", app="servers")
+    for change, count in ({"display_name": "Servers"}, 1), ({"unix": False}, 0):
+        site.control("app_modify", name="servers", body=change)
+        kinds = [credential["kind"] for credential in site.manage("GET", credentials_of(site.bob))["credentials"]]
+        assert kinds.count("app_password") == count
