@@ -164,8 +164,11 @@ EOF
     systemctl stop sssd
     # The cache may hold accounts that the new filters exclude.
     rm -f /var/lib/sss/db/{cache,timestamps}_herald.ldb
-    systemctl reset-failed 'sssd*'
-    systemctl enable --quiet --now sssd sssd-{nss,pam,ssh}.socket
+    local units=(sssd sssd-{nss,pam,ssh}.socket)
+    systemctl enable --quiet "${units[@]}"
+    # Several runs in a row would reach systemd's limit on starts. The pattern alone matches no stopped unit.
+    systemctl reset-failed "${units[@]}" 'sssd*'
+    systemctl start "${units[@]}" || die "SSSD did not start, so Herald's users cannot log in; see journalctl -u 'sssd*'"
 }
 
 # libnss-sss edits this file only when it is first installed.

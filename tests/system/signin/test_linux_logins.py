@@ -148,12 +148,14 @@ def check_local_accounts(site, host):
 
 
 def check_edited_system_files(site, host):
+    # On a machine of any speed, the following runs exceed this limit unless the script resets it.
+    host.run("systemctl", "edit", "--stdin", "sssd", input="[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=2\n")
     for path, edit, remedy in (("/etc/nsswitch.conf", "/^group:/s/ sss//", "add sss"),
-                               ("/etc/pam.d/common-auth", "/pam_sss/d", "add pam_sss"),
+                               ("/etc/pam.d/common-auth", "s/pam_sss/pam_deny/", "add pam_sss"),
                                ("/etc/ssh/sshd_config", "/^Include/d", 'add "Include')):
         host.run("sed", "-i.before", edit, path)
         done = site.run_script(check=False)
-        assert done.returncode == 1 and remedy in done.stderr, done
+        assert done.returncode == 1 and remedy in done.stderr, (path, done)
         host.run("mv", f"{path}.before", path)
 
 
