@@ -18,7 +18,8 @@ const baseOf = (tag) => tag.split("-")[0];
 export async function loadCatalog(address) {
   try {
     const response = address && (await fetch(new URL(address, import.meta.url), { signal: AbortSignal.timeout?.(10_000) }));
-    if (response && response.ok) return await response.json();
+    const catalog = response && response.ok && (await response.json());
+    if (catalog.texts) return catalog;
   } catch {}
   return { language: "en", texts: {} };
 }

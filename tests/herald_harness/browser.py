@@ -213,6 +213,10 @@ class Window:
     def click(self, selector):
         self._click(lambda: self.find(selector))
 
+    def click_found(self, expression, *arguments):
+        """Clicks the element that an expression finds."""
+        self._click(lambda: self.wait(expression, *arguments)[ELEMENT])
+
     def press(self, text):
         """Clicks the button, or the link, that says this."""
         path = "//*[self::button or self::a][normalize-space(.)=%s]" % json.dumps(text, ensure_ascii=False)

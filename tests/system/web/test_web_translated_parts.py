@@ -12,7 +12,7 @@ TEXTS = {"The request failed: {reason}": "Fehler: {reason}", "it is closed": "<b
          "{name} has more than {count} (the limit)": "mehr als {count} hat {name}",
          "The server is not responding.": "Keine Antwort.",
          "The server cannot be reached.": "Nicht erreichbar.", "This session": "Diese Sitzung", "Join {site}": "Komm zu {site}",
-         "Address": "Adresse", "New message": "Neue Nachricht"}
+         "Address": "Adresse", "New message": "Neue Nachricht", "Signed in as {username}": "<u>{username}</u> &amp;"}
 CATALOG = json.dumps({"language": "de", "texts": {key: [text] for key, text in TEXTS.items()}})
 # While `refusal` is set, every POST gets it. The status 0 stands for a network failure.
 MOCK = """const real = fetch;
@@ -99,3 +99,28 @@ def test_the_service_worker_uses_the_texts_that_the_page_has_stored(visit):
     window.tell("Target.sendMessageToTarget", sessionId=session,
                 message=json.dumps({"id": 1, "method": "Runtime.evaluate", "params": {"expression": script}}))
     assert window.wait("window.shown") == "Neue Nachricht"
+
+
+def test_plurals_follow_the_language_and_fall_back_to_english(visit):
+    window = visit("en")
+    window.run("import('./web/language.js').then(({ translator }) => (window.translator = translator))")
+
+    def counted(language, forms, *counts):
+        catalog = {"language": language, "texts": {"{count} file": [f"{{count}} {form}" for form in forms]} if forms else {}}
+        return window.wait("a[1].map((count) => translator(a[0]).tn('{count} file', '{count} files', count))", catalog, counts)
+
+    assert counted("de", ["Datei", "Dateien"], 0, 1, 1000) == ["0 Dateien", "1 Datei", "1.000 Dateien"]
+    assert counted("fr", ["fichier", "fichiers"], 0, 1, 2) == ["0 fichier", "1 fichier", "2 fichiers"]
+    assert counted("pl", ["plik", "pliki", "plików"], 1, 22, 5) == ["1 plik", "22 pliki", "5 plików"]
+    assert counted("fr", [], 0, 1) == ["0 files", "1 file"]
+
+
+def test_markup_in_a_name_or_a_translation_stays_text(server, visit):
+    name = "<u>$&{site}</u>"
+    ask(server, "PUT", "/v1/settings/herald.name", name.encode())
+    window = visit("zu", ask(server, "POST", "/v1/signups", {})["url"].split("#")[1])
+    window.reads(f"Komm zu {name}")
+    window.press("Already have an account? Sign in")
+    sign_in(window)
+    show(window, "account")
+    window.reads("<u>mara</u> &amp;")
