@@ -252,6 +252,10 @@ static void report(const char *directory, const struct store_restored *restored)
     say("later changes and messages are lost, and messages that were deleted later are back");
     say("users who were erased later are back, and will be in this server's first backup too; search the old "
         "server's log for event=account_erased, and run herald user erase UUID for each");
+    say("users who were disabled or deleted later can sign in again; disable or delete them again");
+    if (restored->unix_entries > 0)
+        say("later Unix accounts are lost; find their IDs with ls -ln /home on a host, and run herald unix "
+            "add LOGIN --id N");
     say("all sessions have ended, so users must sign in again");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64
@@ -261,7 +265,7 @@ static void report(const char *directory, const struct store_restored *restored)
     if (restored->tokens > 0)
         say("admin tokens that were revoked after the backup are valid again; check herald admin token list");
     if (restored->apps > 0 || restored->credentials > 0)
-        say("applications, client secrets, second factors, recovery codes, SSH keys and app passwords that "
+        say("applications, client secrets, SSH keys, second factors, recovery codes and app passwords that "
             "were revoked or used after the backup work again; check herald app list and herald credential "
             "list LOGIN");
     if (restored->apps > 0)

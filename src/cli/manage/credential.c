@@ -126,7 +126,8 @@ static enum exits add_app_password(struct api *api) {
     outcome = exchange_write_json(api, "POST", path, &json, &response);
     if (outcome != EXIT_DONE) return outcome;
     if (!args->json && app != NULL)
-        say("use this app password with the login %s at %s; it works nowhere else, and is not shown again",
+        say("use this app password with the login %s at %s, or with the Unix name on Linux hosts; it works "
+            "nowhere else, and is not shown again",
             args->words[0], app);
     else if (!args->json)
         say("use this app password in place of the password of %s; it is not shown again", args->words[0]);

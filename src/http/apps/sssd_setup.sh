@@ -11,7 +11,9 @@
 #                       admit these users of Herald although local groups list them as members
 #
 # Later runs reuse the options, which are saved in /etc/herald-login. Delete a file there to restore its default.
-set -euo pipefail
+set -eu
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set -o pipefail
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive
 umask 022
 
@@ -50,6 +52,7 @@ read_options() {
         read -rsp "Secret of the application $app: " 'option[secret]'
         echo
     fi
+    IFS=$' \t\r' read -r 'option[secret]' <<<"${option[secret]}" # Editors add spaces and carriage returns.
     [ -n "${option[secret]}" ] || die "the secret of the application $app is missing; use --secret FILE"
 }
 
@@ -85,12 +88,24 @@ list_local_accounts() {
     number_filter="(&(gidNumber>=$min_id)$local_numbers)"
 }
 
-# search URLS FILTER: prints the numbers of the matching groups. The secret appears on no command line.
-search() {
+# query URL OPTION...
+query() {
     local ca=/etc/ssl/certs/ca-certificates.crt
     [ -z "${option[ca]}" ] || ca=$work/ca
-    LDAPTLS_CACERT=$ca LDAPTLS_REQCERT=demand ldapsearch -xLLL -o nettimeout=10 -H "$1" -D "cn=$app,ou=apps,$base" \
-        -y "$work/secret" -b "ou=groups,ou=unix,$base" "(&$2$number_filter)" gidNumber | sed -n 's/^gidNumber: //p'
+    LDAPTLS_CACERT=$ca LDAPTLS_REQCERT=demand ldapsearch -xLLL -o nettimeout=10 -H "$@"
+}
+
+# search URL FILTER: prints the numbers of the matching groups. The secret appears on no command line.
+search() {
+    query "$1" -D "cn=$app,ou=apps,$base" -y "$work/secret" -b "ou=groups,ou=unix,$base" "(&$2$number_filter)" gidNumber |
+        sed -n 's/^gidNumber: //p'
+}
+
+# ldapsearch has one message for a closed port and a bad certificate. Only its debug output tells them apart.
+explain_failure() {
+    local cause
+    cause=$(query "$1" -d 1 -s base -b '' 2>&1 | grep -am 1 '^TLS: ') || true
+    echo "$0: warning: $1 does not work${cause:+; check its certificate and --ca ($cause)}"
 }
 
 check_servers() {
@@ -98,7 +113,7 @@ check_servers() {
     IFS=, read -ra urls <<<"$servers"
     working_server=''
     for url in "${urls[@]}"; do
-        if search "$url" '(cn=root)'; then working_server=$url; else echo "$0: warning: $url does not work" >&2; fi
+        if search "$url" '(cn=root)'; then working_server=$url; else explain_failure "$url" >&2; fi
     done
     [ -n "$working_server" ] || die 'no server works, so the login settings are unchanged; check the secret (--secret),' \
         'the host name and firewall (--servers), and the certificate (--ca)'

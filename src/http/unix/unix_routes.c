@@ -158,7 +158,7 @@ static const struct openapi_parameter parameters[] = {
 
 #define PROPERTIES                                                                                           \
     "        name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}",                                     \
-        "        id: {type: integer, minimum: 1000, description: \"The UID and GID.\"}",                     \
+        "        id: {type: integer, format: int32, minimum: 1000, description: \"The UID and GID.\"}",      \
         "        home: {type: string, description: \"Only for a user.\"}",                                   \
         "        shell: {type: string, description: \"Only for a user.\"}"
 

@@ -95,6 +95,7 @@ struct store_restored {
     int64_t schema;   // the backup's schema before its migration
     int64_t messages; // room messages and direct messages, without those that only await their removal
     int64_t apps, credentials; // numbers of applications, and of second factors and app passwords
+    int64_t unix_entries;
     int64_t incoming_webhooks, paused_webhooks; // The restore has paused this many outgoing webhooks.
     uint64_t files, missing_files; // uploaded files that the data directory now has, and that it lacks
     uint64_t lost_copies; // files that a shared backup needs, but that are missing or damaged in its folder

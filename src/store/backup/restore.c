@@ -312,6 +312,7 @@ static int tell(const struct restoring *restoring, struct store *store, struct e
     if (store_ask(store, "SELECT count(bot) FROM webhooks", &restored->incoming_webhooks, err) != 0)
         return -1;
     if (store_ask(store, "SELECT count(*) FROM apps", &restored->apps, err) != 0) return -1;
+    if (store_ask(store, "SELECT count(*) FROM unix_entries", &restored->unix_entries, err) != 0) return -1;
     return store_ask(store, "SELECT count(*) FROM credentials", &restored->credentials, err);
 }
 

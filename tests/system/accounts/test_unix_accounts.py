@@ -169,7 +169,8 @@ def test_a_restore_keeps_the_numbers_and_skips_a_thousand_from_the_next_free_num
     add_unix(site, user=site.add_user("ann").login, id=20000)
     set_numbering(site, number, recoveries)
     assert with_token(site, home, "backup", home / "backup").returncode == 0
-    assert herald_run(home, "restore", home / "backup", "--data", home / "restored").returncode == 0
+    done = herald_run(home, "restore", home / "backup", "--data", home / "restored")
+    assert done.returncode == 0 and "herald unix add LOGIN --id N" in done.stderr and "disabled" in done.stderr
     restored = site.at(start(data=home / "restored"))
     add_unix(restored, user=restored.add_user("bob").login)
     assert unix_numbers(restored) == {"ann": 20000, "bob": 21001}

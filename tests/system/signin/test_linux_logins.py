@@ -72,12 +72,12 @@ def check_refused_setups(site, host):
         assert done.returncode == 1 and cause in done.stderr and site.secret not in done.stdout + done.stderr, done
         assert not host.path("/etc/herald-login").exists() and "sss" not in host.path("/etc/nsswitch.conf").read_text()
 
-    assert "--allow-members" in site.run_script("--help").stdout
+    assert "--allow-members" in host.run("sh", "herald-login.sh", "--help").stdout
     assert "as root" in host.run("runuser", "-u", "nobody", "bash", "herald-login.sh", check=False).stderr
     trust = "--ca", "/srv/ca.pem"
     valid = "--secret", "/srv/secret", *trust
     assert_refused("is missing")
-    assert_refused("no server works", "--secret", "/srv/secret")
+    assert_refused("check its certificate and --ca", "--secret", "/srv/secret")
     assert_refused("readable file", *trust, "--secret", site.secret)
     assert_refused("Invalid credentials", *trust, "--secret", "/etc/debian_version")
     for cause, *options in (("unknown option", site.secret), ("only once", "--sudo", "herald-devs", "--sudo", "herald-ops"),
@@ -182,7 +182,7 @@ def check_replaced_secret(site, host):
     host.run("systemctl", "restart", "sssd")
     host.run("sss_cache", "--everything")
     assert host.admits("bob", key="bob"), "the manual warns that the host falls back to its cache"
-    site.run_script("--secret", "/dev/stdin", input=secret)
+    site.run_script("--secret", "/dev/stdin", input=secret + " \r\n")
     assert host.admits("alice", key="alice") and not host.admits("bob", key="bob")
     site.change_user(site.users["bob"], disabled=False)
 
@@ -210,7 +210,7 @@ def check_large_group(site, host, server):
     _, secret = school.add_app("servers", unix=True, directory=False, groups=["school"])
     assert herald_run(site.home, "unix", "add", "--group", "school", "--data", server.directory, seconds=300).returncode == 0
     done = site.run_script("--secret", "/dev/stdin", "--sudo", "herald-school", input=secret)
-    assert done.stderr.count("does not work") == 2, "the script warns of the other two nodes"
+    assert done.stderr.count("does not work\n") == 2, "the script warns of the other two nodes"
     before = server.log_text().count('msg="LDAP search"')
     assert "(herald-school)" in host.output("id", "pupil1234")
     assert 0 < server.log_text().count('msg="LDAP search"') - before <= 20
