@@ -8669,7 +8669,7 @@ components:
         user: {type: string, description: "A login or UUID."}
         group: {type: string, description: "A group's name or UUID."}
         name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}
-        id: {type: integer, minimum: 1000, description: "The UID and GID."}
+        id: {type: integer, format: int32, minimum: 1000, description: "The UID and GID."}
         home: {type: string, description: "Only for a user."}
         shell: {type: string, description: "Only for a user."}
     UnixChange:
@@ -8677,7 +8677,7 @@ components:
       additionalProperties: false
       properties:
         name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}
-        id: {type: integer, minimum: 1000, description: "The UID and GID."}
+        id: {type: integer, format: int32, minimum: 1000, description: "The UID and GID."}
         home: {type: string, description: "Only for a user."}
         shell: {type: string, description: "Only for a user."}
     UnixEntry:
@@ -8688,7 +8688,7 @@ components:
         login: {type: string, description: "Only for a user."}
         group: {type: string, description: "Only for a group: its name in Herald."}
         name: {type: string, pattern: '^[a-z][a-z0-9._-]{0,31}$'}
-        id: {type: integer, minimum: 1000, description: "The UID and GID."}
+        id: {type: integer, format: int32, minimum: 1000, description: "The UID and GID."}
         home: {type: string, description: "Only for a user."}
         shell: {type: string, description: "Only for a user."}
         warning: {type: string, description: "Present if the ID is below 20000."}
