@@ -86,6 +86,11 @@ def data(tmp_path):
     return data
 
 
+def schema_bytes(data):
+    """SQLite copies the schema's rows in another order, which can need another page."""
+    return query(data, "SELECT sum(pgsize) FROM dbstat WHERE name = 'sqlite_schema'")[0][0]
+
+
 def shrink(tmp_path, data):
     return herald_run(tmp_path, "shrink", "--data", data)
 
@@ -98,13 +103,14 @@ def test_it_frees_the_space_that_status_reports(start, tmp_path):
     status = json.loads(herald_run(tmp_path, "status", "--json", "--data", server.directory).stdout)
     assert MIB < status["database"]["unused"] < status["database"]["bytes"] and status["saved_databases"] == []
     assert "herald shrink would free 3." in herald_run(tmp_path, "status", "--data", server.directory).stdout
+    used = status["database"]["bytes"] - status["database"]["unused"] - schema_bytes(server.directory)
     refused = shrink(tmp_path, server.directory)
     assert refused.returncode == REFUSED and "stop the server first" in refused.stderr
     server.kill()
 
     done = herald_run(tmp_path, "shrink", HERALD_DATA=str(server.directory))
     assert done.returncode == DONE and re.search(r"had [\d.]+ MiB and now has \d+ KiB", done.stderr), done.stderr
-    assert (server.directory / "state.db").stat().st_size <= status["database"]["bytes"] - status["database"]["unused"]
+    assert (server.directory / "state.db").stat().st_size - schema_bytes(server.directory) <= used
     (server.directory / "shrinking.db").write_text("the copy of an interrupted run")
     assert texts(start.restart(server), ann) == ["kept"]
     assert not (server.directory / "shrinking.db").exists()
