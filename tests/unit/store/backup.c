@@ -118,6 +118,7 @@ static void what_is_restored_is_the_roll_as_it_was(void **state) {
     assert_int_equal(store_journal(other.store, &found, NULL), 0);
     assert_string_equal(found.identity, ""); // a server by itself
     assert_int_equal(store_exec(other.store, "UPDATE meta SET epoch = 1", NULL), 0);
+    assert_int_equal(store_exec(other.store, "UPDATE unix_numbering SET next = next - 1000", NULL), 0);
     struct secret_digest theirs = digest_of(other.store);
     assert_memory_equal(&ours, &theirs, sizeof ours);
     place_close(&other);
