@@ -37,7 +37,10 @@ function nameStep({ herald, about: { site_name: saved } }, next) {
     title: "Name the site",
     done: Boolean(saved),
     inputs: saved,
-    content: (skip) => [saved ? make("p", {}, name(saved), " · ", go("#settings", "Change the name")) : ask(skip)],
+    content: (skip) => [
+      saved ? make("p", {}, name(saved), " · ", go("#settings", "Change the name")) : ask(skip),
+      make("p", "soft", "E-mails and printouts use the ", go("#settings", "site language"), "."),
+    ],
   };
 }
 
