@@ -52,7 +52,7 @@ read_options() {
         read -rsp "Secret of the application $app: " 'option[secret]'
         echo
     fi
-    IFS=$' \t\r' read -r 'option[secret]' <<<"${option[secret]}" # Editors add spaces and carriage returns.
+    read -r 'option[secret]' <<<"${option[secret]%$'\r'}" # Editors add spaces and carriage returns.
     [ -n "${option[secret]}" ] || die "the secret of the application $app is missing; use --secret FILE"
 }
 
