@@ -428,6 +428,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_names(cluster.members[2], home)
     write_avatars(Site(cluster.members[2], ADDRESS))
     write_signups(Site(cluster.members[2], ADDRESS))
+    add_unix(Site(cluster.members[2], ADDRESS), user="scrypt")
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201
