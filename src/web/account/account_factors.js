@@ -306,8 +306,8 @@ export function changePasswordWithFactor(page, hasKeys) {
           ...(removeKeys && { remove_ssh_keys: true }),
         });
         dialog.close();
+        await herald.check(); // The end of the session removes all earlier toasts.
         toast(t("Password changed."));
-        herald.check();
       },
       closer(t("Cancel")),
     ),
