@@ -111,7 +111,7 @@ class ChatView {
     onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()),
   });
   #membersButton = iconButton("people", t("Members"), () => this.#toggleMembers());
-  #mentionsCount = make("span", { className: "badge urgent", hidden: true });
+  #mentionsCount = make("span");
   #mentionsButton = make(
     "button",
     { className: "bare sidebar-mentions", hidden: true, onclick: () => this.#startSearch("") },
@@ -619,7 +619,7 @@ class ChatView {
       (sum, room) => sum + (room.info && !room.isDirect ? room.unreadMentions : 0),
       0,
     );
-    this.#mentionsCount.hidden = !mentions;
+    this.#mentionsCount.className = mentions ? "badge urgent" : "";
     fill(this.#mentionsCount, ...(mentions ? unreadCount(mentions) : []));
     this.#notifier.render();
   }

@@ -72,7 +72,8 @@ def test_mentions_from_a_blocked_user_raise_no_badge(team, chat):
     team.post("mara", "10a", "@ann hello")
     chat.counts(**{"7b": 2, "10a": 1})
     chat.find(f".sidebar a[href$='{team.key('10a')}'] .urgent")
-    assert chat.run("return document.querySelectorAll('.sidebar .urgent').length") == 1
+    assert chat.run("return document.querySelectorAll('.sidebar a .urgent').length") == 1
+    chat.wait("document.querySelector('.sidebar-mentions .badge')?.textContent === '1 unread'")
     team.request("ann", "DELETE", f"/v1/blocks/{team['bob'].uuid}")
     team.post("bob", "7b", "@ann sorry")
     chat.find(f".sidebar a[href$='{team.key('7b')}'] .urgent")
