@@ -282,6 +282,12 @@ const char *args_listed(const struct args *args, enum cli_option option) {
     return NULL;
 }
 
+size_t args_count(const struct args *args, enum cli_option option) {
+    size_t count = 0;
+    for (size_t i = 0; i < args->listed_count; i++) count += args->listed[i].option == option;
+    return count;
+}
+
 static int apply_import_export(struct walk *walk, enum cli_option option, const char *value) {
     struct args *args = walk->args;
     switch (option) {

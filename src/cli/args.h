@@ -104,6 +104,7 @@ void args_fini(struct args *args); // also wipes the passwords
 
 // Returns the last value of an option in args->listed, or NULL if it was not given.
 const char *args_listed(const struct args *args, enum cli_option option);
+size_t args_count(const struct args *args, enum cli_option option); // Counts its values in args->listed.
 bool args_uses_http(const struct args *args); // Returns false for a command that uses the message stream.
 bool args_is_anonymous(const struct args *args);
 bool args_is_url(const char *server);

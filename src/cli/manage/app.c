@@ -26,8 +26,7 @@ static const char *name_of(const struct args *args) {
 }
 
 static bool check_once(const struct args *args, enum cli_option option) {
-    size_t count = 0;
-    for (size_t i = 0; i < args->listed_count; i++) count += args->listed[i].option == option;
+    size_t count = args_count(args, option);
     if (count > 1) say("%s takes only one value here; give it once", cli_option(option)->long_form);
     return count <= 1;
 }

@@ -91,40 +91,38 @@ static enum exits list(struct api *api) {
     return outcome;
 }
 
-static size_t count_option(const struct args *args, enum cli_option option) {
-    size_t count = 0;
-    for (size_t i = 0; i < args->listed_count; i++) count += args->listed[i].option == option;
-    return count;
-}
-
 static bool check_add(const struct args *args) {
-    size_t sites = count_option(args, CLI_OPTION_password_app), keys = count_option(args, CLI_OPTION_ssh_key);
+    size_t sites = args_count(args, CLI_OPTION_password_app), keys = args_count(args, CLI_OPTION_ssh_key);
     if (sites > 1)
         say("--app takes only one site; create an app password for each site");
     else if (keys > 1)
         say("--ssh-key takes only one file; run the command once for each key");
-    else if (keys > 0 && sites + count_option(args, CLI_OPTION_short_password) > 0)
+    else if (keys > 0 && sites + args_count(args, CLI_OPTION_short_password) > 0)
         say("--app and --short are only for app passwords; leave them out with --ssh-key");
     else
         return true;
     return false;
 }
 
-static enum exits add_app_password(struct api *api) {
+// Adds an SSH key or an app password.
+static enum exits add(struct api *api) {
     const struct args *args = api->args;
     const char *app = args_listed(args, CLI_OPTION_password_app);
+    bool is_key = args->ssh_key.len > 0;
     char path[PATH_SIZE];
     const struct value *response;
     struct buf body = {0};
     enum exits outcome = find_path(api, "", path);
     if (outcome != EXIT_DONE) return outcome;
     struct json_writer json = json_begin(&body);
-    json_put_text(&json, "kind", "app_password");
+    json_put_text(&json, "kind", is_key ? "ssh_key" : "app_password");
     json_put_text(&json, "label", args->words[1]);
+    if (is_key) json_put_str(&json, "key", args->ssh_key);
     if (args_listed(args, CLI_OPTION_short_password) != NULL) json_put_bool(&json, "short", true);
     if (app != NULL) json_put_text(&json, "app", app);
     outcome = exchange_write_json(api, "POST", path, &json, &response);
     if (outcome != EXIT_DONE) return outcome;
+    if (is_key) return output_field(args, api->parser, response, "added the SSH key ", "fingerprint");
     if (!args->json && app != NULL)
         say("use this app password with the login %s at %s, or with the Unix name on Linux hosts; it works "
             "nowhere else, and is not shown again",
@@ -146,26 +144,6 @@ static int read_ssh_key(const char *path, struct buf *key, struct err *err) {
     if (rc == 0) rc = ssh_key_parse(buf_str(&file), key, err);
     buf_wipe(&file);
     return rc;
-}
-
-static enum exits add_ssh_key(struct api *api, struct str key) {
-    char path[PATH_SIZE];
-    const struct value *response;
-    struct buf body = {0};
-    enum exits outcome = find_path(api, "", path);
-    if (outcome != EXIT_DONE) return outcome;
-    struct json_writer json = json_begin(&body);
-    json_put_text(&json, "kind", "ssh_key");
-    json_put_text(&json, "label", api->args->words[1]);
-    json_put_str(&json, "key", key);
-    outcome = exchange_write_json(api, "POST", path, &json, &response);
-    if (outcome != EXIT_DONE) return outcome;
-    return output_field(api->args, api->parser, response, "added the SSH key ", "fingerprint");
-}
-
-static enum exits add(struct api *api) {
-    struct str key = api->args->ssh_key;
-    return key.len > 0 ? add_ssh_key(api, key) : add_app_password(api);
 }
 
 static enum exits show_seed(struct api *api, const struct value *challenge) {
