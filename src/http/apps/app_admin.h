@@ -25,6 +25,10 @@ struct app_refusal {
     char detail[320];
 };
 
+// Fills the refusal, and returns false.
+__attribute__((format(printf, 4, 5))) bool app_refuse(struct app_refusal *refusal, enum problem problem,
+                                                      const char *field, const char *format, ...);
+
 // What a request of the kind APP_MODIFY changes. With APP_SUPPLY_SECRET, the body of an APP_SECRET has the secret.
 enum app_operation { APP_SET_FIELDS, APP_ADD_RULE, APP_REMOVE_RULES, APP_SUPPLY_SECRET };
 

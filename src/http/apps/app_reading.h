@@ -15,9 +15,7 @@ struct app_reading {
     const char *field; // the field that is being read
 };
 
-// These four always return false.
-__attribute__((format(printf, 4, 5))) bool app_refuse(struct app_refusal *refusal, enum problem problem,
-                                                      const char *field, const char *format, ...);
+// These three always return false.
 bool app_refuse_field(const struct app_reading *reading, const char *detail);
 bool app_refuse_value(const struct app_reading *reading, struct str value, const char *detail);
 bool app_refuse_storage(struct app_refusal *refusal, const struct err *err);

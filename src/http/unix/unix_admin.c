@@ -9,17 +9,10 @@
 
 #define NO_ENTRY "this user or group has no Unix name; add one first"
 
-static bool refuse(struct app_refusal *refusal, enum problem problem, const char *field, const char *detail) {
-    refusal->problem = problem;
-    (void)str_copy(str_of(field), refusal->field, sizeof refusal->field);
-    (void)snprintf(refusal->detail, sizeof refusal->detail, "%s", detail);
-    return false;
-}
-
 // `result` is that of a store function.
 static bool was_read(int result, struct app_refusal *refusal) {
     return result >= 0 ||
-           refuse(refusal, PROBLEM_STORAGE, "", "the server cannot read its database; try again later");
+           app_refuse(refusal, PROBLEM_STORAGE, "", "the server cannot read its database; try again later");
 }
 
 // --- finding the owner -------------------------------------------------------------------------------------
@@ -35,7 +28,7 @@ static bool find_group(struct store *store, struct str text, struct group *group
         found = store_group_named(store, name.fold, group, NULL);
     return found != 0
                ? was_read(found, refusal)
-               : refuse(refusal, PROBLEM_NO_GROUP, "group", "this group does not exist; check its name");
+               : app_refuse(refusal, PROBLEM_NO_GROUP, "group", "this group does not exist; check its name");
 }
 
 static bool find_user(struct store *store, struct str text, struct account *account,
@@ -47,9 +40,9 @@ static bool find_user(struct store *store, struct str text, struct account *acco
         found = store_find_uuid(store, &uuid, account, NULL, NULL);
     else if (login_parse(text, &login, NULL) == 0)
         found = store_find(store, login.fold, account, NULL, NULL);
-    return found != 0
-               ? was_read(found, refusal)
-               : refuse(refusal, PROBLEM_NO_IDENTITY, "user", "this user does not exist; check the login");
+    return found != 0 ? was_read(found, refusal)
+                      : app_refuse(refusal, PROBLEM_NO_IDENTITY, "user",
+                                   "this user does not exist; check the login");
 }
 
 // Makes `entry` an empty entry of the selected owner.
@@ -59,7 +52,7 @@ static bool find_owner(struct store *store, struct unix_selector selector, struc
     struct group group = {0};
     bool is_group = selector.group.ptr != NULL;
     if (is_group == (selector.user.ptr != NULL))
-        return refuse(refusal, PROBLEM_FIELD, "user", "name either a user or a group");
+        return app_refuse(refusal, PROBLEM_FIELD, "user", "name either a user or a group");
     if (is_group ? !find_group(store, selector.group, &group, refusal)
                  : !find_user(store, selector.user, &account, refusal))
         return false;
@@ -71,7 +64,7 @@ static bool find_owner(struct store *store, struct unix_selector selector, struc
 bool unix_find(struct store *store, const struct uuid *owner, struct unix_entry *entry,
                struct app_refusal *refusal) {
     int found = store_unix_of(store, owner, entry, NULL);
-    return found != 0 ? was_read(found, refusal) : refuse(refusal, PROBLEM_NO_UNIX, "", NO_ENTRY);
+    return found != 0 ? was_read(found, refusal) : app_refuse(refusal, PROBLEM_NO_UNIX, "", NO_ENTRY);
 }
 
 // --- requests ----------------------------------------------------------------------------------------------
@@ -107,10 +100,11 @@ static bool read_fields(const struct value *body, bool adds, struct unix_fields 
         const char *problem = names_owner ? NULL : read_field(walk.name, value, fields);
         if (problem == NULL && value_member(body, name) != value)
             problem = "the field appears twice; send it once";
-        if (problem != NULL) return refuse(refusal, PROBLEM_FIELD, name, problem);
+        if (problem != NULL) return app_refuse(refusal, PROBLEM_FIELD, name, "%s", problem);
     }
     return adds || fields->chosen != 0 ||
-           refuse(refusal, PROBLEM_FIELD, "", "nothing to change; give a name, ID, home directory or shell");
+           app_refuse(refusal, PROBLEM_FIELD, "",
+                      "nothing to change; give a name, ID, home directory or shell");
 }
 
 static struct str text_or_nothing(const struct value *body, const char *name) {
@@ -133,13 +127,12 @@ static bool begin_entry(struct store *store, const struct value *body, struct un
 }
 
 static bool set_default_name(struct unix_entry *entry, struct app_refusal *refusal) {
-    char name[sizeof UNIX_GROUP_PREFIX + sizeof entry->label], detail[sizeof refusal->detail];
+    char name[sizeof UNIX_GROUP_PREFIX + sizeof entry->label];
     (void)snprintf(name, sizeof name, "%s%s", entry->fields.is_group ? UNIX_GROUP_PREFIX : "", entry->label);
     for (char *at = name; *at != '\0'; at++) *at = (char)(*at == ' ' ? '-' : tolower((unsigned char)*at));
     const char *problem = unix_name_problem(str_of(name), entry->fields.is_group);
     if (problem == NULL) return str_copy(str_of(name), entry->fields.name, sizeof entry->fields.name);
-    (void)snprintf(detail, sizeof detail, "%s; choose a Unix name (--name)", problem);
-    return refuse(refusal, PROBLEM_FIELD, "name", detail);
+    return app_refuse(refusal, PROBLEM_FIELD, "name", "%s; choose a Unix name (--name)", problem);
 }
 
 static bool set_defaults(struct member *node, struct unix_entry *entry, struct app_refusal *refusal) {
@@ -150,9 +143,10 @@ static bool set_defaults(struct member *node, struct unix_entry *entry, struct a
     if (!fields->is_group && fields->shell[0] == '\0')
         (void)str_copy(STR("/bin/bash"), fields->shell, sizeof fields->shell);
     if (fields->number != 0 || !member_may_be_split(node)) return true;
-    return refuse(refusal, PROBLEM_STORAGE, "id",
-                  "with survive, a node that is offline could assign the same ID; bring all nodes online, or "
-                  "choose an ID (--id)");
+    return app_refuse(
+        refusal, PROBLEM_STORAGE, "id",
+        "with survive, a node that is offline could assign the same ID; bring all nodes online, or "
+        "choose an ID (--id)");
 }
 
 bool unix_prepare(struct store *store, struct member *node, const struct value *body, struct change *change,
@@ -161,13 +155,13 @@ bool unix_prepare(struct store *store, struct member *node, const struct value *
     bool adds = change->kind == CHANGE_UNIX_ADD;
     if (change->kind == CHANGE_UNIX_DELETE) return true;
     if (value_kind(body) != VALUE_OBJECT)
-        return refuse(refusal, PROBLEM_JSON, "", "the body must be a single JSON object");
+        return app_refuse(refusal, PROBLEM_JSON, "", "the body must be a single JSON object");
     bool found =
         adds ? begin_entry(store, body, &entry, refusal) : unix_find(store, &change->member, &entry, refusal);
     if (!found || !read_fields(body, adds, &entry.fields, refusal) || !set_defaults(node, &entry, refusal))
         return false;
     if (unix_fields_encode(&entry.fields, value) != 0)
-        return refuse(refusal, PROBLEM_BUSY, "", "the server is out of memory; try again later");
+        return app_refuse(refusal, PROBLEM_BUSY, "", "the server is out of memory; try again later");
     change->member = entry.owner;
     change->value = buf_str(value);
     return true;
@@ -177,12 +171,13 @@ bool unix_prepare(struct store *store, struct member *node, const struct value *
 
 bool unix_check_outcome(const struct answer *answer, struct app_refusal *refusal) {
     if (answer->outcome == OUTCOME_TAKEN)
-        return refuse(refusal, PROBLEM_UNIX_TAKEN, answer->unix_field ? answer->unix_field : "",
-                      answer->refusal);
-    if (answer->outcome == OUTCOME_FULL) return refuse(refusal, PROBLEM_FULL, "id", answer->refusal);
+        return app_refuse(refusal, PROBLEM_UNIX_TAKEN, answer->unix_field ? answer->unix_field : "", "%s",
+                          answer->refusal);
+    if (answer->outcome == OUTCOME_FULL)
+        return app_refuse(refusal, PROBLEM_FULL, "id", "%s", answer->refusal);
     return answer->outcome != OUTCOME_ABSENT ||
-           refuse(refusal, PROBLEM_NO_UNIX, "",
-                  answer->kind == CHANGE_UNIX_ADD ? "this user or group has been deleted" : NO_ENTRY);
+           app_refuse(refusal, PROBLEM_NO_UNIX, "",
+                      answer->kind == CHANGE_UNIX_ADD ? "this user or group has been deleted" : NO_ENTRY);
 }
 
 void unix_write(struct json_writer *json, const struct unix_entry *entry) {
@@ -219,7 +214,7 @@ static bool list_entry(const struct unix_entry *entry, void *context) {
 
 bool unix_list_entries(struct store *store, struct unix_selector selector, struct list_page *page,
                        struct app_refusal *refusal) {
-    struct unix_entry selected, entry;
+    struct unix_entry selected = {0}, entry;
     bool all = selector.user.ptr == NULL && selector.group.ptr == NULL;
     if (!all && !find_owner(store, selector, &selected, refusal)) return false;
     int count = all ? store_unix_entries(store, NULL, page->last, page->limit, list_entry, page, NULL)
@@ -258,7 +253,7 @@ bool unix_list_missing(struct store *store, struct unix_selector selector, struc
     struct group group;
     struct admission admission = {.group = &group.uuid};
     if (selector.group.ptr == NULL)
-        return refuse(refusal, PROBLEM_PARAMETER, "group", "name a group, as in ?group=devs");
+        return app_refuse(refusal, PROBLEM_PARAMETER, "group", "name a group, as in ?group=devs");
     if (!find_group(store, selector.group, &group, refusal) ||
         !was_read(store_apps(store, 0, APPS_MOST, note_admission, &admission, NULL), refusal))
         return false;
