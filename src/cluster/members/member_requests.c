@@ -29,19 +29,30 @@
 
 // --- writes -----------------------------------------------------------------------------------------------
 
-static int note_write(struct member *member, const char *prefix, const char *name, const struct buf *value,
-                      int64_t lease_s, uint64_t modified, struct err *err) {
-    struct member_write *made = calloc(1, sizeof *made);
-    if (!made || buf_append_str(&made->value, buf_str(value)) != 0) {
-        free(made);
+// Queues the write and takes over its value. `encoded` is the result of the function that wrote the value.
+static int note_write(struct member *member, struct member_write *write, int encoded, struct err *err) {
+    struct member_write *queued = encoded == 0 ? malloc(sizeof *queued) : NULL;
+    if (!queued) {
+        buf_free(&write->value);
         return err_set(err, ERR_MEMORY, "out of memory");
     }
-    (void)snprintf(made->key, sizeof made->key, "%s%s", prefix, name);
-    made->lease_s = lease_s;
-    made->modified = modified;
-    // An admin already has the token, so its write must outlast an election. A late retry could revive a used token.
-    if (strcmp(prefix, "token/") == 0) made->retry_until_ms = clock_monotonic_ms() + TOKEN_RETRY_MS;
-    return member_note(member, made, err);
+    *queued = *write;
+    return member_note(member, queued, err);
+}
+
+static int note_join(struct member *member, const struct roster_join *join, struct err *err) {
+    struct member_write write = {.lease_s = JOIN_LEASE_S};
+    (void)snprintf(write.key, sizeof write.key, "join/%s", join->key);
+    return note_write(member, &write, roster_write_join(join, &write.value), err);
+}
+
+// An admin already has the token, so its write must outlast an election. A late retry could revive a used token.
+static int note_token(struct member *member, const struct roster_token *token, struct err *err) {
+    struct member_write write = {.lease_s = TOKEN_S,
+                                 .modified = token->revision,
+                                 .retry_until_ms = clock_monotonic_ms() + TOKEN_RETRY_MS};
+    (void)snprintf(write.key, sizeof write.key, "token/%s", token->print);
+    return note_write(member, &write, roster_write_token(token, &write.value), err);
 }
 
 static struct member_write *take_writes(struct member *member) {
@@ -173,7 +184,6 @@ int member_write_token(struct member *member, const struct member_view *view, un
                        struct err *err) {
     struct roster_token open = {.uses = uses, .left_s = TOKEN_S};
     struct token token = {0};
-    struct buf value = {0};
     secret_random(token.secret, sizeof token.secret);
     struct tls_certificate *made =
         tls_authority_of_token((struct str){(const char *)token.secret, sizeof token.secret}, err);
@@ -184,12 +194,10 @@ int member_write_token(struct member *member, const struct member_view *view, un
                        sizeof token.authority);
         fill_addresses(&token, view, member->state.address);
         rc = token_write(&token, text, err);
-        if (rc == 0 && roster_write_token(&open, &value) != 0) rc = err_set(err, ERR_MEMORY, "out of memory");
     }
-    if (rc == 0 && uses > 0) rc = note_write(member, "token/", open.print, &value, TOKEN_S, 0, err);
+    if (rc == 0 && uses > 0) rc = note_token(member, &open, err);
     tls_certificate_close(made);
     secret_wipe(&token, sizeof token);
-    buf_free(&value);
     return rc;
 }
 
@@ -251,14 +259,8 @@ static int write_welcome(const struct member *member, const struct member_view *
 static int ask_in(struct member *member, const struct member_view *view, const struct roster_join *join,
                   struct err *err) {
     const struct roster_token *token = NULL;
-    struct buf value = {0};
-    if (join->token[0] == '\0') { // a node that rejoins after a recovery needs no token
-        int rc = roster_write_join(join, &value) == 0
-                     ? note_write(member, "join/", join->key, &value, JOIN_LEASE_S, 0, err)
-                     : err_set(err, ERR_MEMORY, "out of memory");
-        buf_free(&value);
-        return rc;
-    }
+    // A node that rejoins after a recovery needs no token.
+    if (join->token[0] == '\0') return note_join(member, join, err);
     for (size_t i = 0; i < view->roster.token_count; i++)
         if (strcmp(view->roster.tokens[i].print, join->token) == 0) token = &view->roster.tokens[i];
     if (!token || token->uses == 0)
@@ -266,14 +268,7 @@ static int ask_in(struct member *member, const struct member_view *view, const s
                        "the join token has been used; create another one with herald cluster token");
     struct roster_token left = *token;
     left.uses--;
-    int rc = roster_write_join(join, &value) == 0
-                 ? note_write(member, "join/", join->key, &value, JOIN_LEASE_S, 0, err)
-                 : err_set(err, ERR_MEMORY, "out of memory");
-    buf_truncate(&value, 0);
-    if (rc == 0 && roster_write_token(&left, &value) == 0)
-        rc = note_write(member, "token/", token->print, &value, TOKEN_S, token->revision, err);
-    buf_free(&value);
-    return rc;
+    return note_join(member, join, err) == 0 ? note_token(member, &left, err) : -1;
 }
 
 static void free_raise(struct proposal *raise, void *context) {
