@@ -10,11 +10,14 @@ static bool is_ascii(struct str text) {
     return bits < 0x80;
 }
 
+static bool decode_into(struct str encoded, int variant, void *bytes, size_t capacity, size_t *len) {
+    return is_ascii(encoded) &&
+           sodium_base642bin(bytes, capacity, encoded.ptr, encoded.len, NULL, len, NULL, variant) == 0;
+}
+
 static int decode(struct str encoded, int variant, struct buf *out) {
     size_t most = encoded.len / 4 * 3 + 3, len;
-    if (!is_ascii(encoded) || buf_reserve(out, most) != 0) return -1;
-    if (sodium_base642bin((unsigned char *)out->data + out->len, most, encoded.ptr, encoded.len, NULL, &len,
-                          NULL, variant) != 0)
+    if (buf_reserve(out, most) != 0 || !decode_into(encoded, variant, out->data + out->len, most, &len))
         return -1;
     out->len += len;
     return 0;
@@ -42,4 +45,12 @@ int base64url_decode(struct str encoded, struct buf *out) {
 
 int base64url_encode(struct str bytes, struct buf *out) {
     return encode(bytes, sodium_base64_VARIANT_URLSAFE_NO_PADDING, out);
+}
+
+bool base64_unpadded_into(struct str encoded, void *bytes, size_t capacity, size_t *len) {
+    return decode_into(encoded, sodium_base64_VARIANT_ORIGINAL_NO_PADDING, bytes, capacity, len);
+}
+
+bool base64url_into(struct str encoded, void *bytes, size_t capacity, size_t *len) {
+    return decode_into(encoded, sodium_base64_VARIANT_URLSAFE_NO_PADDING, bytes, capacity, len);
 }

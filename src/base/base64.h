@@ -8,3 +8,7 @@ int base64_encode(struct str bytes, struct buf *out);   // appends; -1: memory i
 // The same in the alphabet for addresses, without padding.
 int base64url_decode(struct str encoded, struct buf *out);
 int base64url_encode(struct str bytes, struct buf *out);
+
+// These decode text without padding into an array. They return false if the text is invalid or does not fit.
+bool base64_unpadded_into(struct str encoded, void *bytes, size_t capacity, size_t *len);
+bool base64url_into(struct str encoded, void *bytes, size_t capacity, size_t *len);

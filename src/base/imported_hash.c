@@ -1,6 +1,7 @@
 // Parses password hashes from other products, and checks their algorithm, format and cost.
 #include "base/imported_hash.h"
 
+#include "base/base64.h"
 #include "base/pbkdf2.h"
 
 #include <errno.h>
@@ -138,8 +139,7 @@ static bool read_costs(struct str text, const char *const names[3], uint64_t cos
 static const char *const argon2_costs[] = {"m=", "t=", "p="}, *const scrypt_costs[] = {"ln=", "r=", "p="};
 
 static bool decode(struct str text, uint8_t bytes[IMPORTED_HASH_PART_SIZE], size_t *len) {
-    return sodium_base642bin(bytes, IMPORTED_HASH_PART_SIZE, text.ptr, text.len, NULL, len, NULL,
-                             sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0;
+    return base64_unpadded_into(text, bytes, IMPORTED_HASH_PART_SIZE, len);
 }
 
 bool imported_hash_split(struct str text, struct imported_parts *parts) {
@@ -280,9 +280,7 @@ static int check_digest(struct str text, size_t digest, bool salted, struct err 
     uint8_t bytes[SECRET_HASH_SIZE];
     size_t len = 0;
     while (text.len > 0 && text.ptr[text.len - 1] == '=') text.len--;
-    if (sodium_base642bin(bytes, sizeof bytes, text.ptr, text.len, NULL, &len, NULL,
-                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0)
-        return cut(err);
+    if (!base64_unpadded_into(text, bytes, sizeof bytes, &len)) return cut(err);
     return (salted ? len > digest : len == digest) ? 0 : cut(err);
 }
 

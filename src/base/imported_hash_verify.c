@@ -1,6 +1,7 @@
 // Verifies password hashes of other products, with libxcrypt, libsodium and OpenSSL's libcrypto.
 #include "base/imported_hash.h"
 
+#include "base/base64.h"
 #include "base/pbkdf2.h"
 
 #include <crypt.h>
@@ -190,9 +191,7 @@ static int verify_digest(const char *hash, struct str password) {
     size_t len = 0;
     struct str text = str_of(strchr(hash, '}') + 1);
     while (text.len > 0 && text.ptr[text.len - 1] == '=') text.len--;
-    if (sodium_base642bin(kept, sizeof kept, text.ptr, text.len, NULL, &len, NULL,
-                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0)
-        return 0;
+    if (!base64_unpadded_into(text, kept, sizeof kept, &len)) return 0;
     for (size_t i = 0; i < sizeof digests / sizeof *digests; i++) {
         if (strncmp(hash, digests[i].prefix, strlen(digests[i].prefix)) != 0 || len < digests[i].len)
             continue;

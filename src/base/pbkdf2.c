@@ -1,6 +1,7 @@
 // Parses PBKDF2 hashes. imported_hash_verify.c verifies them.
 #include "base/pbkdf2.h"
 
+#include "base/base64.h"
 #include "base/imported_hash.h"
 
 #include <sodium.h>
@@ -47,8 +48,7 @@ static bool decode(struct str text, uint8_t *bytes, size_t most, size_t *len) {
         plain[i] = text.ptr[i];
         if (plain[i] == '.') plain[i] = '+';
     }
-    return sodium_base642bin(bytes, most, plain, text.len, NULL, len, NULL,
-                             sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0;
+    return base64_unpadded_into((struct str){plain, text.len}, bytes, most, len);
 }
 
 // Consumes and returns the text up to the next '$', or all of it if there is none. Also consumes the '$'.

@@ -27,9 +27,7 @@ bool seal_decrypt(const struct secret_key *key, const char *purpose, struct str 
                   size_t capacity, size_t *len) {
     unsigned char sealed[SEALED_MAX];
     size_t size;
-    if (text.len == 0 || sodium_base642bin(sealed, sizeof sealed, text.ptr, text.len, NULL, &size, NULL,
-                                           sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
-        return false;
+    if (text.len == 0 || !base64url_into(text, sealed, sizeof sealed, &size)) return false;
     if (size < NONCE_SIZE + TAG_SIZE || size - NONCE_SIZE - TAG_SIZE > capacity) return false;
     *len = size - NONCE_SIZE - TAG_SIZE;
     return crypto_aead_xchacha20poly1305_ietf_decrypt(plain, NULL, NULL, sealed + NONCE_SIZE,

@@ -5,6 +5,8 @@
 //              while a name is pending     login brings
 #include "base/secret.h"
 
+#include "base/base64.h"
+
 #include <assert.h>
 #include <sodium.h>
 #include <string.h>
@@ -108,8 +110,7 @@ int secret_hash(const struct secret_digest *digest, char hash[SECRET_HASH_SIZE])
 static bool decode(const char **text, char end, uint8_t *bytes, size_t size) {
     const char *stop = strchr(*text, end);
     size_t len;
-    if (stop == NULL || sodium_base642bin(bytes, size, *text, (size_t)(stop - *text), NULL, &len, NULL,
-                                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0)
+    if (stop == NULL || !base64_unpadded_into((struct str){*text, (size_t)(stop - *text)}, bytes, size, &len))
         return false;
     *text = stop + 1;
     return len == size;

@@ -281,6 +281,13 @@ static void base64_is_taken_in_its_one_spelling(void **state) {
                                               "f"));
     assert_int_equal(base64url_decode(STR("-_-_Zg=="), &out), -1);
     assert_int_equal(base64url_decode(STR("+/+/"), &out), -1);
+    char bytes[3];
+    size_t len;
+    assert_true(base64url_into(STR("-_-_"), bytes, sizeof bytes, &len) && len == 3);
+    assert_false(base64url_into(STR("-_-\xe9"), bytes, sizeof bytes, &len));
+    assert_true(base64_unpadded_into(STR("+/8"), bytes, sizeof bytes, &len) && len == 2);
+    assert_false(base64_unpadded_into(STR("+/+\xe9"), bytes, sizeof bytes, &len));
+    assert_false(base64_unpadded_into(STR("+/+/Zg"), bytes, sizeof bytes, &len));
     buf_free(&out);
 }
 
