@@ -267,8 +267,9 @@ def test_a_dead_service_delays_no_other_and_is_listed_as_a_problem(start, servic
     say(school, "ann", "to=@general", "@bo @cy")
     dead.wait(32)
     say(school, "ann", "with=di", "Hello")
-    phone.wait()
+    service.wait()  # Decrypting starts Node.js, which can outlast the dead requests on a busy machine.
     assert len(dead.requests) == 32 and "push" not in problems(school.server)
+    phone.wait()
     cause = eventually(lambda: problems(school.server).get("push"), "the problem is listed", 60)["cause"]
     assert cause == f"{dead.origin}: the receiver did not respond within 10 seconds"
     assert metric(school.server, "push_failures_total") >= 32 and metric(school.server, "push_pending") == len(stuck)

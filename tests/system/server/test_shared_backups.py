@@ -5,7 +5,9 @@ import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import zlib
+from pathlib import Path
 
 import pytest
 from herald_harness import eventually
@@ -237,15 +239,22 @@ def test_a_failed_deletion_is_a_problem_and_does_not_stop_the_verification(site)
     assert not backup_problem(site.server)
 
 
+@pytest.fixture
+def scratch(tmp_path):
+    """A folder in memory, if there is space. Syncing 36 restored copies to the disk would stall the clusters of other tests."""
+    with tempfile.TemporaryDirectory(dir="/dev/shm" if shutil.disk_usage("/dev/shm").free > 4096 * MIB else tmp_path) as folder:
+        yield Path(folder)
+
+
 @pytest.mark.long
-def test_seven_backups_of_500_mb_share_their_files_and_restore_after_kills(site, home, tmp_path):
+def test_seven_backups_of_500_mb_share_their_files_and_restore_after_kills(site, home, tmp_path, scratch):
     def restore_all(numbers):
         assert site.numbers() == list(numbers)
-        elsewhere, hidden = shutil.copytree(site.folder, tmp_path / "elsewhere"), site.folder.rename(tmp_path / "hidden")
+        elsewhere, hidden = shutil.copytree(site.folder, scratch / "elsewhere"), site.folder.rename(tmp_path / "hidden")
         for backup in elsewhere.glob("*.backup"):
-            assert "warning" not in restore(home, backup, tmp_path / "restored")
-            assert checksums(tmp_path / "restored") == expected[number_of(backup)]
-            shutil.rmtree(tmp_path / "restored")
+            assert "warning" not in restore(home, backup, scratch / "restored")
+            assert checksums(scratch / "restored") == expected[number_of(backup)]
+            shutil.rmtree(scratch / "restored")
         shutil.rmtree(elsewhere)
         hidden.rename(site.folder)
 
