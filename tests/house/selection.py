@@ -14,10 +14,10 @@ PYTEST_FOLDERS = [TESTS / "conformance", TESTS / "system", TESTS / "herald_harne
 # The tests of these folders need more than a build.
 OTHER_COMMANDS = {TESTS / "packaging": "scripts/test packages", TESTS / "soak": "scripts/soak",
                   ROOT / "fuzz": "scripts/test fuzz", TESTS / "released": "scripts/test tests/system/upgrades"}
-# These folders of tests/system mostly start short processes, which cost three times the CPU with sanitizers.
-# The default run tests them with the gcc build, except for the files that stress the handling of memory.
-PLAIN_FOLDERS = {"accounts", "docs", "server", "tools"}
-ALWAYS_SANITIZED = {"test_attacks.py", "test_limits.py", "test_tls.py"}
+# These folders of tests/system mostly test JavaScript or Python, or start short processes, which cost three times the CPU
+# with sanitizers. The default run tests them with the gcc build, except for the files that stress the handling of memory.
+PLAIN_FOLDERS = {"accounts", "clients", "docs", "server", "tools", "upgrades", "web"}
+ALWAYS_SANITIZED = {"test_attacks.py", "test_chat.py", "test_library.py", "test_limits.py", "test_tls.py"}
 
 
 def is_inside(path: Path, folders: list[Path]) -> bool:
