@@ -164,7 +164,9 @@ static int check_argon2(struct str text, struct err *err) {
 // Checks that libsodium can parse an argon2 hash. It lacks argon2d, whose rules are those of argon2i.
 static int check_readable(const char *hash, struct err *err) {
     char text[crypto_pwhash_STRBYTES];
+    struct imported_parts parts;
     if (strncmp(hash, "$argon2", 7) != 0) return 0;
+    if (!imported_hash_split(str_of(hash), &parts)) return cut(err); // libsodium accepts bytes outside ASCII.
     str_copy(str_of(hash), text, sizeof text);
     if (text[7] == 'd') text[7] = 'i';
     errno = 0;

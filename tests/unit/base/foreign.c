@@ -162,6 +162,8 @@ static void a_hash_that_is_cut_short_is_refused_wherever_it_is_cut(void **state)
     assert_refused(STR("{SSHA}rQ1oNHnheqor"), ERR_INVALID, "truncated");
     assert_refused(STR("$argon2id$v=19$m=65536,t=4,p=1$c29tZXNhbHRzb21lc2FsdA$"), ERR_INVALID, "truncated");
     assert_refused(STR("$argon2id$v=19$m=65536,t=4,p=1$c29tZX"), ERR_INVALID, "truncated");
+    assert_refused(STR("$argon2id$v=19$m=64,t=1,p=1$c29téNhbHRzb21l$tmaRKxopr5OVtdhJDyTohQ"), ERR_INVALID,
+                   "truncated");
     assert_refused(STR("$P$BzAxmplehashhashhashhash0"), ERR_INVALID, "truncated");
     assert_refused(STR("$pbkdf2-sha256$1000$c29tZXNhbHRzb21lc2FsdA$v0LJM6mLwaLKqGq6OD"), ERR_INVALID,
                    "truncated");
