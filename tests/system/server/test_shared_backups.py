@@ -242,7 +242,8 @@ def test_a_failed_deletion_is_a_problem_and_does_not_stop_the_verification(site)
 @pytest.fixture
 def scratch(tmp_path):
     """A folder in memory, if there is space. Syncing 36 restored copies to the disk would stall the clusters of other tests."""
-    with tempfile.TemporaryDirectory(dir="/dev/shm" if shutil.disk_usage("/dev/shm").free > 4096 * MIB else tmp_path) as folder:
+    fits = os.access("/dev/shm", os.W_OK) and shutil.disk_usage("/dev/shm").free > 4096 * MIB
+    with tempfile.TemporaryDirectory(dir="/dev/shm" if fits else tmp_path) as folder:
         yield Path(folder)
 
 
