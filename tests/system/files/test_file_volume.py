@@ -62,7 +62,11 @@ def ann(school):
 
 
 @pytest.mark.parametrize("fault", [fault if fault == "unmounted" else pytest.param(fault, marks=long) for fault in CAUSES])
-def test_a_fault_stops_only_uploads_outlasts_a_restart_and_ends_with_its_cause(start, volume, school, ann, fault):
+def test_a_fault_stops_only_uploads_outlasts_a_restart_and_ends_with_its_cause(start, volume, fault):
+    # At exit, LeakSanitizer waits until it can suspend every thread, including the thread that a hung mount blocks.
+    env = {"LSAN_OPTIONS": "detect_leaks=0"} if fault == "hung" else {}
+    school = School(start(data=volume.directory.parent, under=volume.under, env=env), {"team": ["ann"]})
+    ann = Files(school.server, school["ann"])
     kept, deleted, partial = ann.upload(DATA), ann.upload(DATA), ann.begin(len(DATA))
     ann.write(partial, 0, DATA[:CHUNK])
     with getattr(volume, fault)():
