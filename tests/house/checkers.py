@@ -4,11 +4,12 @@ before.txt does not list (sources.is_new). Their settings are in .clang-tidy and
 import concurrent.futures
 import functools
 import hashlib
+import itertools
 import os
 import pathlib
 import re
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from sources import CODE, ROOT, Fault, files, includes, is_named, is_new, lines
 
@@ -18,6 +19,7 @@ TIDY = ROOT / "build-test" / "tidy"  # configured but never built; provides the 
 TIDY_WORDS = ["-Wno-pragma-once-outside-header", "-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000"]
 # A file that no target builds, such as a release's program.c, gets the flags of some other file, which may lack these.
 TIDY_WORDS += [f"-I{ROOT / 'src'}", f"-I{ROOT / 'include'}"]
+TIDY_BATCH = 12  # One process checks up to this many files. Startup is a fifth of the time needed to check one file.
 SAID = re.compile(r"^(\S+?):(\d+):(?:\d+:)? (?:fatal )?(?:warning|error|note): (.*)$", re.M)
 
 
@@ -64,13 +66,18 @@ def _stamp(path: pathlib.Path) -> pathlib.Path:
     return TIDY / "good" / digest.hexdigest()
 
 
-def _tidy_one(path: pathlib.Path) -> list[Fault]:
-    headers = "|".join(re.escape(str(one.relative_to(ROOT))) for one in sorted(_closure(path)) if is_new(one))
+def _tidy_batch(paths: Sequence[pathlib.Path]) -> list[Fault]:
+    """Checks the files in one process. After a finding, each is checked alone, so that the good files get their markers."""
+    included = set().union(*map(_closure, paths))
+    headers = "|".join(re.escape(str(one.relative_to(ROOT))) for one in sorted(included) if is_new(one))
     run = _run("clang-tidy", "-p", TIDY, "--quiet", *(f"--extra-arg={word}" for word in TIDY_WORDS),
-               f"--header-filter=/({headers})$", path)
-    found: list[Fault] = [(os.path.normpath(TIDY / name), number, what) for name, number, what in _say(run, str(path))]
+               f"--header-filter=/({headers})$", *paths)
+    found: list[Fault] = [(os.path.normpath(TIDY / name), number, what) for name, number, what in _say(run, str(paths[0]))]
     if not found:
-        _stamp(path).touch()
+        for path in paths:
+            _stamp(path).touch()
+    elif len(paths) > 1:
+        return [fault for path in paths for fault in _tidy_batch([path])]
     return found
 
 
@@ -88,12 +95,13 @@ def tidy() -> Iterator[Fault]:
     if setup.returncode != 0:
         yield "meson", 0, (setup.stdout + setup.stderr).strip()
         return
+    batches = list(itertools.batched(waiting, min(TIDY_BATCH, len(waiting) // (os.cpu_count() or 1) or 1)))
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         faults: list[Fault] = []
-        for done, found in enumerate(pool.map(_tidy_one, waiting), 1):
+        for done, found in enumerate(pool.map(_tidy_batch, batches), 1):
             faults += found
             if "LINT_PROGRESS" in os.environ:  # scripts/test reads these lines (progress.py).
-                print(f"[{done}/{len(waiting)}] clang-tidy", flush=True)
+                print(f"[{done}/{len(batches)}] clang-tidy", flush=True)
     yield from dict.fromkeys(faults)  # no duplicates
 
 
@@ -118,7 +126,7 @@ def mypy() -> Iterator[Fault]:
     new = [path for path in _pythons("src", "tests/house", "bench", *SCRIPTS) if not path.name.startswith("test_")]
     for folder in sorted({path.parent for path in new}):  # separately, because folders may reuse module names
         here = [path for path in new if path.parent == folder]
-        run = _run("mypy", "--cache-dir", ROOT / "build-test" / "mypy" / folder.relative_to(ROOT), "--no-error-summary",
+        run = _run("mypy", "--cache-dir", ROOT / "build-test" / "mypy", "--no-error-summary",
                    "--scripts-are-modules", *here, MYPYPATH=str(folder))
         yield from _say(run, "mypy", ": error: ")
     if _pythons("clients"):

@@ -1,0 +1,35 @@
+"""Checking several files in one clang-tidy process hides no finding."""
+
+import shutil
+
+import checkers
+import pytest
+
+GOOD = "#include <stdlib.h>\nint one(void) { return abs(-1); }\n"
+NULL_DEREFERENCE = "int first(void) {\n    int *numbers = 0;\n    return *numbers;\n}\n"
+MISSING_VA_END = "#include <stdarg.h>\nvoid say(int count, ...) {\n    va_list more; va_start(more, count); }\n"
+BAD_MACRO = "#pragma once\n\n#define TWICE(x) x * 2\n"
+
+
+@pytest.mark.parametrize("file, source, check", [
+    ("faulty.c", NULL_DEREFERENCE, "core.NullDereference"),
+    ("faulty.c", MISSING_VA_END, "valist.Unterminated"),
+    ("faulty.h", BAD_MACRO, "bugprone-macro-parentheses"),
+], ids=["null", "va_end", "header"])
+def test_a_finding_after_a_good_file_is_reported_and_only_good_files_are_remembered(file, source, check, tmp_path, monkeypatch):
+    shutil.copy(checkers.ROOT / ".clang-tidy", tmp_path)
+    (tmp_path / "compile_flags.txt").write_text("-std=c17\n")
+    (tmp_path / "good").mkdir()
+    monkeypatch.setattr(checkers, "ROOT", tmp_path)
+    monkeypatch.setattr(checkers, "TIDY", tmp_path)
+    monkeypatch.setattr(checkers, "is_new", lambda path: True)
+    checkers._included.cache_clear()  # pytest reuses the directory of a test that has passed.
+    paths = [tmp_path / name for name in ("before.c", "faulty.c", "after.c")]
+    for path, text in zip(paths, (GOOD, '#include "faulty.h"\n', GOOD)):
+        path.write_text(text)
+    (tmp_path / file).write_text(source)
+
+    faults = checkers._tidy_batch(paths)
+
+    assert {(name, line) for name, line, text in faults if check in text} == {(str(tmp_path / file), 3)}
+    assert [checkers._stamp(path).exists() for path in paths] == [True, False, True]
