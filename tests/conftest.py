@@ -10,6 +10,7 @@ The binary: $HERALDD, or build/heraldd. Deadlines: 10 s, 30 s with a test build,
 
 import contextlib
 import fcntl
+import gc
 import resource
 import sys
 from pathlib import Path
@@ -19,6 +20,7 @@ import pytest
 # pytest needs 9 s to rewrite the assertions of all system tests, so its workers share the result through this cache.
 sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).resolve().parents[1] / "build-test" / "pycache"), False
 pytest.register_assert_rewrite("herald_harness")
+gc.set_threshold(100_000)  # Frequent garbage collection takes a fifth of the time that a worker needs to load the tests.
 
 from herald_harness import Parent, Peer, Server, built, empty_database  # noqa: E402
 from herald_harness.clock import set_patience  # noqa: E402

@@ -76,16 +76,19 @@ SANITIZERS = {
 
 # Compilers and checkers are thousands of short processes. Huge pages for malloc spare them most of their page faults.
 HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
-BRIEF = {"HERALD_BRIEF": "1"}  # See tests/unit/repetitions.h.
+# The default run has fewer repetitions (tests/unit/repetitions.h), and reuses freed memory sooner, which saves page faults.
+BRIEF = {"HERALD_BRIEF": "1", "ASAN_OPTIONS": SANITIZERS["ASAN_OPTIONS"] + ":quarantine_size_mb=16"}
 
 # These builds compile fastest with -O1 and line tables (-g1), which is all that a sanitizer's report needs.
 SANITIZED = ["-Dtests=true", "-Db_lundef=false", "-Doptimization=1", "-Ddebug=false"]
+# AddressSanitizer and UBSan add 200,000 pointers to heraldd, which a position-independent program relocates at every start.
+NO_PIE = ["-Db_pie=false", "-Dc_link_args=-no-pie -Qunused-arguments"]  # Shared libraries do not use -no-pie.
 # folder: compiler, meson options. Warnings are errors in each.
 BUILDS = {
     "build-quick": ("clang", ["-Dtests=true", "-Doptimization=0", "-Ddebug=false"]),
     "build-gcc": ("gcc", ["-Dtests=true", "-Doptimization=1", "-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
-    "build-asan": ("clang", [*SANITIZED, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
+    "build-asan": ("clang", [*SANITIZED, *NO_PIE, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
     "build-tsan": ("clang", [*SANITIZED, "-Db_sanitize=thread", "-Dc_args=-g1"]),
     "build-fuzz": ("clang", ["-Dfuzz=true", "-Db_lundef=false"]),  # its sanitizers: meson.build
 }
@@ -179,7 +182,7 @@ def meson_tests(folder, names=(), **environment):
     results = ROOT / folder / "meson-logs" / "testlog.json"
     results.unlink(missing_ok=True)
     status, output = run(["meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs", *names],
-                         f"{folder}-test", PATIENCE, **SANITIZERS, **environment)
+                         f"{folder}-test", PATIENCE, **(SANITIZERS | environment))
     outcome = Outcome(output=output)
     tests = [json.loads(line) for line in results.read_text(encoding="utf-8").splitlines()] if results.exists() else []
     for test in tests:

@@ -10,5 +10,6 @@ test('base emoji', executable('base_emoji', 'emoji.c', dependencies: [base, cmoc
   suite: 'unit', timeout: 120)
 test('base buf', executable('base_buf', 'buf.c', fault_files, link_args: fault_link_args, dependencies: [base, cmocka]),
   suite: 'unit', timeout: 120)
+# This test needs AddressSanitizer's quarantine off, also when scripts/test sets its size.
 test('base foreign', executable('base_foreign', 'foreign.c', dependencies: [base_foreign, dependency('libxcrypt'), cmocka]),
-  suite: 'unit', timeout: 120)
+  env: environment({'ASAN_OPTIONS': 'quarantine_size_mb=0'}, method: 'append', separator: ':'), suite: 'unit', timeout: 120)

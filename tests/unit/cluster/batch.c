@@ -1,6 +1,6 @@
 // What a batch says of itself: who can apply it, and in which form it is.
 #include "../repetitions.h"
-#include "../store/scratch.h"
+#include "../store/empty_database.h"
 #include "cluster/log/order_replica.h"
 #include "etcd/wal.h"
 #include "wire/app.h"
@@ -250,7 +250,7 @@ static bool stops_at(struct str bytes) {
     struct replica replica;
     struct err err = {0};
     uint64_t again_ms;
-    assert_int_equal(scratch_make(&scratch), 0);
+    assert_int_equal(scratch_make_with_database(&scratch), 0);
     struct store *store = store_open_writer(scratch.directory, &err);
     struct order *order = order_remains_of(give, &bytes, "", &err);
     assert_true(store && order && replica_init(&replica, store, order, 0, &err) == 0);

@@ -1,6 +1,6 @@
 // The roll goes from one member to another piece by piece, while it changes: whoever takes it has one moment of it, and
 // never half of one and half of another. Both ends are the members' own; between them is a call instead of a network.
-#include "../store/scratch.h"
+#include "../store/empty_database.h"
 #include "cluster/members/member_private.h"
 
 #include "base/clock.h"
@@ -166,7 +166,7 @@ static void assert_everywhere(const struct place *place, char letter) {
 static void place_make(struct place *place, const char *journal) {
     struct member *member = &place->member;
     struct store_journal where = {0};
-    assert_int_equal(scratch_make(&place->scratch), 0);
+    assert_int_equal(scratch_make_with_database(&place->scratch), 0);
     struct store *store = open_store(place);
     (void)str_copy(str_of(journal), where.identity, sizeof where.identity);
     assert_int_equal(store_begin(store, NULL), 0);

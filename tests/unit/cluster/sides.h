@@ -1,7 +1,7 @@
 // Two rolls that were one: that of a member which went on by itself, or was abandoned, and that of the cluster.
 #pragma once
 
-#include "../store/scratch.h"
+#include "../store/empty_database.h"
 #include "base/atomic_file.h"
 #include "cluster/log/order.h"
 #include "store/backup/image.h"
@@ -40,7 +40,7 @@ static inline void apply(struct store *store, struct change change) {
 static inline void begin(struct sides *sides) {
     char path[140];
     struct err err = {0};
-    assert_int_equal(scratch_make(&sides->scratch), 0);
+    assert_int_equal(scratch_make_with_database(&sides->scratch), 0);
     sides->now = store_open_writer(sides->scratch.directory, &err);
     assert_non_null(sides->now);
     apply(sides->now, change_creating("ann", 1));

@@ -2,7 +2,7 @@
 #include "cluster/log/propose.h"
 
 #include "../fault.h"
-#include "../store/scratch.h"
+#include "../store/empty_database.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -63,7 +63,7 @@ static int setup(void **state) {
     struct err err = {0};
     world = (struct world){0};
     *state = &world;
-    assert_int_equal(scratch_make(&world.scratch), 0);
+    assert_int_equal(scratch_make_with_database(&world.scratch), 0);
     world.loop = loop_open(NULL);
     world.home = mailbox_open(world.loop, &world, NULL);
     world.deadline = timer_open(world.loop, too_late, &world, NULL);

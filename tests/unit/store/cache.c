@@ -1,7 +1,7 @@
 // Accounts in memory: what was put is found, what may be old is not taken, and what there is room for stays.
 #include "store/directory/cache.h"
 
-#include "scratch.h"
+#include "empty_database.h"
 #include "store/internal.h"
 
 #include <setjmp.h>
@@ -269,7 +269,7 @@ static void apply(struct readable *it, struct change change) {
 static struct readable *open_readable(void) {
     static struct readable it;
     it = (struct readable){.cache = open_cache(PLENTY)};
-    assert_int_equal(scratch_make(&it.scratch), 0);
+    assert_int_equal(scratch_make_with_database(&it.scratch), 0);
     it.writer = store_open_writer(it.scratch.directory, NULL);
     it.reader = store_open_reader(it.scratch.directory, NULL);
     assert_non_null(it.writer);

@@ -3,7 +3,7 @@
 
 #include "store/internal.h"
 
-#include "scratch.h"
+#include "empty_database.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,7 +26,7 @@ static inline struct store *place_writer(const struct scratch *scratch) {
 
 // In epoch 1: two places with the same changes are the same.
 static inline void place_open(struct place *place) {
-    assert_int_equal(scratch_make(&place->scratch), 0);
+    assert_int_equal(scratch_make_with_database(&place->scratch), 0);
     place->store = place_writer(&place->scratch);
     assert_int_equal(store_exec(place->store, "UPDATE meta SET epoch = 1", NULL), 0);
 }
