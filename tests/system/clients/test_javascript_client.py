@@ -295,7 +295,7 @@ def test_reply_answers_where_the_message_was_sent(setup):
 # --- Retries ---
 
 
-@pytest.mark.parametrize("room", ["7b", {"to": "7b"}], ids=["name", "object"])
+@pytest.mark.parametrize("room", ["7b", pytest.param({"to": "7b"}, marks=pytest.mark.long)], ids=["name", "object"])
 def test_a_room_message_is_stored_once_across_lost_responses_and_a_restart(setup, room):
     setup.node("""
         const ann = client({ timeout: 1500, token: await act("access_token", "ann") }), ids = [];

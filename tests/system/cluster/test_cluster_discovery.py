@@ -47,6 +47,7 @@ class Ear:
                     return said
 
 
+@pytest.mark.long
 def test_who_asks_all_is_told_who_is_there(start, tmp_path):
     with network(2) as machines, Ear() as ear:
         cluster = Spread(start, tmp_path, machines)

@@ -298,6 +298,7 @@ def test_an_etcd_that_was_given_up_is_tried_again_when_it_is_needed(start, tmp_p
     eventually(lambda: ask(server, "POST", "/v1/identities", {"login": "alice"})[0] in (201, 409), server.log_text, 60)
 
 
+@pytest.mark.long
 def test_who_decided_alone_and_lost_its_etcd_is_recovered(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     cluster.found()

@@ -31,6 +31,7 @@ def await_coordinator(cluster, name):
     eventually(is_agreed, f"{name} coordinates", 30)
 
 
+@pytest.mark.long
 def test_the_rule_is_changed_while_it_runs(cluster):
     assert cluster.status()["election"] == "stable"
     for rule, name in [("bully", "s3"), ("rank", "s1"), ("chain s2 s3", "s2"), ("stable", "s2")]:

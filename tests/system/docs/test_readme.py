@@ -90,6 +90,7 @@ def project(tmp_path):
     return tmp_path
 
 
+@pytest.mark.long
 def test_an_interrupted_build_starts_from_scratch(project):
     build = project / "scripts" / "build"
     subprocess.run([build], check=True, capture_output=True)

@@ -171,6 +171,7 @@ def server_options(folder, port):
             "tls_key": folder / "server.key"}
 
 
+@pytest.mark.long
 def test_applications_sign_in_see_groups_and_lose_a_disabled_user(folder, start):
     port = reserve_port()
     server = start(http=f"127.0.0.1:{port}", **server_options(folder, port))

@@ -45,6 +45,7 @@ def test_the_import_asks_about_digests_and_offers_to_keep_the_entry_uuid(window,
     assert ask(roll, "GET", f"/v1/identities?login={login}")["uuid"] == old
 
 
+@pytest.mark.long
 def test_the_user_file_of_authelia_is_previewed_and_imported_with_its_identifiers(window, roll, tmp_path):
     login, sub = new_name(), "0f0f1f0e-0000-4000-8000-000000000078"
     file = tmp_path / "all.yml"
@@ -224,6 +225,7 @@ def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, sta
 
 
 # --- health -------------------------------------------------------------------------------------------------------
+@pytest.mark.long
 def test_the_last_hour_is_told_in_steps(driver, start):
     """As numbers, and as charts with a sentence each."""
     roll = with_admin(start())

@@ -245,6 +245,7 @@ def save(window):
     window.reads("Saved.")
 
 
+@pytest.mark.long
 def test_a_site_behind_a_proxy_gets_configurations_and_no_secret(window, server):
     name = new_name("tv")
     begin_adding(window, name)

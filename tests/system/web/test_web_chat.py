@@ -134,6 +134,7 @@ def test_unread_counts_agree_on_two_devices_and_admin_pages_read_nothing(team, b
     phone.counts()
 
 
+@pytest.mark.long
 def test_typing_after_a_click_on_a_message_goes_to_the_field_and_deletes_nothing(team, browse):
     team.post("ann", "7b", "The contract")
     ann = browse(team).visit("ann", "7b")
@@ -152,6 +153,7 @@ def test_typing_after_a_click_on_a_message_goes_to_the_field_and_deletes_nothing
     ann.shows("The contract", "thanks Bob, see you")
 
 
+@pytest.mark.long
 def test_a_profile_without_a_send_button_does_not_focus_mute(team, browse):
     team.set("herald.direct", "off")
     mara = browse(team).visit("mara", "7b")
@@ -410,6 +412,7 @@ def test_the_server_refuses_the_cookie_of_another_account_than_the_expected_one(
     assert statuses == [200, 401, 401]
 
 
+@pytest.mark.long
 def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     team.post("bob", "10a", "@ann, this is old")
     ann = browse(team)

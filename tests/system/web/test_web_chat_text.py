@@ -151,6 +151,7 @@ def test_mentions_links_and_marks_end_in_the_right_place(window, shared):
     assert dict(zip(cases, markup, strict=True)) == cases
 
 
+@pytest.mark.long
 def test_completion_prefers_the_exact_username_and_keys_work_with_any_input_method(team, chat):
     team.ask("PATCH", f"/v1/identities/{team['mara'].uuid}", {"login": "bobby", "name": "Bo Abbott"})
     chat.visit("ann", "7b").reads("Bo Abbott")

@@ -48,6 +48,7 @@ def lists(chat, section, name):
     chat.wait(f"{SECTIONS}[a[0]].includes(a[1])", section, name)
 
 
+@pytest.mark.long
 def test_an_unknown_author_refreshes_the_list_without_member_events(team, chat):
     chat.tell("Page.addScriptToEvaluateOnNewDocument", source=OLDER_NODE)
     chat.visit("ann", "10a")

@@ -90,6 +90,7 @@ def write(window, selector, new):
 # --- people -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_people_are_found_by_their_first_letters_and_by_their_group(window):
     window.show("people")
     window.keys("car")  # the search has the focus
@@ -230,6 +231,7 @@ def test_who_was_changed_by_somebody_else_is_not_overwritten_unseen(window, roll
     window.reads("another account has this login")
 
 
+@pytest.mark.long
 def test_who_is_deleted_is_named_first(window, roll):
     uuid = roll.ask("POST", "/v1/identities", {"login": "leaver"})["uuid"]
     window.show(f"people?begins=leaver&open={uuid}")
@@ -409,6 +411,7 @@ def test_what_was_typed_is_there_when_one_comes_back(window, roll):
 # --- all of them ------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_the_sign_in_form_takes_a_verified_address_and_ignores_spaces_around_it(browser, roll):
     roll.ask("POST", "/v1/identities", {"login": "zora", "password": "a secret",
                                         "email": "z@example.org", "email_verified": True})

@@ -168,6 +168,7 @@ def costs(team, chat, size, greeting):
     return found
 
 
+@pytest.mark.long
 def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     add_pupils(team, range(250))
     adopt(team, "p3")
