@@ -35,7 +35,7 @@ class Player:
         self.proxy.rule = self.choose_fault
 
     def choose_fault(self, request):
-        if self.refuses_posts and request.startswith("POST /v1/activities"):
+        if self.refuses_posts and request.startswith(("POST /v1/activities", "GET /v1/stream")):  # A new WebSocket could publish.
             return "502"
         return self.dice.choice(FAULTS) if self.is_unlucky(0.25) else "pass"
 
