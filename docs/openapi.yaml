@@ -1940,7 +1940,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/About'}
-              example: {name: chat, version: 0.3.0, registration: open, anonymous: accept, max_message: 65536, has_admin: true}
+              example: {name: chat, version: 0.4.0, registration: open, anonymous: accept, max_message: 65536, has_admin: true}
         "400":
           $ref: '#/components/responses/Problem'
         "503":
@@ -1968,7 +1968,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Servers'}
-              example: {servers: [{id: SERVER_ID, parent: '', name: chat, state: linked, address: '192.0.2.1:3780', clients: 12, version: 0.3.0}]}
+              example: {servers: [{id: SERVER_ID, parent: '', name: chat, state: linked, address: '192.0.2.1:3780', clients: 12, version: 0.4.0}]}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -2040,7 +2040,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
-              example: {id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: [{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: '192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.3.0}]}
+              example: {id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: [{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: '192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.4.0}]}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -5231,7 +5231,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Status'}
-              example: {name: herald, version: 0.3.0, private: true, history: {bytes: 52428800, limit: 1073741824}, database: {bytes: 62914560, unused: 4096}, disk: {free: 32212254720, total: 42949672960}, saved_databases: [], problems: []}
+              example: {name: herald, version: 0.4.0, private: true, history: {bytes: 52428800, limit: 1073741824}, database: {bytes: 62914560, unused: 4096}, disk: {free: 32212254720, total: 42949672960}, saved_databases: [], problems: []}
         "400":
           $ref: '#/components/responses/Problem'
         "401":

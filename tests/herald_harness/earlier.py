@@ -13,6 +13,7 @@ from .server import ROOT
 LEVEL_4 = "f3cb9a8c0a0dd9991eda5272387aeca641a15a39"  # Release 0.1.0b knows batch levels up to 4.
 LEVEL_6 = "8e699fd5a4e25d7d784c3d615ba1a049e2e82809"  # Release 0.1.0c knows batch levels up to 6.
 LEVEL_12 = "567429ba524d4a5f1f74479496edee45f69b8fc9"  # Release 0.2.0 knows batch levels up to 12.
+LEVEL_18 = "faf6b301c5caae9a34aba03e53dc9d56eb215954"  # Release 0.3.0 knows batch levels up to 18.
 
 
 def earlier(commit: str, name: str = "heraldd") -> Path:

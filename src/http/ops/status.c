@@ -273,7 +273,7 @@ static const char *const schemas[] = {
 
 static const struct openapi_example examples[] = {
     {"Status", NULL,
-     "{name: herald, version: 0.3.0, private: true, history: {bytes: 52428800, limit: 1073741824}, "
+     "{name: herald, version: 0.4.0, private: true, history: {bytes: 52428800, limit: 1073741824}, "
      "database: {bytes: 62914560, unused: 4096}, disk: {free: 32212254720, total: 42949672960}, "
      "saved_databases: [], problems: []}"},
     {0},
