@@ -45,6 +45,20 @@ class Spread(Cluster):
                 "etcd": os.environ.get("HERALD_ETCD", "etcd"), "plaintext": True, "under": machine.under}
 
 
+class Named(Spread):
+    """Nodes that know each other by host name, as in containers."""
+
+    def _options(self):
+        return self.named(len(self.options))
+
+    def named(self, number):
+        hosts = self.folder / "hosts"
+        hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{one.address} alpha{at}\n" for at, one in enumerate(self.machines)))
+        under = ("unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', hosts)
+        options = self.options_at(self.machines[number])
+        return options | {"cluster": f"alpha{number}", "under": (*options["under"], *under)}
+
+
 class Harmed(Spread):
     """Their clocks are a day apart, their disks can be slow, and that of one full."""
 

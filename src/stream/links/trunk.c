@@ -99,17 +99,16 @@ static void on_dialled(void *context, int fd, const struct address *to, const ch
     struct stream *stream = trunk->stream;
     trunk->dial = NULL;
     struct err err;
-    char host[ADDRESS_TEXT_SIZE];
-    if (fd >= 0 && trunk->to_member) {
-        address_format_host(to, host);
-        fd = cluster_links_seal(stream, fd, host, &err);
+    if (fd >= 0 && trunk->target.member) {
+        // A node's certificate has the host of its option `cluster`, which can be a name.
+        fd = cluster_links_seal(stream, fd, trunk->target.host, &err);
         why = err.text;
     }
     if (fd < 0) {
         node_dial_failed(&stream->node, why, loop_now(stream->loop));
         return;
     }
-    struct cable *cable = cable_open(trunk, fd, to, trunk->to_member);
+    struct cable *cable = cable_open(trunk, fd, to, trunk->target.member);
     if (cable == NULL) {
         close(fd);
         node_dial_failed(&stream->node, "out of memory", loop_now(stream->loop));
@@ -124,7 +123,7 @@ void trunk_dial(void *context, const struct settings_target *target) {
     struct stream *stream = context;
     struct trunk *trunk = stream->trunk;
     struct err err;
-    trunk->to_member = target->member;
+    trunk->target = *target;
     trunk->dial =
         dial_open(stream->loop, target->host, target->port, DIAL_TIMEOUT_MS, on_dialled, trunk, &err);
     if (trunk->dial == NULL) node_dial_failed(&stream->node, err.text, loop_now(stream->loop));

@@ -37,7 +37,7 @@ struct trunk {
     struct cable *cables;
     uint32_t last_id;
     struct dial *dial;
-    bool to_member; // it is dialled
+    struct settings_target target; // the server that `dial` connects to
     struct parser *parser;
     struct buf frame;               // scratch: the frame being encoded
     struct link_batch batch, words; // scratch, for a pass: of the reel, of rooms

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 from herald_harness import admin, binary, eventually, reserve_port
-from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster import Cluster, ask, await_tree, needs_etcd
 from herald_harness.cluster_admin import addresses, remove
-from herald_harness.faults import Spread
+from herald_harness.faults import Named, Spread
 from herald_harness.freezer import halt
 from herald_harness.network import network
 from herald_harness.replicas import call_etcd
@@ -186,20 +186,6 @@ def test_a_machine_whose_address_was_changed_finds_the_new_one_by_itself(start, 
         create(spread.members[2], "alice")
 
 
-class Named(Spread):
-    """Members that are told each other's names, as in containers."""
-
-    def _options(self):
-        return self.named(len(self.options))
-
-    def named(self, number):
-        hosts = self.folder / "hosts"
-        hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{one.address} alpha{at}\n" for at, one in enumerate(self.machines)))
-        under = ("unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', hosts)
-        options = self.options_at(self.machines[number])
-        return options | {"cluster": f"alpha{number}", "under": (*options["under"], *under)}
-
-
 @pytest.mark.long
 def test_members_with_names_need_nobody_when_all_addresses_change(start, tmp_path):
     with network(3) as machines:
@@ -214,6 +200,7 @@ def test_members_with_names_need_nobody_when_all_addresses_change(start, tmp_pat
         named.await_ready()
         assert has(named.members[0], "alice")
         create(named.members[2], "bob")
+        await_tree(named)
         assert set(addresses(named).values()) == {f"alpha{number}:3782" for number in range(3)}
 
 
