@@ -3,6 +3,7 @@
 #include "base/notice.h"
 #include "base/secret.h"
 #include "daemon/daemon.h"
+#include "daemon/data_owner.h"
 #include "daemon/privacy.h"
 
 #include <signal.h>
@@ -53,7 +54,7 @@ static int serve(struct config *config, const struct machine *machine, struct se
     struct err err = {0};
     log_info(L_MSG("starting"), L_STR("version", HERALD_VERSION), L_STR("name", config->name),
              L_STR("data", config->data), L_INT("pid", getpid()));
-    if (secret_init(&err) != 0) return cannot_start(&err);
+    if (secret_init(&err) != 0 || data_owner_check(config->data, &err) != 0) return cannot_start(&err);
     struct daemon *daemon = daemon_open(config, machine, settings, &err);
     if (!daemon) return cannot_start(&err);
     daemon_run(daemon);

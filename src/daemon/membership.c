@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/secret.h"
 #include "base/startup_step.h"
+#include "base/user_name.h"
 #include "cluster/members/member.h"
 #include "daemon/discovery.h"
 #include "http/server.h"
@@ -34,6 +35,18 @@ static int read_input(struct buf *token, struct err *err) {
     return 0;
 }
 
+// A file that root has copied to the machine belongs to root, and is often in root's home directory.
+static int read_file(const char *file, struct buf *token, struct err *err) {
+    char user[USER_NAME_SIZE];
+    if (atomic_file_read(file, true, token, err) == 0) return 0;
+    if (access(file, R_OK) == 0 || errno != EACCES) return -1;
+    (void)user_name(geteuid(), user);
+    return err_set(err, ERR_SYSTEM,
+                   "cannot open %s: Permission denied; keep the join token in a folder that the server can "
+                   "read, such as /etc/herald, and run chown %s on the file",
+                   file, user);
+}
+
 // Reads the join token without a byte order mark or trailing whitespace. It is empty if none is configured.
 static int read_token(const struct config *config, struct buf *token, struct err *err) {
     const char *file = config->cluster.join_file;
@@ -43,7 +56,7 @@ static int read_token(const struct config *config, struct buf *token, struct err
     else if (strcmp(file, "-") == 0)
         rc = read_input(token, err);
     else if (file[0])
-        rc = atomic_file_read(file, true, token, err);
+        rc = read_file(file, token, err);
     if (rc != 0 && err->code == ERR_ABSENT && member_is_there(config->data))
         // The node has already joined the cluster, so its join token file may have been deleted.
         rc = 0;

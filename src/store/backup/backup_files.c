@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
+#include "base/user_name.h"
 #include "store/backup/shared_copies.h"
 
 #include <ctype.h>
@@ -13,7 +14,6 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,13 +53,8 @@ int backup_files_node(const char *data, const char *place, char node[BACKUP_NODE
 // directories that existed at its start.
 static const char *advise_creation(const char *directory, const char *data, char text[BACKUP_REMEDY_SIZE]) {
     struct stat found;
-    struct passwd entry, *known = NULL;
-    char user[64] = "USER", strings[1024];
-    if (stat(data, &found) == 0) {
-        if (getpwuid_r(found.st_uid, &entry, strings, sizeof strings, &known) != 0 || known == NULL ||
-            !str_copy(str_of(known->pw_name), user, sizeof user))
-            (void)snprintf(user, sizeof user, "%u", (unsigned)found.st_uid);
-    }
+    char user[USER_NAME_SIZE] = "USER";
+    if (stat(data, &found) == 0) (void)user_name(found.st_uid, user);
     (void)snprintf(
         text, BACKUP_REMEDY_SIZE,
         "mount the volume that holds the directory, or create the directory with install -d -o %s "

@@ -1,0 +1,58 @@
+// The owner of the data directory. See data_owner.h.
+#include "daemon/data_owner.h"
+
+#include "base/log.h"
+#include "base/user_name.h"
+#include "daemon/config.h"
+#include "store/store.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static int refuse_root(DIR *directory, const char *data, struct err *err) {
+    struct stat database;
+    char user[USER_NAME_SIZE];
+    if (fstatat(dirfd(directory), STORE_FILE, &database, 0) != 0 || database.st_uid == 0) return 0;
+    bool named = user_name(database.st_uid, user);
+    return err_set(
+        err, ERR_INVALID,
+        "the database belongs to the user %s, who could not open root's files: use systemctl start "
+        "herald, or sudo -u %s%s%s heraldd --data '%s'",
+        user, named ? "" : "'#", user, named ? "" : "'", data);
+}
+
+static bool is_left_by_root(DIR *directory, const char *name) {
+    struct stat file;
+    return name[0] != '.' && strcmp(name, "lost+found") != 0 &&
+           fstatat(dirfd(directory), name, &file, 0) == 0 && file.st_uid == 0 &&
+           faccessat(dirfd(directory), name, R_OK, 0) != 0;
+}
+
+static void warn_of_leftovers(DIR *directory, const char *data) {
+    char user[USER_NAME_SIZE], remedy[CONFIG_PATH_MAX + 200];
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        if (!is_left_by_root(directory, entry->d_name)) continue;
+        (void)user_name(geteuid(), user);
+        (void)snprintf(remedy, sizeof remedy, "if heraldd has run as root, run chown -R %s '%s' and restart",
+                       user, data);
+        log_warn(L_MSG("the data directory has a file that only root can read"), L_STR("file", entry->d_name),
+                 L_STR("cure", remedy));
+        return;
+    }
+}
+
+int data_owner_check(const char *data, struct err *err) {
+    DIR *directory = opendir(data);
+    int rc = 0;
+    if (directory == NULL) return 0; // Opening the database creates the directory, or reports the error.
+    if (geteuid() == 0)
+        rc = refuse_root(directory, data, err);
+    else
+        warn_of_leftovers(directory, data);
+    closedir(directory);
+    return rc;
+}
