@@ -1,6 +1,7 @@
 """The Debian package on a fresh machine: `apt install ./herald_*.deb`, and Herald runs. The tests follow each other."""
 
 import re
+import subprocess
 
 import pytest
 from herald_harness import eventually
@@ -104,6 +105,24 @@ def test_it_is_back_after_a_crash(machine):
     machine.run("systemctl", "kill", "--signal=SEGV", "herald")
     wait_for_another(machine, before)
     assert "Alice Liddell" in machine.run("herald", "lookup", "alice").stdout
+
+
+def test_it_keeps_trying_until_its_address_appears(machine):
+    """After a power cut, DHCP can take longer than the starts that systemd's limit allows."""
+    now, conf = status(machine), machine.path("/etc/herald/herald.conf")
+    text = conf.read_text()
+    conf.write_text(text + "http = 192.0.2.1:3781\nplaintext = yes\n")
+    try:
+        machine.run("systemctl", "reset-failed", "herald")
+        assert machine.run("systemctl", "restart", "herald", check=False).returncode != 0
+        eventually(lambda: int(status(machine)["NRestarts"]) > int(now["StartLimitBurst"]), "systemd keeps trying", seconds=90)
+        subprocess.run(["nsenter", "-n", "-t", machine.first, "ip", "address", "add", "192.0.2.1/32", "dev", "lo"], check=True)
+        wait_for_another(machine, now["MainPID"])
+    finally:
+        conf.write_text(text)
+        machine.run("systemctl", "reset-failed", "herald")
+        machine.run("systemctl", "restart", "herald")
+    assert "network-online.target" in now["Wants"] and "network-online.target" in now["After"]
 
 
 def test_a_server_that_hangs_is_replaced(machine):
