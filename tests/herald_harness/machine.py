@@ -8,6 +8,8 @@ Only root may have one; others skip the test."""
 import fcntl
 import os
 import shutil
+import socket
+import struct
 import subprocess
 from pathlib import Path
 
@@ -15,19 +17,25 @@ import pytest
 
 from .clock import Deadline, eventually
 
-RELEASES = {12: ["bookworm"], 13: ["--include=systemd,systemd-sysv,dbus,ca-certificates,debconf", "trixie"]}
+RELEASES = {12: ["bookworm"], 13: ["--include=systemd,systemd-sysv,dbus,ca-certificates,debconf,iproute2", "trixie"]}
+
+# The network in which apt reaches its mirror. A test may have left it by the time that it installs packages.
+OUR_NETWORK = os.open("/proc/self/ns/net", os.O_RDONLY)
+# With this flag, the ioctl stops a file system at once and discards everything that has not been synced.
+EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, struct.pack("I", 2)
 
 BOOT = r"""
-root=$1 base=$2 cgroup=$3
-mount -t tmpfs -o mode=755 tmpfs "$root"
-mkdir "$root/upper" "$root/work" "$root/machine"
+root=$1 base=$2 cgroup=$3 disk=$4
+if [ -e "$disk" ]; then mount -o loop "$disk" "$root"; else mount -t tmpfs -o mode=755 tmpfs "$root"; fi
+mkdir -p "$root/upper" "$root/work" "$root/machine" "$root/empty"
 mount -t overlay -o "lowerdir=$base,upperdir=$root/upper,workdir=$root/work" overlay "$root/machine"
 mkdir -p "$cgroup"
 echo $$ >"$cgroup/cgroup.procs"
 exec unshare --pid --net --uts --ipc --cgroup --mount --fork --kill-child sh -ec '
     cd "$1/machine"
     mount -t proc proc proc
-    mount -t sysfs sysfs sys
+    mount --bind -o ro proc/sys proc/sys # The kernel belongs to the host.
+    mount -t sysfs -o ro sysfs sys
     mount -t cgroup2 cgroup2 sys/fs/cgroup
     mount -t tmpfs -o mode=755 tmpfs run
     mount -t tmpfs -o mode=755 tmpfs dev
@@ -36,10 +44,12 @@ exec unshare --pid --net --uts --ipc --cgroup --mount --fork --kill-child sh -ec
     ln -s pts/ptmx dev/ptmx
     ln -s /proc/self/fd dev/fd
     for one in null zero full random urandom tty; do touch dev/$one; mount --bind /dev/$one dev/$one; done
-    mkdir -p run/host
-    ln -s /dev/null etc/systemd/system/systemd-networkd-wait-online.service # it has no network to wait for
+    mkdir run/host run/disk
+    mount --bind ../empty run/disk # lose_power() reaches the file system below the overlay here.
+    ln -sf /dev/null etc/systemd/system/systemd-networkd-wait-online.service # Its network appears after the boot, or never.
     pivot_root . run/host
     umount -l /run/host
+    mount --make-rshared / # Sandboxed services then see later mounts.
     hostname machine
     exec env -i container=herald PATH=/usr/sbin:/usr/bin:/sbin:/bin /usr/lib/systemd/systemd
 ' sh "$root"
@@ -82,25 +92,62 @@ def debian(release=13):
 
 
 class Machine:
-    """Runs until close(). It has a loopback of its own and no other network; apt() is given ours."""
+    """Runs until close(). It has a loopback of its own, and apt() is given our network.
 
-    def __init__(self, folder):
-        self.folder = Path(folder)
+    With an `address`, it also has eth0 on the bridge of network.network(), and a disk that outlasts lose_power()."""
+
+    def __init__(self, folder, address=None):
+        self.folder, self.address = Path(folder), address
         self.folder.mkdir(parents=True, exist_ok=True)
         mounts = Path("/proc/self/mountinfo").read_text().splitlines()
         groups = Path(next(line.split()[4] for line in mounts if " - cgroup2 " in line))
         self.cgroup = groups / f"herald-{os.getpid()}-{self.folder.name}"
-        base = debian()
+        self.base, self.disk = debian(), self.folder / "disk"
+        if address:
+            subprocess.run(["mkfs.ext4", "-qF", self.disk, "16G"], check=True, capture_output=True)  # The file is sparse.
         self.log = open(self.folder / "log", "w+", encoding="utf-8")
-        command = ["unshare", "--mount", "--propagation", "private", "sh", "-ec", BOOT, "sh"]
-        command += [self._make("root"), base, self.cgroup]
-        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=self.log, stderr=subprocess.STDOUT)
         try:
-            self.first = eventually(self._child, self._story)
-            eventually(self._booted, self._story)
+            self.boot()
         except BaseException:
             self.close()
             raise
+
+    def boot(self):
+        command = ["unshare", "--mount", "--propagation", "private", "sh", "-ec", BOOT, "sh"]
+        command += [self._make("root"), self.base, self.cgroup, self.disk]
+        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=self.log, stderr=subprocess.STDOUT)
+        self.first = eventually(self._child, self._story)
+        if self.address:
+            self._connect()
+        eventually(self._booted, self._story)
+
+    def _connect(self):
+        hardware_address = "02:00:" + socket.inet_aton(self.address).hex(":")
+        subprocess.run(["ip", "link", "add", f"to{self.first}", "up", "master", "bridge", "type", "veth",
+                        "peer", "name", "eth0", "address", hardware_address, "netns", self.first], check=True)
+        subprocess.run(["nsenter", f"--target={self.first}", "--net", "ip", "-batch", "-"], text=True, check=True,
+                       input=f"address add {self.address}/24 dev eth0\nlink set eth0 up\n")
+
+    def _cut_power(self):
+        (self.cgroup / "cgroup.freeze").write_text("1")
+        subprocess.run(["ip", "link", "delete", f"to{self.first}"], check=True)
+        disk = os.open(self.path("/run/disk"), os.O_RDONLY)
+        try:
+            assert os.fstat(disk).st_dev == os.stat(self._loop_device()).st_rdev, "this is not the disk of the machine"
+            fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH)
+        finally:
+            os.close(disk)
+
+    def lose_power(self, *others):
+        """Stops this machine and the others together. No connection is closed, and the disks keep only what was synced."""
+        for machine in self, *others:
+            machine._cut_power()
+        for machine in self, *others:
+            machine._kill()
+            eventually(lambda: not machine._loop_device(), "the kernel releases the disk")
+
+    def _loop_device(self):
+        return subprocess.check_output(["losetup", "--noheadings", "--output=NAME", "--associated", self.disk], text=True).strip()
 
     def _make(self, name):
         (self.folder / name).mkdir(exist_ok=True)
@@ -126,7 +173,8 @@ class Machine:
 
     def run(self, *words, check=True, net=False, input=None, **env):
         """Runs a command in the machine. net: with our network."""
-        spaces = ["--mount", "--uts", "--ipc", "--pid", "--cgroup"] + ([] if net else ["--net"])
+        network = f"--net=/proc/{os.getpid()}/fd/{OUR_NETWORK}" if net else "--net"
+        spaces = ["--mount", "--uts", "--ipc", "--pid", "--cgroup", network]
         done = subprocess.run(["nsenter", f"--target={self.first}", *spaces, "--root", "--wdns=/", *map(str, words)],
                               input=input or "", capture_output=True, text=True, check=False, timeout=Deadline().seconds * 10,
                               env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/srv", **env})
@@ -137,9 +185,13 @@ class Machine:
         return self.run("apt-get", "-qy", *words, net=True, DEBIAN_FRONTEND="noninteractive")
 
     def close(self):
+        self._kill()
+        self.log.close()
+        self.disk.unlink(missing_ok=True)
+
+    def _kill(self):
         self.process.kill()  # and with it all that it has started
         self.process.wait()
-        self.log.close()
         eventually(self._gone, "its group of processes is gone")
 
     def _gone(self):
