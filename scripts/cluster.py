@@ -60,6 +60,11 @@ class Member:
         except OSError as error:
             sys.exit(f"node {self.number} cannot listen on port {self.port + 1}: {os.strerror(error.errno or 0)}")
 
+    def detach(self) -> None:
+        """Runs in the new process. It records its ID before it leaves the process group, so Ctrl-C leaves no unknown node."""
+        (self.folder / "pid").write_text(str(os.getpid()), encoding="utf-8")
+        os.setsid()
+
     def start(self, *how: str) -> None:
         """Starts the node. `how` holds the options to bootstrap or join a cluster, and is empty for a restart."""
         self.require_http_port()
@@ -71,8 +76,7 @@ class Member:
         if etcd():
             command += ["--etcd", etcd()]
         with open(self.folder / "log", "ab") as log:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-        (self.folder / "pid").write_text(str(process.pid), encoding="utf-8")
+            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.detach)
         while not self.pid() and process.poll() is None:
             time.sleep(0.001)  # the process exists, but /proc does not show its command line yet
 
@@ -115,6 +119,8 @@ def etcd() -> str:
         return given
     found = subprocess.run([sys.executable, "-B", str(ROOT / "tests" / "house" / "etcd.py")], text=True,
                            stdout=subprocess.PIPE, check=False)
+    if found.returncode != 0:
+        sys.exit(f"{found.stdout}cannot download etcd; install etcd 3.5 (3.5.14 or later), or set HERALD_ETCD to its path")
     os.environ["HERALD_ETCD"] = found.stdout.strip()
     return os.environ["HERALD_ETCD"]
 
@@ -162,6 +168,7 @@ def up(count: int, data: str, discover: bool, survive: str) -> None:
         sys.exit("a cluster needs at least one node")
     if members():
         sys.exit("a cluster already exists; restart it with scripts/cluster heal, or delete it with scripts/cluster down")
+    etcd()  # A failed download must not leave an empty cluster behind.
     HOME.mkdir(parents=True, exist_ok=True)
     options = (["--discover"] if discover else []) + (["--survive", survive] if survive else [])
     OPTIONS.write_text(" ".join(options), encoding="utf-8")

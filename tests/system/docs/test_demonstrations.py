@@ -2,19 +2,23 @@
 
 tests/packaging/test_container.py runs the demonstration with containers."""
 
+import contextlib
+import os
 import re
 import shutil
+import signal
 import socket
 from pathlib import Path
 
 import pytest
 from herald_harness.apart import apart
 from herald_harness.cluster import ask, needs_etcd
-from herald_harness.demonstrations import PAGE, STOP, Reader, sections
+from herald_harness.demonstrations import CONTAINERS, PAGE, START, STOP, Reader, run_step, sections
+from herald_harness.pages import Shell, Step, StepFailed, Terminal
 
 SECTIONS = sections()
 TREE = "Activity stream"
-CLUSTERS = [heading for heading in SECTIONS if heading not in (TREE, "Containers")]
+CLUSTERS = [heading for heading in SECTIONS if heading not in (TREE, CONTAINERS)]
 
 pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
 
@@ -60,7 +64,7 @@ def test_the_table_links_to_five_sections_that_start_and_stop_their_own_servers(
     systems = re.findall(r"(?m)^\| \[(.*?)\]\(#", PAGE.read_text(encoding="utf-8"))
     assert len(systems) == 5 and systems == [*CLUSTERS, TREE]
     for steps in SECTIONS.values():
-        assert re.match(r"\./scripts/demo (cluster|containers|tree)\b", steps[0].text) and steps[-1].text == STOP
+        assert START.match(steps[0].text) and steps[-1].text == STOP
 
 
 @pytest.mark.parametrize("heading", [TREE, *(pytest.param(one, marks=[pytest.mark.long, needs_etcd]) for one in CLUSTERS)])
@@ -98,8 +102,138 @@ def test_a_port_in_use_is_reported_and_no_client_runs(command, port, error, besi
 def test_wrong_arguments_leave_the_running_demonstration_alone(beside_a_server):
     def body(reader):
         reader.follow(SECTIONS[TREE][:1])
-        for words in ("cluster --help", "cluster --survive", "cluster 5", "tree north"):
+        for words in ("cluster --help", "cluster --survive", "cluster 5", "tree north", "all --container", "all --containers 5"):
             reader.expect(f"./scripts/demo {words}; echo status $?", f"scripts/demo: invalid arguments: {words}\n…\nstatus 2")
         reader.expect("./scripts/demo herald create alice", "created alice: …\n…")
         reader.expect(STOP)
+    beside_a_server(body)
+
+
+def block(command, output=None):
+    return f"```sh\n{command}\n```\n" + (f"```text\n{output}\n```\n" if output else "")
+
+
+START_TREE = "## Tree\n" + block("./scripts/demo tree", "north and south are linked…")
+PLAY = "./scripts/demo all; echo status $?"
+
+
+def with_only_tools(reader, **scripts):
+    """Limits the PATH of scripts/demo to the basic tools and the given shell scripts, so it has no curl or container engine."""
+    tools = Path(reader.environment["PATH"])
+    (tools / "curl").unlink()
+    for name in ("basename", "dirname", "python3", "rm"):
+        (tools / name).symlink_to(shutil.which(name))
+    for name, script in scripts.items():
+        (tools / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tools / name).chmod(0o755)
+    (reader.checkout / "scripts" / "env").write_text('#!/bin/sh\nexec "$@"\n')
+    reader.script = "./scripts/demo"
+
+
+@pytest.mark.long
+@needs_etcd
+def test_all_plays_the_five_systems_in_a_checkout_with_a_long_path(beside_a_server):
+    def body(reader):
+        reader.checkout = reader.checkout.rename(reader.checkout.with_name("my projects, " + "x" * 100))
+        with contextlib.closing(Shell(reader.environment | {"http_proxy": "http://127.0.0.1:9"}, reader.checkout)) as shell:
+            output, status = shell.type(f"{reader.script} all", 900, print)
+        assert status == 0
+        assert re.findall(r"(?m)^ok +(.*) \(", "\n".join(output)) == [*CLUSTERS, TREE]
+        assert output[-1] == f"steps: {sum(len(SECTIONS[heading]) for heading in [*CLUSTERS, TREE])} passed, 0 failed"
+    beside_a_server(body)
+
+
+def test_all_reports_a_different_result_continues_and_exits_with_1(beside_a_server):
+    def body(reader):
+        reader.page.write_text(START_TREE + "### Users\n" + block("./scripts/demo herald create alice", "created bob: …") +
+                               block("echo never", "never") + "## Next\n" + block("printf %s $((6 * 7))", "4…"))
+        reader.expect(PLAY, "…\n$ ./scripts/demo herald create alice\n    created alice: …\n…\nDIFFERS: …\n    created bob: …\n"
+                            '…\n    42\n…\nDIFFERS   Tree: stopped at "Users"\nok        Next…\n\n'
+                            "steps: 2 passed, 1 failed\nstatus 1")
+        assert "msg=listening" in (reader.checkout / "build/demo-logs/tree/north.log").read_text()
+    beside_a_server(body)
+
+
+@pytest.mark.parametrize("command, expected", [
+    ("false", ""), ("echo surprise", ""), ("false", "…\n"), ("exit", ""), ("# Repeat until it says yes.\necho no", "yes\n")])
+def test_the_runner_rejects_a_wrong_status_or_output(command, expected):
+    with contextlib.closing(Shell(os.environ)) as shell, pytest.raises(StepFailed):
+        run_step(shell, Step("", "", command, "sh", [expected]), seconds=0)
+
+
+def test_the_runner_shows_the_last_attempt_of_a_repeated_step():
+    shown = []
+    with contextlib.closing(Shell(os.environ)) as shell:
+        run_step(shell, Step("", "", "# Repeat until it is 3.\necho $((++attempt))", "sh", ["3\n"]), shown.append)
+    assert shown == ["3"]
+
+
+@pytest.mark.parametrize("scripts, needs", [({}, "curl"), ({"curl": "echo Protocols: http"}, "a curl with LDAP support")])
+def test_all_lists_the_steps_that_it_leaves_out(scripts, needs, beside_a_server):
+    def body(reader):
+        with_only_tools(reader, **scripts)
+        reader.page.write_text("## Hosts\n" + block("curl ldap://127.0.0.1") + block("true") +
+                               "### Containers\n" + block("false"))
+        reader.expect(PLAY, f'…\nleft out  A step of "Hosts": needs {needs}\nok        Hosts…\n'
+                            "left out  Containers: needs the option --containers\n\nsteps: 1 passed, 0 failed\nstatus 0")
+        reader.expect("./scripts/demo all --containers; echo status $?", "scripts/demo: containers need …\nstatus 1")
+    beside_a_server(body)
+
+
+def test_all_calls_the_container_engine_on_request(beside_a_server):
+    def body(reader):
+        with_only_tools(reader, docker='echo "$@"')
+        reader.page.write_text("### Containers\n" + block("./scripts/demo compose ps", "compose -p herald-demo … ps"))
+        reader.expect("./scripts/demo all --containers", "…\nok        Containers…\n\nsteps: 1 passed, 0 failed")
+    beside_a_server(body)
+
+
+def test_all_reports_a_busy_port_before_it_plays(beside_a_server):
+    def body(reader):
+        with socket.create_server(("127.0.0.1", 3934)):
+            reader.expect(PLAY, "scripts/demo: cannot listen on port 3934 …Address already in use. Stop the program…\nstatus 1")
+    beside_a_server(body)
+
+
+@pytest.mark.parametrize("number", [
+    signal.SIGINT, *(pytest.param(number, marks=pytest.mark.long) for number in (signal.SIGTERM, signal.SIGHUP))])
+def test_all_refuses_a_second_run_and_cleans_up_after_a_signal(number, beside_a_server):
+    def body(reader):
+        reader.page.write_text(START_TREE + block("./scripts/demo herald follow"))
+        command = f"exec env --default-signal {reader.script} all"
+        with contextlib.closing(Terminal(command, reader.environment, reader.checkout)) as terminal:
+            assert any("logged in as anonymous" in line for line in iter(terminal.next, None))
+            reader.expect(PLAY, "scripts/demo: the demonstrations are already playing…\nstatus 1")
+            assert 3910 in listening_ports()
+            os.killpg(terminal.process.pid, number)
+            assert terminal.next() is None
+            assert terminal.process.wait(60) == 128 + number
+    beside_a_server(body)
+
+
+@pytest.mark.long
+def test_all_cleans_up_when_its_output_is_closed(beside_a_server):
+    def body(reader):
+        reader.page.write_text(START_TREE + block("seq 100000", "…"))
+        reader.expect("./scripts/demo all | grep -m 1 -o linked; echo status ${PIPESTATUS[0]}", "linked\nstatus 141")
+    beside_a_server(body)
+
+
+@pytest.mark.long
+def test_multicast_explains_that_no_node_responds(beside_a_server):
+    def body(reader):
+        reader.follow(SECTIONS[TREE][:1])
+        reader.expect("./scripts/demo multicast {}; echo status $?", "scripts/demo: no node responded…\nstatus 1")
+        reader.expect(STOP)
+    beside_a_server(body)
+
+
+def test_a_failed_download_of_etcd_names_the_remedy(beside_a_server):
+    def body(reader):
+        with_only_tools(reader)
+        download = reader.checkout / "tests" / "house" / "etcd.py"
+        download.parent.mkdir(parents=True)
+        download.write_text("print('no etcd: the mirror is down'); exit(1)")
+        reader.expect("HERALD_ETCD= ./scripts/cluster up; echo status $?",
+                      "no etcd: the mirror is down\ncannot download etcd; install …HERALD_ETCD…\nstatus 1")
     beside_a_server(body)
