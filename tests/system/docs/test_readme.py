@@ -15,7 +15,7 @@ def test_its_first_commands_are_scripts_that_exist():
     """They build and test everything, so this test does not run them."""
     block = re.search(r"(?ms)^```sh\n(.*?)^```$", README)[1]
     commands = [line.split("#")[0].strip() for line in block.splitlines()]
-    assert commands == ["./scripts/run", "./scripts/test"]
+    assert commands == ["./scripts/run", "./scripts/demo all", "./scripts/test"]
     assert all(command.startswith("./scripts/") and (ROOT / command.split()[0]).exists() for command in commands)
 
 
@@ -48,23 +48,22 @@ def figures(page):
     return found
 
 
-# Each row of the README: (page, heading, first cell, column of Herald's figure, its unit, column of the comparison).
+# Each row of the README: (page, heading, first cell, column of Herald's figure, its unit).
 FIGURES = {
-    "Server memory with 20,000 users and 8,000 open pages, without TLS": ("organization.md", "", "Peak memory, MiB", 2, 1, None),
-    "CPU time for one page load with 20,000 users": ("organization.md", "", "One page load", 2, 1, None),
-    "WebSocket deliveries to 1,000 subscribers, 256 messages in flight":
-        ("fanout.md", "WebSocket and SSE", "1,000, 256", 0, 1e6, 3),
-    "One message at a time with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 1", 0, 1e6, 2),
-    "Sign-ins with an argon2id password": ("identity.md", "Logins", "password hashed", 0, 1, None),
-    "Server memory with a million accounts": ("identity.md", "Database size", "RSS after lookups, MiB", 1, 1, None),
+    "Server memory with 20,000 users and 8,000 open pages, without TLS": ("organization.md", "", "Peak memory, MiB", 2, 1),
+    "CPU time for one page load with 20,000 users": ("organization.md", "", "One page load", 2, 1),
+    "WebSocket deliveries to 1,000 subscribers, 256 messages in flight": ("fanout.md", "WebSocket and SSE", "1,000, 256", 0, 1e6),
+    "One message at a time with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 1", 0, 1e6),
+    "Sign-ins with an argon2id password": ("identity.md", "Logins", "password hashed", 0, 1),
+    "Server memory with a million accounts": ("identity.md", "Database size", "RSS after lookups, MiB", 1, 1),
 }
-PERFORMANCE = {row: cells for row, *cells in re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|(.*)\|$", README)}
+PERFORMANCE = dict(re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|$", README))
 
 
 def number_in(cell):
-    """Returns the first number of a cell, or the first after its "·" unless it starts with a time. An empty cell has None."""
+    """Returns the first number of a cell, or the first after its "·" unless it starts with a time."""
     found = re.search(r"\d[\d.,]*", cell.split("·")[0 if " ms ·" in cell else -1])
-    return found and float(found[0].replace(",", ""))
+    return float(found[0].replace(",", ""))
 
 
 def test_every_performance_figure_has_a_source():
@@ -74,11 +73,10 @@ def test_every_performance_figure_has_a_source():
 @pytest.mark.parametrize("row", FIGURES)
 def test_its_figures_are_those_that_were_measured(row):
     """The README may round a figure by up to 1%."""
-    page, heading, first, column, unit, comparison = FIGURES[row]
-    table, (own, compared) = figures(page), PERFORMANCE[row]
+    page, heading, first, column, unit = FIGURES[row]
+    table, own = figures(page), PERFORMANCE[row]
     assert number_in(own) == pytest.approx(number_in(table[heading, first][column]) * unit, rel=0.01)
     assert re.search(r"commit (\w{8})", README)[1] in (ROOT / "docs" / "benchmarks" / page).read_text()
-    assert number_in(compared) == (comparison and number_in(table[heading, first][comparison]))
 
 
 @pytest.fixture
