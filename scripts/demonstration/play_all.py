@@ -1,7 +1,6 @@
-"""Plays all of docs/demonstrations.md. `scripts/demo all` checks the arguments, builds Herald, and then calls this program."""
+"""Plays all of docs/demonstrations.md. `scripts/demo all` first builds Herald and stops the previous demonstration."""
 
 import contextlib
-import fcntl
 import os
 import re
 import shutil
@@ -110,7 +109,6 @@ class Player:
 def play_all(containers: bool) -> int:
     """Returns the exit status."""
     player, started = Player(), time.monotonic()
-    stop_servers()
     require_free_ports()
     shutil.rmtree(LOGS, ignore_errors=True)
     print(f"Playing {PAGE.relative_to(ROOT)}, which explains each step. Ctrl-C stops the servers and deletes their data.")
@@ -126,21 +124,15 @@ def play_all(containers: bool) -> int:
 
 
 def main() -> int:
-    (ROOT / "build").mkdir(exist_ok=True)
-    with open(ROOT / "build" / "demo.lock", "wb") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            sys.exit("scripts/demo: the demonstrations are already playing in this directory; wait for that run, or stop it")
-        for number in SIGNALS:
-            if signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores SIGHUP.
-                signal.signal(number, exit_on_signal)
-        try:
-            return play_all("--containers" in sys.argv)
-        except BrokenPipeError:  # A pager or `head` has exited.
-            return 128 + signal.SIGPIPE
-        finally:
-            stop_servers()
+    for number in SIGNALS:
+        if signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores SIGHUP.
+            signal.signal(number, exit_on_signal)
+    try:
+        return play_all("--containers" in sys.argv)
+    except BrokenPipeError:  # A pager or `head` has exited.
+        return 128 + signal.SIGPIPE
+    finally:
+        stop_servers()
 
 
 if __name__ == "__main__":

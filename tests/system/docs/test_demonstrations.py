@@ -121,7 +121,7 @@ def with_only_tools(reader, **scripts):
     """Limits the PATH of scripts/demo to the basic tools and the given shell scripts, so it has no curl or container engine."""
     tools = Path(reader.environment["PATH"])
     (tools / "curl").unlink()
-    for name in ("basename", "dirname", "python3", "rm"):
+    for name in ("basename", "dirname", "flock", "mkdir", "python3", "rm"):
         (tools / name).symlink_to(shutil.which(name))
     for name, script in scripts.items():
         (tools / name).write_text(f"#!/bin/sh\n{script}\n")
