@@ -118,8 +118,12 @@ class Driver:
 
 
 class Window:
-    def __init__(self, driver, address, width=1440, height=900, dark=False, any_certificate=False, notifications=False):
-        options = {"args": [*FLAGS, f"--window-size={width},{height}"], "binary": BROWSER}
+    def __init__(self, driver, address, width=1440, height=900, dark=False, any_certificate=False, notifications=False,
+                 hosts=None):
+        """`hosts` maps further host names to addresses."""
+        rules = "".join(f"MAP {name} {target}, " for name, target in (hosts or {}).items())
+        flags = [flag.replace("--host-resolver-rules=", f"--host-resolver-rules={rules}") for flag in FLAGS]
+        options = {"args": [*flags, f"--window-size={width},{height}"], "binary": BROWSER}
         if notifications:
             options = {"args": [*options["args"], "--headless"], "binary": FULL_BROWSER}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL"},

@@ -4,29 +4,36 @@ Only the host names of the page change. For a name under `localhost`, Caddy uses
 
 import base64
 import concurrent.futures
+import dataclasses
 import json
 import os
 import re
+import shutil
 import socket
 import ssl
 from contextlib import closing
 from http.client import HTTPResponse, HTTPSConnection
+from pathlib import Path
 from typing import Any
 
 from .clock import Deadline, eventually
+from .daemons import code_block
 from .http import Answer, basic
+from .machine import Machine
 from .openid import SAME_ORIGIN, App, Provider, User
 from .pages import ROOT, Step, blocks_of, seen
 
 DOMAIN = "herald.localhost"
 SITE = "tv.localhost"
-URL = f"https://{DOMAIN}"
+CLONE = "/srv/herald"
 ADMIN = User("", "admin", "the admin's password")
 
 
-def page_sections(page: str = "admin/production.md") -> dict[str, list[Step]]:
+def page_sections(page: str = "admin/production.md", local_names: bool = True) -> dict[str, list[Step]]:
     """Returns the `sh` blocks under each heading. A `text` block is the expected output of the block before it."""
-    text = (ROOT / "docs" / page).read_text().replace("herald.example.org", DOMAIN).replace("tv.example.net", SITE)
+    text = (ROOT / "docs" / page).read_text()
+    if local_names:
+        text = text.replace("herald.example.org", DOMAIN).replace("tv.example.net", SITE)
     found: dict[str, list[Step]] = {}
     for section in text.split("\n## ")[1:]:
         steps = found[section.partition("\n")[0]] = []
@@ -38,12 +45,41 @@ def page_sections(page: str = "admin/production.md") -> dict[str, list[Step]]:
     return found
 
 
-def numbered_steps() -> dict[int, list[Step]]:
-    return {int(heading.partition(".")[0]): steps for heading, steps in page_sections().items() if heading[0].isdigit()}
+def numbered_steps(page: str = "admin/production.md", local_names: bool = True) -> dict[int, list[Step]]:
+    sections = page_sections(page, local_names)
+    return {int(heading.partition(".")[0]): steps for heading, steps in sections.items() if heading[0].isdigit()}
 
 
 def shows_documented_output(step: Step, output: str) -> bool:
     return seen("\n".join(["…", *step.shows, "…"]), output.splitlines())
+
+
+def copy_packages(machine: Machine, packages: Path) -> None:
+    """Puts the packages where scripts/package would have left them."""
+    machine.path(f"{CLONE}/build/packages").mkdir(parents=True)
+    for path in packages.glob("*.deb"):
+        shutil.copy(path, machine.path(f"{CLONE}/build/packages"))
+
+
+def follow(machine: Machine, step: Step) -> str:
+    """Runs one block of a page in the clone, and returns its output."""
+    done = machine.run("bash", "-ec", f"HOME=~root; cd {CLONE}; exec 2>&1\n{step.text}", net=step.text.startswith("apt "),
+                       check=False, DEBIAN_FRONTEND="noninteractive")
+    assert done.returncode == 0 and shows_documented_output(step, done.stdout), step.text + done.stdout[-3000:]
+    return str(done.stdout)
+
+
+def with_text(step: Step, old: str, new: str) -> Step:
+    return dataclasses.replace(step, text=step.text.replace(old, new))
+
+
+def turn_on_ldaps(machine: Machine, domain: str) -> None:
+    """Follows "Behind Caddy" and "Setup" of ldap.md."""
+    for start in "apt ", "cat ":
+        follow(machine, with_text(Step("", "", code_block("admin/ldap.md", "sh", start), "sh"), "id.example.org", domain))
+    with machine.path("/etc/herald/herald.conf").open("a") as file:
+        file.write(code_block("admin/ldap.md", "ini"))
+    machine.run("systemctl", "restart", "herald")
 
 
 def socket_in(namespace: str) -> socket.socket:
@@ -73,8 +109,10 @@ def accepts_anonymous_bind(connection: socket.socket) -> bool:
 class Visitor(Provider):
     """A browser and an application at the address `source`. They reach Caddy at `target`, and trust only `authority` (PEM)."""
 
-    def __init__(self, namespace: str, source: str, target: str, authority: str) -> None:
-        self.namespace, self.source, self.target, self.issuer = namespace, source, target, URL
+    def __init__(self, namespace: str, source: str, target: str, authority: str, domain: str = DOMAIN) -> None:
+        self.namespace, self.source, self.target = namespace, source, target
+        self.domain, self.issuer = domain, f"https://{domain}"
+        self.timeout = Deadline().seconds
         self.tls = ssl.create_default_context(cadata=authority)
         eventually(self.is_ready, "Caddy has a certificate and reaches Herald")
 
@@ -87,7 +125,7 @@ class Visitor(Provider):
     def dial(self, port: int) -> socket.socket:
         connection = socket_in(self.namespace)
         try:
-            connection.settimeout(Deadline().seconds)
+            connection.settimeout(self.timeout)
             connection.bind((self.source, 0))
             connection.connect((self.target, port))
         except OSError:
@@ -95,7 +133,8 @@ class Visitor(Provider):
             raise
         return connection
 
-    def connect(self, host: str = DOMAIN) -> "closing[HTTPSConnection]":
+    def connect(self, host: str = "") -> "closing[HTTPSConnection]":
+        host = host or self.domain
         connection = HTTPSConnection(host, context=self.tls)
         connection.sock = self.tls.wrap_socket(self.dial(443), server_hostname=host)
         return closing(connection)
@@ -114,11 +153,11 @@ class Visitor(Provider):
             response = connection.getresponse()
             return Answer(response.status, [(name.lower(), value) for name, value in response.getheaders()], response.read())
 
-    def site_leads_to_the_sign_in(self) -> bool:
+    def site_leads_to_the_sign_in(self, site: str = SITE) -> bool:
         try:
-            with self.connect(SITE) as connection:
+            with self.connect(site) as connection:
                 connection.request("GET", "/", headers={"Accept": "text/html", "Sec-Fetch-Mode": "navigate"})
-                return connection.getresponse().getheader("Location", "").startswith(f"{URL}/oauth/authorize?")
+                return connection.getresponse().getheader("Location", "").startswith(f"{self.issuer}/oauth/authorize?")
         except OSError:
             return False
 
@@ -129,31 +168,31 @@ class Visitor(Provider):
             assert self.request("GET", path).status == 401, path
         assert self.request("POST", "/v1/identities", {"login": "visitor", "password": "a long password"}).status == 401
         with self.dial(80) as plain, closing(HTTPResponse(plain)) as response:
-            plain.sendall(f"GET / HTTP/1.1\r\nHost: {DOMAIN}\r\n\r\n".encode())
+            plain.sendall(f"GET / HTTP/1.1\r\nHost: {self.domain}\r\n\r\n".encode())
             response.begin()
-            assert (response.status, response.headers["Location"]) == (308, f"{URL}/")
+            assert (response.status, response.headers["Location"]) == (308, f"{self.issuer}/")
 
     def open_admin_link(self, output: str) -> str:
         """Sets the admin's password with the link in the output of `herald admin link`, and returns the session's cookie."""
-        (link,) = re.findall(rf"(?m)^{URL}/#link=(\S+)", output)
+        (link,) = re.findall(rf"(?m)^{self.issuer}/#link=(\S+)", output)
         response = self.request("POST", "/v1/sessions", {"link": link, "password": ADMIN.password},
-                                headers=SAME_ORIGIN | {"Origin": URL})
+                                headers=SAME_ORIGIN | {"Origin": self.issuer})
         assert response.status == 201 and response.header("set-cookie").endswith("; Secure"), response
         return str(response.header("set-cookie").split(";")[0])
 
     def check_application(self, output: str) -> None:
         """Signs the admin in to the application whose values are in the output of `herald app add`."""
-        assert URL in output, output
+        assert self.issuer in output, output
         (secret,) = re.findall(r"(?mi)^ *client.secret:? +(\S+)", output)
         app = App("wiki", secret, "https://wiki.example.org/callback")
-        assert self.request("GET", "/.well-known/openid-configuration").json["token_endpoint"] == f"{URL}/oauth/token"
+        assert self.request("GET", "/.well-known/openid-configuration").json["token_endpoint"] == f"{self.issuer}/oauth/token"
         tokens = self.tokens(app, self.sign_in(ADMIN), scope="openid profile")
         assert self.verify(tokens["id_token"])["aud"] == "wiki"
         assert self.userinfo(tokens).json["preferred_username"] == ADMIN.login
 
     def check_streams(self, cookie: str) -> None:
         """Checks that a message arrives over Server-Sent Events and over a WebSocket."""
-        headers = {"Cookie": cookie, "Origin": URL}
+        headers = {"Cookie": cookie, "Origin": self.issuer}
         upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
                    "Sec-WebSocket-Key": base64.b64encode(bytes(16)).decode()}
         for path, more, status, start in ("/v1/activities", {}, 200, b"id: "), ("/v1/stream", upgrade, 101, b"cursor"):

@@ -2,34 +2,17 @@
 
 Only apt has a network. test_container.py runs the page's container variant."""
 
-import dataclasses
 import json
 import re
-import shutil
 from contextlib import closing
 
 from herald_harness import eventually
-from herald_harness.daemons import code_block
 from herald_harness.machine import Machine, need_root
-from herald_harness.pages import Step
-from herald_harness.production import (ADMIN, DOMAIN, Visitor, accepts_anonymous_bind, numbered_steps, page_sections,
-                                       shows_documented_output)
+from herald_harness.production import (ADMIN, CLONE, DOMAIN, Visitor, accepts_anonymous_bind, copy_packages, follow,
+                                       numbered_steps, page_sections, turn_on_ldaps, with_text)
 
-CLONE = "/srv/herald"
 AUTHORITY = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
 CLIENT = "127.0.0.2"
-
-
-def follow(machine, step):
-    """Runs one block of the page in the clone, and returns its output."""
-    done = machine.run("bash", "-ec", f"cd {CLONE}; exec 2>&1\n{step.text}", net=step.text.startswith("apt "), check=False,
-                       DEBIAN_FRONTEND="noninteractive")
-    assert done.returncode == 0 and shows_documented_output(step, done.stdout), step.text + done.stdout[-3000:]
-    return done.stdout
-
-
-def with_text(step, old, new):
-    return dataclasses.replace(step, text=step.text.replace(old, new))
 
 
 def configure_repeatedly(machine, configure):
@@ -80,11 +63,7 @@ def lose_the_data_and_restore(machine, backup):
 
 
 def serve_ldap_with_the_certificate_of_caddy(machine, visitor):
-    for start in "apt ", "cat ":
-        follow(machine, with_text(Step("", "", code_block("admin/ldap.md", "sh", start), "sh"), "id.example.org", DOMAIN))
-    with machine.path("/etc/herald/herald.conf").open("a") as file:
-        file.write(code_block("admin/ldap.md", "ini"))
-    machine.run("systemctl", "restart", "herald")
+    turn_on_ldaps(machine, DOMAIN)
     with visitor.tls.wrap_socket(visitor.dial(636), server_hostname=DOMAIN) as connection:
         assert accepts_anonymous_bind(connection)
     assert "herald-certificate" in machine.run("run-parts", "--test", "/etc/cron.daily").stdout
@@ -97,9 +76,7 @@ def test_the_page_leads_to_a_private_https_server_with_backups(packages, tmp_pat
     (install,), (configure,), (link,), (application,), (backups, status) = steps.values()
     with closing(Machine(tmp_path)) as machine:
         machine.path("/etc/hosts").write_text("127.0.0.1 localhost\n")  # Debian's installer writes this, and Caddy needs it.
-        machine.path(f"{CLONE}/build/packages").mkdir(parents=True)
-        for path in packages.glob("*.deb"):
-            shutil.copy(path, machine.path(f"{CLONE}/build/packages"))
+        copy_packages(machine, packages)
 
         follow(machine, install)
         configure_repeatedly(machine, configure)
