@@ -52,6 +52,14 @@ def keep(place, names, kept):
         large.unlink()
 
 
+def programs_of(release, build, folder):
+    """Returns the programs that sessions run, by name. A release that added nothing to libherald has no program.c."""
+    programs = {"heraldd": build / "heraldd", "herald": build / "herald"}
+    if (release / "program.c").exists():
+        programs["program"] = compiled(release / "program.c", release / "include", build, folder)
+    return programs
+
+
 def perform(release, session, place, programs, clients=None):
     """Returns the results of play(), and checks that the server ends well. Call it inside apart(place, ...).
 
@@ -84,8 +92,7 @@ def replay(path, build, place, clients=None):
     """Plays a recorded session with the programs of a build. Returns the differences as text, or an empty string."""
     release, session = path.parent, read(path)
     assert session.steps, f"{path} has no commands"
-    programs = {"heraldd": build / "heraldd", "herald": build / "herald",
-                "program": compiled(release / "program.c", release / "include", build, place)}
+    programs = programs_of(release, build, place)
     (place / "home").mkdir()
     done = apart(place, lambda: perform(release, session, place, programs, clients))
     gained = GAINED.get(release.name, frozenset())

@@ -1,4 +1,4 @@
-"""Rolling upgrades from the releases 0.1.0c and 0.2.0, during which old and new nodes write every family of change.
+"""Rolling upgrades from the releases 0.1.0c, 0.2.0 and 0.3.0, during which old and new nodes write every family of change.
 
 To cover a new feature, write a function that takes a Site. Add it to FAMILIES if 0.1.0c has the feature, and otherwise call it
 after the upgrade. The test fails if a table stays empty, so it names a new table that nothing here writes."""
@@ -14,7 +14,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_6, LEVEL_12, earlier
+from herald_harness.earlier import LEVEL_6, LEVEL_12, LEVEL_18, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.files import CHUNK, Files, bytes_on_disk, contents
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
@@ -32,6 +32,7 @@ from herald_harness.room_requests import path_of
 from herald_harness.rooms import School
 from herald_harness.server import version
 from herald_harness.signups import write_signups
+from herald_harness.ssh_keys import encode_key
 from herald_harness.unix import add_unix
 from herald_harness.survival import Surviving
 from herald_harness.user_rooms import UserRoom, ask_as
@@ -369,6 +370,10 @@ def write_at(cluster, *numbers):
     await_equal_tables(cluster)
 
 
+def empty_tables(node):
+    return {table for table, columns in tables_of(node).items() if not any(columns.values())}
+
+
 def restart(cluster, number):
     """Restarts a node with the program in HERALDD. The nodes then compare digests that cover all writes so far."""
     written = max(report["applied"] for report in reports(cluster.members[number]))
@@ -445,8 +450,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     assert count_messages(site, *write_suspension(site)) == 1
     restart(cluster, 0)
 
-    empty = {table for table, columns in tables_of(cluster.members[0]).items() if not any(columns.values())}
-    assert empty <= EMPTY_TABLES, "add a function that writes these tables"
+    assert empty_tables(cluster.members[0]) <= EMPTY_TABLES, "add a function that writes these tables"
     # A diverged node would have repaired itself from a snapshot, which hides the difference.
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
@@ -671,6 +675,47 @@ def test_session_lifetimes_wait_for_the_last_node_of_0_2_0(start, tmp_path, monk
     new.await_days(user, 20, 20, 20, 30)
     restart(cluster, 0)
     assert len({report["digest"] for report in reports(new.server)}) == 1
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def write_unix_accounts(site):
+    """Leaves a Unix account with an SSH key, and the reserved name of an erased user."""
+    kept, erased = site.add_user(), site.add_user()
+    for user in kept, erased:
+        add_unix(site, user=user.login)
+        key = {"kind": "ssh_key", "label": "Laptop", "key": encode_key("ssh-ed25519", bytes(32))}
+        as_user(site, user, "POST", credentials_of(user), key)
+    add_unix(site, group=site.add_group(kept, erased)["name"])
+    site.manage("POST", f"/v1/identities/{erased.uuid}/erasure")
+
+
+def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases(start, home, tmp_path, monkeypatch):
+    current, new, service = binary(), version(), start.keep(PushService())
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, push_origins=service.origin, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    restart(cluster, 0)
+    assert [cluster.told(number)["version"] for number in range(3)] == [new, "0.3.0", "0.3.0"] and new != "0.3.0"
+
+    for node in cluster.members[:2]:
+        for family in write_avatars, write_application_extension, write_signups, write_unix_accounts, write_expiry:
+            family(Site(node, ADDRESS))
+        rules, _ = write_moderation(node)
+        assert all(rules.values()), rules
+        Site(node, ADDRESS).manage("PATCH", GENERAL, {"speakers": None})
+        assert write_devices(Sessions(node, ADDRESS), service)
+        write_names(node, home)
+    write_at(cluster, 0, 1)
+    site = Workspace(cluster.members[1], service, start.keep(Receiver()))
+    site.await_delivered("first")
+    expected = site.describe()
+    assert empty_tables(site.server) <= EMPTY_TABLES
+    for number in 1, 2:
+        restart(cluster, number)
+        await_equal_tables(cluster)
+        site.server = site.phone.server = cluster.members[number]
+        assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 
