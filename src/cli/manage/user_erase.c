@@ -48,7 +48,7 @@ static void show_remains(const struct value *erased) {
     say("the user's data can remain in backups, a cluster's saved databases, logs, other users' messages and "
         "quotations, room names and topics, applications, federated servers and webhook receivers");
     say("if the user had a Unix account, its name, ID and home stay reserved, and Linux hosts keep the "
-        "user's files and cached account");
+        "user's files");
     if (!str_equal_text(value_member_text(erased, "public_messages_left"), "0"))
         say("public messages that remain under this login, because they may be a federated or earlier "
             "user's: %.*s",

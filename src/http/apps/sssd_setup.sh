@@ -154,6 +154,12 @@ filter_users = $local_names${hidden_members:+,$hidden_members}
 filter_groups = $local_names
 memcache_timeout = 5
 
+[pam]
+# A host cannot see that a password was replaced, so a cached password expires after this many days.
+offline_credentials_expiration = 30
+# Otherwise sudo adds a notice of that expiry to the standard output of its command.
+pam_verbosity = 0
+
 [domain/herald]
 id_provider = ldap
 chpass_provider = none
@@ -171,6 +177,8 @@ ldap_group_search_base = ou=groups,ou=unix,$base?subtree?$number_filter
 min_id = $min_id
 case_sensitive = true
 entry_cache_timeout = 60
+# During an outage, SSSD also trusts expired entries. Refresh them even if nobody looks them up.
+refresh_expired_interval = 45
 cache_credentials = true
 # While Herald is unreachable, retry at a fixed interval instead of backing off to an hour.
 offline_timeout = 30

@@ -1,6 +1,6 @@
 """Real logins with Debian's SSSD, nslcd, sshd and sudo, set up as docs/admin/linux-logins.md describes.
 
-Setting up a host is expensive, so one test runs all checks of SSSD in turn."""
+Setting up a host is expensive, so each test of SSSD runs several checks in turn."""
 
 import re
 import shlex
@@ -10,6 +10,7 @@ from herald_harness import eventually, factors
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run
 from herald_harness.directory import Directory, ldap_port
+from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.forward import add_password
 from herald_harness.linux_host import NAME, documented, linux_host
 
@@ -17,6 +18,8 @@ pytestmark = pytest.mark.long
 SUDO = "sudo -kS id -un"
 # This is well above the minute for which a host caches, and below the defaults of SSSD.
 CACHE_DEADLINE = 240
+CACHE = "/var/lib/sss/db/cache_herald.ldb"
+SSSD_PACKAGES = "sssd-ldap", "libnss-sss", "libpam-sss", "sudo", "ldap-utils"
 
 
 class Site(factors.Site):
@@ -219,7 +222,7 @@ def check_large_group(site, host, server):
 
 @needs_etcd
 def test_the_printed_setup_works_with_sssd(start, tmp_path, home):
-    with linux_host(tmp_path, "sssd-ldap", "libnss-sss", "libpam-sss", "sudo", "ldap-utils", "sssd-tools") as host:
+    with linux_host(tmp_path, *SSSD_PACKAGES, "sssd-tools") as host:
         ports = [638, 637, 636]
         cluster = Cluster.of_three(lambda **more: start(ldap=f"127.0.0.1:{ports.pop()}", **host.server_options, **more), tmp_path)
         site = Site(cluster.members[0], host, home)
@@ -232,6 +235,84 @@ def test_the_printed_setup_works_with_sssd(start, tmp_path, home):
         check_replaced_secret(site, host)
         check_outages(site, host, cluster)
         check_large_group(site, host, start(ldap="127.0.0.1:636", **host.server_options))
+
+
+def cached(host, login, attribute):
+    """Returns the values in SSSD's cache. Unlike a lookup, reading the file refreshes nothing."""
+    found = host.run("ldbsearch", "-H", CACHE, f"(&(objectCategory=user)(name={login}@herald))", attribute).stdout
+    return re.findall(rf"(?mi)^{attribute}::? (.*)", found)
+
+
+def age_password(host, login, days):
+    """Moves back the time at which Herald last accepted the user's password. A host has no clock of its own to advance."""
+    [name], [accepted] = cached(host, login, "dn"), cached(host, login, "lastOnlineAuth")
+    host.run("ldbmodify", "-H", CACHE,
+             input=f"dn: {name}\nchangetype: modify\nreplace: lastOnlineAuth\nlastOnlineAuth: {int(accepted) - days * 86400}\n")
+
+
+def check_setup_after_upgrade(site, host, start):
+    """Follows the changelog of 0.4.0: the new script needs no options, and empties the cache."""
+    site.run_script("--ca", "/srv/ca.pem", "--secret", "/srv/secret", "--sudo", "herald-ops")
+    assert site.has_sudo("alice") and host.admits("bob", key="bob")
+    site.change_user(site.users["bob"], disabled=True)
+    site.server.stop()
+    site.server = start(data=site.server.directory, ldap="127.0.0.1:636", **host.server_options)
+    host.path("/herald-login.sh").write_text(site.herald("app", "show", "servers", "--sssd"))
+    assert cached(host, "bob", "dn") and cached(host, "alice", "cachedPassword")
+    assert "Group with sudo: herald-ops" in site.run_script().stdout
+    assert not cached(host, "bob", "dn") and not cached(host, "alice", "cachedPassword")
+    assert site.has_sudo("alice")
+
+
+def check_removals_before_an_outage(site, host):
+    gone, users = ("disabled", "leaver", "deleted", "erased", "non-unix"), site.users
+    for login in *gone, "suspended", "keyless", "reset", "demoted":
+        site.add_unix_user(login, groups=["devs", "ops"] if login == "demoted" else ["ops"])
+        assert site.has_sudo(login) and cached(host, login, "sshPublicKey")
+    for login in "disabled", "suspended":
+        site.change_user(users[login], disabled=True)
+    for login in "leaver", "demoted":
+        site.set_member("DELETE", "ops", login)
+    site.manage("DELETE", f"/v1/identities/{users['deleted'].uuid}")
+    site.manage("POST", f"/v1/identities/{users['erased'].uuid}/erasure")
+    site.herald("unix", "delete", "non-unix")
+    site.manage("DELETE", f"{factors.credentials_of(users['keyless'])}/{site.keys['keyless']}")
+    site.change_user(users["reset"], password="a new password")
+
+    def stale():
+        return [login for login in (*gone, "suspended", "keyless", "reset") if cached(host, login, "sshPublicKey")] + \
+            [group for group in cached(host, "demoted", "memberOf") if "herald-ops" in group]
+    eventually(lambda: not stale(), lambda: f"the host refreshes {stale()} without a lookup", CACHE_DEADLINE)
+    site.change_user(users["suspended"], disabled=False)
+    eventually(lambda: host.admits("suspended", key="suspended"), "the host admits the user again", CACHE_DEADLINE)
+
+    site.server.kill()
+    expected = {login: [] for login in ("bob", *gone)} | {
+        "alice": ["key", "password"], "keyless": ["password"], "suspended": ["key"],
+        "reset": ["password"]}  # The manual warns that the old password stays in the cache.
+    assert {login: site.ways_in(login) for login in expected} == expected
+    assert site.has_sudo("alice") and not site.has_sudo("demoted")
+
+
+def check_password_expiry_during_an_outage(site, host):
+    for days, expected in (29, [["password"], ["key", "password"]]), (1, [[], ["key"]]):
+        for login in "reset", "alice":
+            age_password(host, login, days)
+        assert [site.ways_in("reset"), site.ways_in("alice")] == expected
+    assert "incorrect password" in host.ssh("alice", SUDO, key="alice", password=site.users["alice"].password).stderr
+
+
+def test_an_outage_restores_no_removed_access_on_a_host_that_was_first_set_up_by_0_3_0(start, tmp_path, home, monkeypatch):
+    released = earlier(LEVEL_18)
+    with linux_host(tmp_path, *SSSD_PACKAGES, "ldb-tools") as host:
+        host.apt("install", "--no-install-recommends", "ldb-tools")
+        with monkeypatch.context() as patch:
+            patch.setenv("HERALDD", str(released))
+            server = start(ldap="127.0.0.1:636", **host.server_options)
+        site = Site(server, host, home)
+        check_setup_after_upgrade(site, host, start)
+        check_removals_before_an_outage(site, host)
+        check_password_expiry_during_an_outage(site, host)
 
 
 def test_the_documented_setup_works_with_nslcd(start, tmp_path, home):

@@ -1,5 +1,7 @@
 """Applications with --unix, and their script for hosts. test_linux_logins.py runs the script."""
 
+import configparser
+
 import pytest
 from herald_harness import Server, control, new_name
 from herald_harness.command import herald_run, url
@@ -59,6 +61,16 @@ def test_the_command_and_the_route_return_the_same_script_without_the_secret(sta
     assert herald_run(home, "app", "show", "servers", "--sssd", "--proxy", "nginx", *data).returncode == 2
     assert provider.request("GET", "/v1/apps/servers/sssd").status == 401
     assert "--unix" in control(provider.server, command="app_sssd", name=provider.add_app().name)["error"]
+
+
+def test_the_script_makes_hosts_refresh_their_cache_and_expire_cached_passwords(start):
+    """SSSD ignores an option in the wrong section. test_linux_logins.py checks the effects on a real host."""
+    provider, config = Provider(start(**LDAPS)), configparser.ConfigParser()
+    script = provider.request("GET", f"/v1/apps/{provider.add_app(unix=True).name}/sssd", token=provider.admin).body.decode()
+    config.read_string(script.split("/etc/sssd/sssd.conf <<EOF\n")[1].split("\nEOF\n")[0])
+    domain = config["domain/herald"]
+    assert 0 < int(domain["refresh_expired_interval"]) < int(domain["entry_cache_timeout"]) <= 60
+    assert config["pam"]["offline_credentials_expiration"] == "30"
 
 
 @pytest.mark.parametrize("option, value, remedy", [("ldap", "off", "LDAPS"), ("tls", "off", "LDAPS"),
