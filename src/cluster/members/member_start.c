@@ -1,24 +1,20 @@
 // Node startup: bootstrap, join or restart. It runs on the cluster thread, before the proposer exists.
 //
 //   found:      cluster secret, certificates ──► local etcd ──► log keys ──► attach the database ──► save state
-//   join:       token ──► admission ──► cluster secret, certificates, state ──► database snapshot
+//   join:       member_join.c
 //   come_back:  saved state ──► certificates ──► local etcd, if this node is a voter
 //
 // The state is saved last, so a bootstrap or join that is interrupted earlier starts again from scratch.
 #include "cluster/members/member_private.h"
 
 #include "base/atomic_file.h"
-#include "base/base64.h"
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cluster/log/order.h"
 #include "cluster/members/member_actions.h"
-#include "cluster/members/member_token.h"
-#include "etcd/member_client.h"
 #include "net/tls_authority.h"
 #include "net/tls_certificate.h"
 #include "store/journal.h"
-#include "wire/value.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -32,7 +28,6 @@
 #include <unistd.h>
 
 #define FOUND_MS 20000u // time allowed for a new etcd to respond
-#define JOIN_MS  20000u // time allowed for admission
 
 static int port_after(const char *address, unsigned more, char text[ROSTER_ADDRESS], struct err *err) {
     if (roster_etcd_at(address, more, text) == 0) return 0;
@@ -145,6 +140,12 @@ static const char *series_of(const struct member *member) {
     return member->state.etcd[0] ? member->state.etcd : "3.5";
 }
 
+int member_check_etcd(const struct member *member, struct err *err) {
+    char version[16];
+    return child_find(member->settings.etcd, version, err) == 0 ? child_check(version, series_of(member), err)
+                                                                : -1;
+}
+
 int member_run_etcd(struct member *member, bool founding, struct err *err) {
     char peer[ROSTER_ADDRESS], client[ROSTER_ADDRESS], token[SECRET_TOKEN_SIZE];
     struct buf list = {0};
@@ -194,7 +195,7 @@ bool member_try_etcd(struct member *member) {
 
 // --- bootstrapping -----------------------------------------------------------------------------------------
 
-static void pause_ms(unsigned ms) {
+void member_pause(unsigned ms) {
     struct timespec pause = {.tv_nsec = (long)ms * 1000000};
     (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
 }
@@ -206,7 +207,7 @@ static int await_etcd(struct member *member, struct etcd_state *state, struct er
             return err_set(err, ERR_SYSTEM, "etcd failed to start: %s", child_why(member->child));
         if (clock_monotonic_ms() > end_ms)
             return err_set(err, ERR_SYSTEM, "etcd does not respond: %s", err->text);
-        pause_ms(20);
+        member_pause(20);
     }
     return 0;
 }
@@ -284,155 +285,6 @@ static int found(struct member *member, struct err *err) {
         stand_at_beginning(member, err) != 0 || state_write(member->home, &member->state, err) != 0)
         return -1;
     return member_tell_founded(member, err);
-}
-
-// --- joining ------------------------------------------------------------------------------------------------
-
-static bool take_text(const struct value *object, const char *name, char *to, size_t size) {
-    struct str text = value_member_text(object, name);
-    return text.len > 0 && str_copy(text, to, size);
-}
-
-const struct member_shown member_shown[MEMBER_SHOWN_COUNT] = {
-    {"tls_key", TLS_OWN_KEY, 0600},
-    {"tls_certificate", TLS_OWN_CERTIFICATE, 0644},
-};
-
-static int keep_shown(const struct member *member, const struct value *welcome, struct err *err) {
-    char path[4200];
-    for (size_t i = 0; i < MEMBER_SHOWN_COUNT; i++) {
-        struct str text = value_member_text(welcome, member_shown[i].name);
-        (void)snprintf(path, sizeof path, "%s/%s", member->data, member_shown[i].file);
-        if (text.len > 0 && atomic_file_write(path, member_shown[i].mode, text, err) != 0) return -1;
-    }
-    return 0;
-}
-
-static int take_welcome(struct member *member, struct str welcome, struct err *err) {
-    struct state *state = &member->state;
-    struct buf secret = {0};
-    const struct value *object = value_read(member->parser, welcome, err), *one;
-    bool read = object && take_text(object, "id", state->id, sizeof state->id) &&
-                take_text(object, "journal", state->journal, sizeof state->journal) &&
-                text_parse_u64(value_member_text(object, "generation"), &state->generation) &&
-                base64_decode(value_member_text(object, "secret"), &secret) == 0 &&
-                secret.len == sizeof state->secret;
-    if (read) memcpy(state->secret, secret.data, sizeof state->secret);
-    (void)text_parse_u64(value_member_text(object, "began"), &state->began);
-    if (!text_parse_u64(value_member_text(object, "root"), &state->root)) state->root = state->generation;
-    (void)str_copy(value_member_text(object, "etcd"), state->etcd, sizeof state->etcd);
-    struct value_walk walk = value_walk(value_member(object, "members"));
-    while (read && state->count < ROSTER_MEMBERS && (one = value_next(&walk)) != NULL) {
-        read = take_text(one, "address", state->others[state->count].address, ROSTER_ADDRESS);
-        state->others[state->count++].votes = str_equal_text(value_member_text(one, "votes"), "1");
-    }
-    int rc =
-        read ? keep_shown(member, object, err)
-             : err_set(err, ERR_INVALID,
-                       "cannot parse the other node's join response: check whether it runs a newer Herald");
-    buf_wipe(&secret);
-    parser_forget(member->parser);
-    return rc;
-}
-
-// Polls one node until it admits or refuses this machine. After ERR_BUSY, another node is worth trying.
-static int ask_one(struct member *member, const char *address, const struct member_papers *papers,
-                   struct str question, struct err *err) {
-    struct member_client *ask = member_client_open(address, papers, err);
-    uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
-    unsigned status = 0;
-    int rc = ask ? 0 : -1;
-    while (rc == 0 && status != 200) {
-        struct buf answer = {0};
-        rc = member_client_ask(ask, "POST", "/cluster/1/join", question, 65536, &answer, &status, NULL, err);
-        if (rc == 0 && status == 200) rc = take_welcome(member, buf_str(&answer), err);
-        if (rc == 0 && status != 200 && status != 202)
-            rc = err_set(err, status == 503 ? ERR_BUSY : ERR_INVALID,
-                         "%s refused to let this machine join: %.*s", address,
-                         (int)(answer.len < 160 ? answer.len : 160), answer.data);
-        if (rc == 0 && status == 202 && clock_monotonic_ms() > end_ms)
-            rc = err_set(err, ERR_BUSY, "%s did not admit this machine in time; try again", address);
-        buf_wipe(&answer);
-        if (rc == 0 && status == 202) pause_ms(20);
-    }
-    member_client_close(ask);
-    return rc;
-}
-
-static int ask_all(struct member *member, const struct token *token, struct err *err) {
-    struct member_papers papers = member_papers(member);
-    char question[ROSTER_ADDRESS + 16];
-    papers.authority = NULL; // the CA certificate is not known yet
-    papers.print = token->authority;
-    (void)snprintf(question, sizeof question, "{\"address\":\"%s\"}", member->address);
-    uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
-    for (size_t i = 0;; i = (i + 1) % token->count) { // a new token may not be on every node
-        if (ask_one(member, token->addresses[i], &papers, str_of(question), err) == 0) return 0;
-        if (err->code != ERR_BUSY || clock_monotonic_ms() > end_ms) return -1;
-        pause_ms(100);
-    }
-}
-
-int member_ask_in_again(struct member *member, const char *address, uint64_t epoch, uint64_t clock,
-                        struct err *err) {
-    struct member_papers papers = member_papers(member);
-    char question[600];
-    (void)snprintf(question, sizeof question,
-                   "{\"address\":\"%s\",\"generation\":%" PRIu64 ",\"journal\":\"%s\",\"epoch\":%" PRIu64
-                   ",\"clock\":%" PRIu64 ",\"name\":\"%s\",\"rank\":%" PRIu64 "}",
-                   member->address, member->state.generation, member->state.journal, epoch, clock,
-                   member->state.name, member->state.rank);
-    member->state.count = 0;
-    member->state.votes = false;
-    return ask_one(member, address, &papers, str_of(question), err);
-}
-
-static int has_accounts(struct member *member, struct err *err) {
-    uint64_t accounts = 0;
-    struct store *store = store_open_writer(member->data, err);
-    int rc = store ? store_count(store, &accounts, err) : -1;
-    store_close(store);
-    if (rc != 0 || accounts == 0) return rc;
-    return err_set(err, ERR_EXISTS,
-                   "%s has %" PRIu64 " accounts that do not belong to the cluster: save them with "
-                   "herald user export, and join with an empty --data",
-                   member->data, accounts);
-}
-
-int member_check_etcd(const struct member *member, struct err *err) {
-    char version[16];
-    return child_find(member->settings.etcd, version, err) == 0 ? child_check(version, series_of(member), err)
-                                                                : -1;
-}
-
-// Rejects an incompatible etcd early, so the join can be retried. A node without etcd joins but never votes.
-static int check_etcd(struct member *member, struct err *err) {
-    if (member_check_etcd(member, err) != 0) return err->code == ERR_VERSION ? -1 : 0;
-    member->able.look_ms = UINT64_MAX; // member_leadership.c need not check again
-    return 0;
-}
-
-static int join(struct member *member, struct err *err) {
-    struct token token;
-    if (has_accounts(member, err) != 0 || token_read(str_of(member->settings.token), &token, err) != 0)
-        return -1;
-    struct tls_certificate *guest =
-        tls_authority_of_token((struct str){(const char *)token.secret, sizeof token.secret}, err);
-    struct tls_certificate *own = guest ? tls_guest_papers(member->home, guest, err) : NULL;
-    if (own && member->settings.discovers) member_call(member, &token);
-    int rc = own ? ask_all(member, &token, err) : -1;
-    if (rc == 0) rc = check_etcd(member, err);
-    tls_certificate_close(own);
-    tls_certificate_close(guest);
-    secret_wipe(&token, sizeof token);
-    if (rc != 0) return -1;
-    (void)str_copy(str_of(member->address), member->state.address, sizeof member->state.address);
-    if (member_make_papers(member, err) != 0 || member_place(member, err) != 0 ||
-        state_write(member->home, &member->state, err) != 0)
-        return -1;
-    log_info(L_MSG("this machine has joined a cluster"), L_STR("address", member->state.address));
-    member->etcd = etcd_open(&member->place, err);
-    return member->etcd ? member_first_image(member, err) : -1;
 }
 
 // --- restarting --------------------------------------------------------------------------------------------
@@ -596,5 +448,6 @@ int member_start(struct member *member, struct err *err) {
     if (enter(member, err) != 0 || state_read(member->home, member->parser, &member->state, err) != 0)
         return -1;
     if (member->state.id[0]) return come_back(member, err);
-    return member->settings.token && member->settings.token[0] ? join(member, err) : found(member, err);
+    return member->settings.token && member->settings.token[0] ? member_join(member, err)
+                                                               : found(member, err);
 }

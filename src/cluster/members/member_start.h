@@ -35,6 +35,10 @@ int member_found_etcd(struct member *member, struct err *err);
 // starts a new epoch (history of revisions) if order_begin requires one.
 int member_begin_journal(void *context, struct store *store, struct err *err);
 int member_tell_founded(struct member *member, struct err *err); // writes and logs a join token
+void member_pause(unsigned ms);                                  // sleeps for less than a second
+
+// --- joining (member_join.c) -------------------------------------------------------------------------------
+int member_join(struct member *member, struct err *err); // joins with the token, and downloads the database
 // Asks the node at `address` to readmit this node after a recovery. `epoch` and `clock` are the position of
 // this node's database. On success member->state holds the new state, which is not saved yet.
 int member_ask_in_again(struct member *member, const char *address, uint64_t epoch, uint64_t clock,

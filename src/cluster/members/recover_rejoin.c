@@ -25,7 +25,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define LOOK_MS  1500u                     // time limit for one round of status requests
@@ -103,7 +102,6 @@ int member_may_return(struct member *member, const char *before, struct err *err
     uint64_t began_ms = clock_monotonic_ms();
     bool moves = strcmp(before, member->address) != 0;
     for (;;) {
-        struct timespec pause = {.tv_nsec = 100 * 1000000};
         struct elsewhere seen = {0};
         look(member, before, &seen);
         const struct standing *place = &seen.place;
@@ -117,7 +115,7 @@ int member_may_return(struct member *member, const char *before, struct err *err
         member->stands = member->state.votes && seen.later ? ETCD_SURPASSED : ETCD_AS_KNOWN;
         member->own_record.asked = place->place[0] != '\0';
         if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere))) return compare(member, place, err);
-        (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
+        member_pause(100);
     }
 }
 
