@@ -181,6 +181,22 @@ bool address_is_loopback(const struct address *address) {
     return address->storage.any.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&address->storage.v6.sin6_addr);
 }
 
+bool address_text_is_wildcard(struct str text) {
+    struct address address;
+    char host[ADDRESS_HOST_MAX + 1];
+    uint16_t port;
+    return address_split(text, host, &port) && address_parse(host, port, &address) &&
+           address_is_wildcard(&address);
+}
+
+bool address_text_is_loopback(struct str text) {
+    struct address address;
+    char host[ADDRESS_HOST_MAX + 1];
+    uint16_t port;
+    return address_split(text, host, &port) && address_behind(host, port, &address) &&
+           address_is_loopback(&address);
+}
+
 struct address_key address_key(const struct address *address) {
     struct address_key key = {0};
     const uint8_t *bytes = ipv4_bytes(address);

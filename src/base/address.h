@@ -44,6 +44,9 @@ void address_format_host(const struct address *address, char text[ADDRESS_TEXT_S
 uint16_t address_port(const struct address *address);
 bool address_is_wildcard(const struct address *address);
 bool address_is_loopback(const struct address *address);
+// These two take "host:port" and resolve no name. The name localhost counts as loopback.
+bool address_text_is_wildcard(struct str text);
+bool address_text_is_loopback(struct str text);
 // The key that per-address limits count by: a whole IPv4 address (even if IPv4-mapped), or an IPv6 /64
 // prefix.
 struct address_key {

@@ -77,6 +77,7 @@ struct config {
     char smtp_password_file[CONFIG_PATH_MAX + 1];
     struct {
         char address[128], join[1001];
+        char detected[128]; // the address of config_detect, which applies if `address` is empty
         char join_file[CONFIG_PATH_MAX + 1], etcd[CONFIG_PATH_MAX + 1];
         enum config_discover discover;
         enum config_voters voters;
@@ -101,6 +102,10 @@ int config_load(struct config *config, int argc, char **argv, struct complaints 
 
 // Reads the files of `old` again, into `fresh`; flags stay above them. On -1 `fresh` is of no use.
 int config_reload(const struct config *old, struct config *fresh, struct complaints *complaints);
+
+// Sets the same defaults as the option `cluster`, for a node that has detected its address.
+void config_detect(struct config *config, const char *address, struct complaints *complaints);
+bool config_has_local_proxy(const struct config *config); // whether forwarded_from covers 127.0.0.1
 
 // Marks the options in which `fresh` differs. One that needs a restart is put back in `fresh`.
 void config_diff(const struct config *old, struct config *fresh, bool changed[OPTION_COUNT]);

@@ -62,9 +62,9 @@ static void lay_cluster(struct config *config, struct complaints *complaints) {
     char host[ADDRESS_HOST_MAX + 1], text[ADDRESS_HOST_MAX + 16];
     uint16_t port = 0;
     char place[OPTION_PLACE_SIZE];
-    if (!config->cluster.address[0]) return;
-    const char *form = strchr(config->cluster.address, ':') ? "%s" : "%s:1";
-    (void)snprintf(text, sizeof text, form, config->cluster.address);
+    const char *own = config->cluster.address[0] ? config->cluster.address : config->cluster.detected;
+    if (!own[0]) return;
+    (void)snprintf(text, sizeof text, strchr(own, ':') ? "%s" : "%s:1", own);
     if (!address_split(str_of(text), host, &port) || !address_behind(host, port, &address) ||
         (address_parse(host, port, &address) && address_is_wildcard(&address))) {
         option_place(config, OPTION_cluster, place);
@@ -341,10 +341,25 @@ int config_load(struct config *config, int argc, char **argv, struct complaints 
     return finish(config, complaints);
 }
 
+void config_detect(struct config *config, const char *address, struct complaints *complaints) {
+    // Clients stay on loopback if they would otherwise send passwords in the clear, or if a local proxy expects them there.
+    bool needs_loopback = config->origin[OPTION_tls].kind != ORIGIN_DEFAULT &&
+                          config->tls == CONFIG_TLS_OFF && config->plaintext == PLAINTEXT_NO;
+    if (needs_loopback || config_has_local_proxy(config)) return;
+    (void)str_copy(str_of(address), config->cluster.detected, sizeof config->cluster.detected);
+    lay_cluster(config, complaints);
+}
+
+bool config_has_local_proxy(const struct config *config) {
+    struct address loopback;
+    return address_parse("127.0.0.1", 0, &loopback) && networks_hold(&config->http.forwarded_from, &loopback);
+}
+
 int config_reload(const struct config *old, struct config *fresh, struct complaints *complaints) {
     config_defaults(fresh);
     memcpy(fresh->file, old->file, sizeof fresh->file);
     fresh->course = old->course;
+    memcpy(fresh->cluster.detected, old->cluster.detected, sizeof fresh->cluster.detected);
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         if (old->origin[i].kind <= ORIGIN_FILE) continue;
         option_copy(fresh, old, (enum option_id)i);

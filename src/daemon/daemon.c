@@ -370,7 +370,24 @@ static int open_proposer(void *context, struct err *err) {
     return rooms_import_open(&daemon->import, data, daemon->proposer, !daemon->member, err);
 }
 
-static int open_storage(struct daemon *daemon, const struct settings *settings, struct err *err) {
+// A node that has joined without the option `cluster` knows only now where it serves clients.
+static int use_detected_address(struct daemon *daemon, struct settings *settings, struct err *err) {
+    const char *address = member_detected_address(daemon->member);
+    struct complaints complaints = {0};
+    if (!address || daemon->config->cluster.address[0]) return 0;
+    if (daemon->config->origin[OPTION_http].kind == ORIGIN_DEFAULT) { // The responder listens on loopback.
+        startup_responder_close(daemon->startup.responder);
+        daemon->startup.responder = NULL;
+    }
+    config_detect(daemon->config, address, &complaints);
+    int rc = config_settings(daemon->config, daemon->machine, settings, &complaints);
+    if (rc != 0 || complaints.count > 0)
+        rc = err_set(err, ERR_INVALID, "cannot serve clients at %s; set the option cluster", address);
+    complaints_free(&complaints);
+    return rc;
+}
+
+static int open_storage(struct daemon *daemon, struct settings *settings, struct err *err) {
     daemon->startup = (struct startup){.loop = daemon->loop,
                                        .config = daemon->config,
                                        .settings = settings,
@@ -378,7 +395,7 @@ static int open_storage(struct daemon *daemon, const struct settings *settings, 
                                        .context = daemon};
     int rc = startup_run(&daemon->startup, err);
     daemon->certificate = daemon->startup.certificate;
-    return rc;
+    return rc == 0 ? use_detected_address(daemon, settings, err) : rc;
 }
 
 static int open_membership(struct daemon *daemon, struct err *err) {

@@ -69,6 +69,13 @@ bool membership_awaits_admission(const struct config *config) {
     return (config->cluster.join[0] || config->cluster.join_file[0]) && !member_is_there(config->data);
 }
 
+// With a numeric address, the option `cluster` moves the default HTTP port away from loopback.
+static bool strands_proxy(const struct config *config) {
+    const struct address *http = &config->http.listen;
+    return config->origin[OPTION_http].kind == ORIGIN_DEFAULT && http->len > 0 &&
+           !address_is_wildcard(http) && config_has_local_proxy(config);
+}
+
 int membership_open(const struct config *config, struct member **member, struct err *err) {
     struct buf token = {0};
     bool wanted = config->cluster.address[0] || config->cluster.join[0] || config->cluster.join_file[0];
@@ -83,6 +90,7 @@ int membership_open(const struct config *config, struct member **member, struct 
                                            .token = token.data,
                                            .etcd = config->cluster.etcd,
                                            .discovers = config->cluster.discover == DISCOVER_YES,
+                                           .strands_proxy = strands_proxy(config),
                                            .survive_ms = config->cluster.survive_ms,
                                            .policy = {.voters = 1 + 2 * (unsigned)config->cluster.voters,
                                                       .replace_after_ms = config->cluster.replace_after_ms},

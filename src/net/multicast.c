@@ -75,12 +75,3 @@ bool multicast_hear(int fd, char text[MULTICAST_MAX], size_t *len) {
     *len = got > 0 ? (size_t)got : 0;
     return got >= 0 || errno == EINTR;
 }
-
-bool multicast_from(const struct address *to, struct address *from) {
-    int fd = socket(to->storage.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    from->len = sizeof from->storage;
-    bool found = fd >= 0 && connect(fd, &to->storage.any, to->len) == 0 &&
-                 getsockname(fd, &from->storage.any, &from->len) == 0;
-    if (fd >= 0) close(fd);
-    return found;
-}

@@ -17,5 +17,3 @@ size_t multicast_places(struct address *all, size_t most);
 void multicast_say(int fd, uint16_t port, struct str text);
 // Receives the next datagram. Returns false if none is waiting.
 bool multicast_hear(int fd, char text[MULTICAST_MAX], size_t *len);
-// Finds the local address that is used to reach `to`. Returns false if there is no route.
-bool multicast_from(const struct address *to, struct address *from);

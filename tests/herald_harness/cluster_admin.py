@@ -34,6 +34,11 @@ def status_of(cluster, number, *words):
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
+def await_status(cluster, number, text, seconds=None):
+    """Waits until `herald status` on that node's machine prints the text."""
+    eventually(lambda: text in status_of(cluster, number), lambda: f"{text} in:\n{status_of(cluster, number)}", seconds)
+
+
 def saved_databases(cluster, number):
     return json.loads(status_of(cluster, number, "--json"))["saved_databases"]
 

@@ -6,6 +6,7 @@
 //   s3  away         standby  clock 290, 61 s      http://192.0.2.3:3781
 #include "cli/manage/cluster.h"
 
+#include "base/address.h"
 #include "base/clock.h"
 #include "cli/manage/cluster_events.h"
 #include "cli/manage/control.h"
@@ -35,14 +36,28 @@ static int add_trouble(struct buf *line, const struct value *about) {
     return trouble.len > 0 && plain_append_after(line, "\n    ", trouble) ? -1 : 0;
 }
 
+// Appends the node's HTTP address. If that address would not identify the machine, as behind a local proxy, the
+// cluster address takes its place. A wildcard keeps its port, because clients can connect to it.
+static int add_address(struct buf *line, const struct value *member) {
+    struct str http = value_member_text(member, "http"), cluster = value_member_text(member, "address");
+    struct str host, port, unused;
+    if (address_text_is_wildcard(http)) {
+        address_cut(cluster, &host, &unused);
+        address_cut(http, &unused, &port);
+        return plain_append_after(line, "  ", host) || plain_append_after(line, ":", port);
+    }
+    bool hidden = address_text_is_loopback(http) && !address_text_is_loopback(cluster);
+    return plain_append_after(line, "  ", hidden ? cluster : http);
+}
+
 static int add_member(struct buf *line, const struct value *member) {
     struct str state = value_member_text(member, "state"), role = value_member_text(member, "role");
     return plain_append(line, value_member_text(member, "name")) ||
            buf_printf(line, "  %-11.*s  %-7.*s  ", (int)state.len, state.len ? state.ptr : "", (int)role.len,
                       role.len ? role.ptr : "") ||
            plain_append_after(line, "clock ", value_member_text(member, "clock")) ||
-           add_lag(line, value_member_text(member, "lag_ms")) ||
-           plain_append_after(line, "  ", value_member_text(member, "http")) || add_trouble(line, member);
+           add_lag(line, value_member_text(member, "lag_ms")) || add_address(line, member) ||
+           add_trouble(line, member);
 }
 
 int cluster_write(const struct value *cluster, struct buf *out) {

@@ -15,11 +15,12 @@
 
 struct member_settings {
     const char *data;    // data directory; the node's own files are in its cluster/ subdirectory
-    const char *address; // HOST[:PORT] of the cluster port; empty for the saved address, or 127.0.0.1
+    const char *address; // HOST[:PORT] of the cluster port; empty for the saved or a detected address
     const char *token;   // join token, or NULL
     const char *etcd;    // the etcd executable; NULL to search PATH
     const char *version; // version of this Herald
     bool discovers;      // also look for other nodes by multicast discovery (beacon.h)
+    bool strands_proxy;  // A local reverse proxy probably cannot reach the HTTP port.
     uint64_t survive_ms; // recover automatically after this long without quorum; 0 for never
     struct policy policy;
 };
@@ -46,6 +47,8 @@ void member_serve(struct member *member, struct proposer *proposer, const struct
 // Returns NULL and sets `err` on failure.
 struct tls_context *member_context(struct member *member, struct address *address, struct err *err);
 int member_address(const struct member *member, struct address *address, struct err *err);
+// Returns HOST:PORT of the cluster port if the node has joined without a configured address, or else NULL. Accepts NULL.
+const char *member_detected_address(const struct member *member);
 const char *member_cluster(const struct member *member); // fingerprint of the cluster's CA
 // Records that another node may be at `address` (HOST:PORT). This node tries the address while it has no
 // quorum. Any thread may call this.
@@ -124,6 +127,7 @@ uint64_t member_coordinator_term(struct member *member, bool *confirmed);
 // was recovered without it) and the key `key`. It is reachable at `address`, and its database is at `epoch`
 // and `clock`. member_host_join returns 1 once it is admitted, with the response in `out`, which contains
 // secrets and must be wiped. It returns 0 if the machine must ask again, and -1 with `err` set on failure.
+// After ERR_INVALID, a retry cannot succeed.
 struct member_comer {
     const char *token, *key;
     struct str address, journal; // `journal` is the ID of a returning node's replicated log

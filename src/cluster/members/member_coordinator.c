@@ -90,6 +90,10 @@ static struct staff count_staff(const struct roster *roster, const struct presen
     return staff;
 }
 
+size_t policy_voters(const struct policy *policy, size_t nodes) {
+    return nodes >= policy->voters ? policy->voters : nodes >= 3 ? 3 : 1;
+}
+
 // Rules 5 to 8: adjusts the number of nodes that vote in etcd, and replaces a voting node that is offline,
 // cannot run etcd or has diverged etcd data.
 static struct decision choose_voters(const struct policy *policy, const struct roster *roster,
@@ -102,7 +106,7 @@ static struct decision choose_voters(const struct policy *policy, const struct r
     bool enough = staff.there > (staff.voters - 1) / 2; // a majority remains after one demotion
     if (staff.odd && enough)
         return of(MEMBERSHIP_DEMOTE, staff.odd); // rule 8: demote a diverged voter before any other
-    size_t wanted = staff.staying >= policy->voters ? policy->voters : staff.staying >= 3 ? 3 : 1;
+    size_t wanted = policy_voters(policy, staff.staying);
     if (staff.voters < wanted && staff.next) return of(MEMBERSHIP_ADD, staff.next);
     if (staff.voters > wanted && staff.last) return of(MEMBERSHIP_DEMOTE, staff.last);
     bool replaced = policy->replace_after_ms > 0 && staff.lost_ms >= policy->replace_after_ms && staff.next;

@@ -54,6 +54,8 @@ struct policy {                // membership settings; only those of the coordin
     unsigned voters;           // 1, 3 or 5
     uint64_t replace_after_ms; // 0 disables replacement of offline voters
 };
+size_t policy_voters(const struct policy *policy,
+                     size_t nodes); // the number of voters among `nodes` (rule 5)
 
 struct decision {
     enum membership_change change;

@@ -7,7 +7,6 @@
 #include "net/multicast.h"
 
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -38,18 +37,6 @@ static bool await(struct member *member, int fd, const char *cluster, uint64_t m
     return false;
 }
 
-// Sets this node's address, if none was configured, to the local address from which it reaches `other`.
-static void take_own(struct member *member, const char *other) {
-    struct address to, from;
-    char host[ADDRESS_HOST_MAX + 1], text[ADDRESS_TEXT_SIZE];
-    uint16_t port;
-    if (!address_split(str_of(other), host, &port) || !address_parse(host, port, &to) ||
-        !multicast_from(&to, &from))
-        return;
-    address_format_host(&from, text);
-    (void)snprintf(member->address, sizeof member->address, "%s:%d", text, MEMBER_PORT);
-}
-
 void member_call(struct member *member, struct token *token) {
     struct address at;
     struct beacon found;
@@ -71,7 +58,6 @@ void member_call(struct member *member, struct token *token) {
         return;
     }
     log_info(L_MSG("discovered the cluster"), L_STR("address", found.address));
-    if (!given) take_own(member, found.address);
     (void)str_copy(str_of(found.address), token->addresses[0], sizeof token->addresses[0]);
     token->count = 1; // use only the discovered address, since stale addresses take long to time out
 }

@@ -65,6 +65,16 @@ static int take_welcome(struct member *member, struct str welcome, struct err *e
     return rc;
 }
 
+static int refused(struct member *member, const char *address, unsigned status, struct str answer,
+                   struct err *err) {
+    struct str why = value_member_text(value_read(member->parser, answer, err), "detail");
+    if (why.len == 0) why = STR("it gave no reason");
+    (void)err_set(err, status == 503 ? ERR_BUSY : ERR_INVALID, "%s refused to let this machine join: %.*s",
+                  address, (int)why.len, why.ptr);
+    parser_forget(member->parser);
+    return -1;
+}
+
 // Polls one node until it admits or refuses this machine. After ERR_BUSY, another node is worth trying.
 static int ask_one(struct member *member, const char *address, const struct member_papers *papers,
                    struct str question, struct err *err) {
@@ -77,9 +87,7 @@ static int ask_one(struct member *member, const char *address, const struct memb
         rc = member_client_ask(ask, "POST", "/cluster/1/join", question, 65536, &answer, &status, NULL, err);
         if (rc == 0 && status == 200) rc = take_welcome(member, buf_str(&answer), err);
         if (rc == 0 && status != 200 && status != 202)
-            rc = err_set(err, status == 503 ? ERR_BUSY : ERR_INVALID,
-                         "%s refused to let this machine join: %.*s", address,
-                         (int)(answer.len < 160 ? answer.len : 160), answer.data);
+            rc = refused(member, address, status, buf_str(&answer), err);
         if (rc == 0 && status == 202 && clock_monotonic_ms() > end_ms)
             rc = err_set(err, ERR_BUSY, "%s did not admit this machine in time; try again", address);
         buf_wipe(&answer);
@@ -89,15 +97,41 @@ static int ask_one(struct member *member, const char *address, const struct memb
     return rc;
 }
 
-static int ask_all(struct member *member, const struct token *token, struct err *err) {
+// Sets this node's address to the local address from which it reaches the node at `address`. Only the connection
+// matters, so the request may be refused.
+static int detect_address(struct member *member, const char *address, const struct member_papers *papers,
+                          struct err *err) {
+    struct member_client *client = member_client_open(address, papers, err);
+    struct buf response = {0};
+    char host[64];
+    unsigned status;
+    int rc = client
+                 ? member_client_ask(client, "GET", "/", (struct str){0}, 4096, &response, &status, NULL, err)
+                 : -1;
+    if (rc == 0 && member_client_here(client, host) == 0)
+        member->state.detected =
+            address_join(str_of(host), MEMBER_PORT, member->address, sizeof member->address);
+    buf_free(&response);
+    member_client_close(client);
+    return rc;
+}
+
+static int ask_with_token(struct member *member, const char *address, const struct token *token,
+                          struct err *err) {
     struct member_papers papers = member_papers(member);
     char question[ROSTER_ADDRESS + 16];
     papers.authority = NULL; // the CA certificate is not known yet
     papers.print = token->authority;
+    bool has_address = member->state.detected || (member->settings.address && member->settings.address[0]);
+    if (!has_address && detect_address(member, address, &papers, err) != 0) return -1;
     (void)snprintf(question, sizeof question, "{\"address\":\"%s\"}", member->address);
+    return ask_one(member, address, &papers, str_of(question), err);
+}
+
+static int ask_all(struct member *member, const struct token *token, struct err *err) {
     uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
     for (size_t i = 0;; i = (i + 1) % token->count) { // a new token may not be on every node
-        if (ask_one(member, token->addresses[i], &papers, str_of(question), err) == 0) return 0;
+        if (ask_with_token(member, token->addresses[i], token, err) == 0) return 0;
         if (err->code != ERR_BUSY || clock_monotonic_ms() > end_ms) return -1;
         member_pause(100);
     }
@@ -157,4 +191,8 @@ int member_join(struct member *member, struct err *err) {
     log_info(L_MSG("this machine has joined a cluster"), L_STR("address", member->state.address));
     member->etcd = etcd_open(&member->place, err);
     return member->etcd ? member_first_image(member, err) : -1;
+}
+
+const char *member_detected_address(const struct member *member) {
+    return member != NULL && member->state.detected ? member->address : NULL;
 }

@@ -149,7 +149,7 @@ struct member {
         int64_t lease;
         struct trim trim;
         struct comparison comparison;
-        uint64_t trimmed_ms, greeted_ms;
+        uint64_t trimmed_ms, greeted_ms, enough_voters_ms;
         size_t greets; // which offline node to ask for its status next
     } leads;
     struct comparer *comparer;    // recover_compare.c

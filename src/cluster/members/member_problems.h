@@ -20,6 +20,8 @@ enum member_trouble {
     TROUBLE_ETCD,    // the local etcd is not running
     TROUBLE_DIFFERS, // the voters' etcd data differs; reported by the coordinator
     TROUBLE_ROLL,    // the account database differs from that of the other nodes
+    TROUBLE_ADDRESS, // the other nodes or a local proxy cannot reach this node's addresses
+    TROUBLE_VOTERS,  // a node that should vote does not; reported by the coordinator
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
@@ -54,3 +56,9 @@ void member_check_lag(struct member *member, struct proposer *proposer, uint64_t
 
 // Fills view->trouble with a description of the lost quorum, based on view->answers.
 void member_tell_lost(struct member_view *view);
+
+// --- member_setup.c ----------------------------------------------------------------------------------------
+// Updates TROUBLE_ADDRESS and TROUBLE_VOTERS. Call it on the cluster thread.
+void member_check_setup(struct member *member, uint64_t now_ms);
+// Returns a node whose cluster address is not on loopback, or NULL.
+const struct roster_member *member_find_remote(const struct roster *roster);

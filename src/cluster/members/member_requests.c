@@ -263,8 +263,14 @@ static int ask_in(struct member *member, const struct member_view *view, const s
     if (join->token[0] == '\0') return note_join(member, join, err);
     for (size_t i = 0; i < view->roster.token_count; i++)
         if (strcmp(view->roster.tokens[i].print, join->token) == 0) token = &view->roster.tokens[i];
-    if (!token || token->uses == 0)
+    if (address_text_is_loopback(str_of(join->address)) && member_find_remote(&view->roster) != NULL)
         return err_set(err, ERR_INVALID,
+                       "other machines cannot reach the loopback address %s; set the option cluster to this "
+                       "machine's address on their network",
+                       join->address);
+    if (!token ||
+        token->uses == 0) // This machine's own request may not be in the view yet, so it should retry.
+        return err_set(err, ERR_BUSY,
                        "the join token has been used; create another one with herald cluster token");
     struct roster_token left = *token;
     left.uses--;

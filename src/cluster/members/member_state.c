@@ -122,6 +122,7 @@ static bool take_lost(const struct value *list, struct state *state) {
 
 static bool take_member(const struct value *object, struct state *state, char print[TLS_FINGERPRINT_SIZE]) {
     state->founding = str_equal_text(value_member_text(object, "founding"), "1");
+    state->detected = str_equal_text(value_member_text(object, "detected"), "1");
     (void)take_number(object, "began", &state->began); // absent if the cluster has never been recovered
     (void)take_text(object, "name", state->name, sizeof state->name);
     (void)take_number(object, "rank", &state->rank);
@@ -206,7 +207,8 @@ static int write_member(const char *home, const struct state *state, struct err 
           value_write_text(&text, str_of(state->etcd)) |
           buf_printf(&text, ",\"began\":%" PRIu64 "%s", state->began,
                      state->founding ? ",\"founding\":1" : "") |
-          write_survived(&text, state) | buf_append_text(&text, "}\n");
+          buf_append_text(&text, state->detected ? ",\"detected\":1" : "") | write_survived(&text, state) |
+          buf_append_text(&text, "}\n");
     path_of(home, "member.json", path);
     rc = rc == 0 ? atomic_file_write(path, 0600, buf_str(&text), err) : out_of_memory(err);
     buf_free(&text);

@@ -25,6 +25,7 @@ struct state {
     char name[STATE_NAME_SIZE]; // node name and number (member_roster.h); empty and 0 until known
     uint64_t rank;
     char address[STATE_ADDRESS_SIZE];
+    bool detected; // The node has joined without a configured address, so clients also use `address`.
     char journal[STATE_JOURNAL_SIZE]; // ID of the replicated log that the node follows
     uint64_t generation;              // increases with each bootstrap or recovery
     uint64_t root;              // last generation that an operator, not --survive, began (recover_decide.h)

@@ -380,6 +380,7 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
     member_check_clocks(member);
     member_check_urls(member);
     member_check_quorum(member);
+    member_check_setup(member, now_ms);
     if (!member->etcd) move_etcd(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);

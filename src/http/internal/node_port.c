@@ -51,7 +51,7 @@ static void join(struct conn *conn, const struct tls_visitor *visitor) {
     }
     int rc = member_host_join(worker->server->member, &comer, &answer, &err);
     if (rc < 0)
-        refuse(conn, PROBLEM_BUSY, err.text);
+        refuse(conn, err.code == ERR_INVALID ? PROBLEM_FORBIDDEN : PROBLEM_BUSY, err.text);
     else
         reply(conn, rc == 1 ? 200 : 202, "application/json", (struct str){0},
               rc == 1 ? buf_str(&answer) : STR("{}"));

@@ -6,21 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool begins(const char *text, const char *with) {
-    return strncmp(text, with, strlen(with)) == 0;
-}
-
-static bool is_loopback(const char *address) {
-    return begins(address, "127.") || begins(address, "[::1]:");
-}
-
 // Appends a node's client address. If the node listens on a wildcard address, the host of its cluster address
 // is used instead.
 static void add(const struct roster_member *member, char others[CLUSTER_NODES_SIZE]) {
     const char *port = strrchr(member->stream, ':'), *end = strrchr(member->address, ':');
     size_t at = strlen(others);
-    if (!port || !end || (is_loopback(member->stream) && !is_loopback(member->address))) return;
-    bool anywhere = begins(member->stream, "0.0.0.0:") || begins(member->stream, "[::]:");
+    if (!port || !end ||
+        (address_text_is_loopback(str_of(member->stream)) &&
+         !address_text_is_loopback(str_of(member->address))))
+        return;
+    bool anywhere = address_text_is_wildcard(str_of(member->stream));
     int host = (int)(anywhere ? end - member->address : port - member->stream);
     int len = snprintf(others + at, CLUSTER_NODES_SIZE - at, "%s%.*s%s", at > 0 ? " " : "", host,
                        anywhere ? member->address : member->stream, port);
