@@ -39,6 +39,7 @@
     X(RESTART, "restart", "changed options take effect only after a restart")                                \
     X(BACKUP, "backup", "the scheduled backup has failed, is late or lacks the files")                       \
     X(OPEN, "open", "this server is open to anyone who can reach it")                                        \
+    X(TWO_NODES, "two_nodes", "two nodes cannot keep their quorum through every failure")                    \
     X(RECIPIENTS, "recipients", "no admin gets e-mails about problems")
 
 enum listed_id {
@@ -51,7 +52,8 @@ enum listed_id {
 // A set of problems is a uint32_t with these bits.
 #define LISTED_BIT(id) (UINT32_C(1) << (id))
 // Notices are only advice to admins. They are not in `trouble` or the metrics, and cause no e-mail.
-#define LISTED_NOTICES (LISTED_BIT(LISTED_OPEN) | LISTED_BIT(LISTED_RECIPIENTS))
+#define LISTED_NOTICES                                                                                       \
+    (LISTED_BIT(LISTED_OPEN) | LISTED_BIT(LISTED_TWO_NODES) | LISTED_BIT(LISTED_RECIPIENTS))
 // These problems concern a cluster as a whole, so every node lists them.
 #define LISTED_SHARED                                                                                        \
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \

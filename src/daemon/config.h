@@ -33,7 +33,7 @@ void complaints_free(struct complaints *complaints);
 
 enum config_tls { CONFIG_TLS_OFF, CONFIG_TLS_AUTO, CONFIG_TLS_FILE };
 enum config_discover { DISCOVER_NO, DISCOVER_YES };
-enum config_voters { VOTERS_1, VOTERS_3, VOTERS_5 };
+enum config_voters { VOTERS_1, VOTERS_2, VOTERS_3, VOTERS_5 };
 enum config_plaintext { PLAINTEXT_NO, PLAINTEXT_YES };
 enum config_private { PRIVATE_NO, PRIVATE_YES };
 

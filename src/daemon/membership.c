@@ -77,6 +77,7 @@ static bool strands_proxy(const struct config *config) {
 }
 
 int membership_open(const struct config *config, struct member **member, struct err *err) {
+    static const unsigned voters[] = {[VOTERS_1] = 1, [VOTERS_2] = 2, [VOTERS_3] = 3, [VOTERS_5] = 5};
     struct buf token = {0};
     bool wanted = config->cluster.address[0] || config->cluster.join[0] || config->cluster.join_file[0];
     *member = NULL;
@@ -92,7 +93,7 @@ int membership_open(const struct config *config, struct member **member, struct 
                                            .discovers = config->cluster.discover == DISCOVER_YES,
                                            .strands_proxy = strands_proxy(config),
                                            .survive_ms = config->cluster.survive_ms,
-                                           .policy = {.voters = 1 + 2 * (unsigned)config->cluster.voters,
+                                           .policy = {.voters = voters[config->cluster.voters],
                                                       .replace_after_ms = config->cluster.replace_after_ms},
                                            .version = HERALD_VERSION};
         *member = member_open(&settings, err);

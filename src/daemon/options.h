@@ -118,7 +118,7 @@
       "etcd executable that the node runs")                                                                  \
     X(discover, CHOICE, cluster.discover, "no", "no|yes", NULL, NULL, RESTART, CLUSTER,                      \
       "find nodes on the local network by multicast")                                                        \
-    X(voters, CHOICE, cluster.voters, "3", "1|3|5", NULL, NULL, RESTART, CLUSTER,                            \
+    X(voters, CHOICE, cluster.voters, "3", "1|2|3|5", NULL, NULL, RESTART, CLUSTER,                          \
       "target number of voting nodes")                                                                       \
     X(replace_after, DURATION, cluster.replace_after_ms, "5m", "5s", "720h", "0", RESTART, CLUSTER,          \
       "replace a voter that is offline this long; 0: never")                                                 \

@@ -8,6 +8,7 @@
 
 #include "base/address.h"
 #include "base/clock.h"
+#include "base/two_nodes.h"
 #include "cli/manage/cluster_events.h"
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
@@ -77,6 +78,19 @@ int cluster_write(const struct value *cluster, struct buf *out) {
     return rc ? -1 : 0;
 }
 
+void cluster_warn_of_two_nodes(const struct value *cluster) {
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    struct buf name = {0};
+    char risk[LISTED_TEXT_SIZE];
+    unsigned nodes = 0, voters = 0;
+    for (const struct value *node; (node = value_next(&walk)) != NULL; nodes++)
+        if (str_equal_text(value_member_text(node, "role"), "voter") && voters++ == 0)
+            (void)plain_append(&name, value_member_text(node, "name"));
+    const char *remedy = two_nodes_risk(voters == 1 ? buf_str(&name) : STR(""), risk);
+    if (nodes == 2 && value_is_true(value_member(cluster, "majority"))) say("warning: %s; %s", risk, remedy);
+    buf_free(&name);
+}
+
 static enum exits status(struct api *api) {
     struct ask ask;
     struct buf lines = {0};
@@ -85,8 +99,10 @@ static enum exits status(struct api *api) {
     enum exits outcome = exchange_send(api, &ask, &cluster);
     if (outcome != EXIT_DONE) return outcome;
     known_nodes_take(api, cluster, ask.server);
-    return api->args->json ? output_json(api->parser, cluster)
-                           : output_line(&lines, cluster_write(cluster, &lines));
+    if (api->args->json) return output_json(api->parser, cluster);
+    outcome = output_line(&lines, cluster_write(cluster, &lines));
+    cluster_warn_of_two_nodes(cluster);
+    return outcome;
 }
 
 // --- token, remove, leave ---------------------------------------------------------------------------------

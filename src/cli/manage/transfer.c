@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cli/manage/api.h"
+#include "cli/manage/cluster.h"
 #include "cli/manage/setting.h"
 #include "cli/output.h"
 #include "render/plain.h"
@@ -41,8 +42,11 @@ static enum exits look(struct transfer *transfer) {
     const struct value *cluster = outcome == EXIT_DONE ? api_value(transfer->api, &ask) : NULL;
     const struct value *member = find_member(cluster, transfer->name);
     struct str state = value_member_text(member, "state");
+    bool led = transfer->leads;
     transfer->absent = cluster && !member;
     transfer->leads = str_equal_text(value_member_text(cluster, "coordinator"), transfer->name);
+    // The vote stays where it is, so the admin may still be unable to stop the former coordinator.
+    if (transfer->leads && !led) cluster_warn_of_two_nodes(cluster);
     transfer->why = !member ? "%s is not in the cluster; herald cluster status lists the nodes"
                     : str_equal_text(state, "away")
                         ? "%s is offline; only an online node can be the coordinator"

@@ -91,6 +91,7 @@ static struct staff count_staff(const struct roster *roster, const struct presen
 }
 
 size_t policy_voters(const struct policy *policy, size_t nodes) {
+    if (policy->voters == 2 && nodes >= 3) return 3;
     return nodes >= policy->voters ? policy->voters : nodes >= 3 ? 3 : 1;
 }
 

@@ -13,7 +13,8 @@
 //     (node number). A node that rejoins after a recovery gets its name and rank back.
 //  4. A node that is marked as leaving is removed.
 //  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three
-//     or one, because with two voters either failure would stop both. To add a voter, the online standby with
+//     or one, because with two voters either failure would stop both. A policy of two accepts that for
+//     the sake of a second copy, and still gives a third node a vote. To add a voter, the online standby with
 //     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted.
 //  6. Voters change one at a time: a learner (a new etcd member without a vote) is promoted or demoted before
 //     the next change starts. A node whose etcd does not run (`unfit`) is demoted, skipped and not counted in
@@ -51,7 +52,7 @@ struct etcd_holding {
 uint64_t odd_one(const struct etcd_holding *holdings, size_t count, bool *differ);
 
 struct policy {                // membership settings; only those of the coordinator take effect
-    unsigned voters;           // 1, 3 or 5
+    unsigned voters;           // 1, 2, 3 or 5
     uint64_t replace_after_ms; // 0 disables replacement of offline voters
 };
 size_t policy_voters(const struct policy *policy,

@@ -21,6 +21,16 @@ const struct roster_member *roster_find(const struct roster *roster, const char 
     return NULL;
 }
 
+const struct roster_member *roster_sole_voter(const struct roster *roster) {
+    const struct roster_member *voter = NULL;
+    for (size_t i = 0; i < roster->count; i++) {
+        if (roster->members[i].role != ROSTER_VOTER) continue;
+        if (voter != NULL) return NULL;
+        voter = &roster->members[i];
+    }
+    return voter;
+}
+
 const struct roster_member *roster_at(const struct roster *roster, const char *address, const bool *there) {
     for (size_t i = 0; i < roster->count; i++)
         if ((!there || there[i]) && strcmp(roster->members[i].address, address) == 0)

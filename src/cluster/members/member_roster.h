@@ -129,6 +129,8 @@ void roster_sort(struct roster *roster);
 bool roster_is_leased(const struct roster *roster, const struct roster_member *member);
 unsigned roster_free_rank(const struct roster *roster); // the lowest unused node number; numbers are reused
 const struct roster_member *roster_find(const struct roster *roster, const char *id); // NULL if not found
+const struct roster_member *
+roster_sole_voter(const struct roster *roster); // NULL unless exactly one node votes
 // Returns the first node at `address`. If `there` is not NULL, only the nodes flagged in it are considered.
 const struct roster_member *roster_at(const struct roster *roster, const char *address, const bool *there);
 

@@ -131,6 +131,8 @@ static void play_role(struct member *member) {
     const struct roster_member *own = own_of(member);
     struct err err;
     if (!own) return;
+    // Of two voters, the one that stays needs the other's vote to remove it.
+    if (own->role == ROSTER_LEAVING && roster_sole_voter(&member->view.roster)) return;
     bool wanted = own->role == ROSTER_VOTER || own->role == ROSTER_LEARNER;
     bool decides = own->role == ROSTER_VOTER, decided = member->state.votes;
     bool another = member->former != 0 && own->etcd != member->former; // etcd re-added under a new ID

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/size_text.h"
+#include "base/two_nodes.h"
 #include "cluster/log/propose_space.h"
 #include "cluster/members/member.h"
 #include "http/server_private.h"
@@ -476,6 +477,16 @@ static void check_nodes(struct problem_checks *checks) {
            "start the node; if it is lost for good, run herald cluster remove NODE" LISTED_AS_ADMIN);
 }
 
+static void check_two_nodes(struct problem_checks *checks) {
+    const struct member_view *view = checks->view;
+    char risk[LISTED_TEXT_SIZE];
+    if (view == NULL) return;
+    const struct roster_member *voter = roster_sole_voter(&view->roster);
+    const char *remedy = two_nodes_risk(str_of(voter != NULL ? voter->name : ""), risk);
+    bool holds = view->reached && view->roster.count == 2;
+    report(LISTED_TWO_NODES, has_lasted(checks, LISTED_TWO_NODES, holds, CLUSTER_DELAY_MS), risk, remedy);
+}
+
 void problem_checks_run(struct problem_checks *checks) {
     read_ignored(checks);
     check_writes(checks);
@@ -487,6 +498,7 @@ void problem_checks_run(struct problem_checks *checks) {
     check_connections(checks);
     check_push(checks);
     check_nodes(checks);
+    check_two_nodes(checks);
     webhook_problems_check(checks->store);
     problem_checks_refresh(checks->server, checks->store);
 }

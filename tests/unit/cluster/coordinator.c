@@ -288,6 +288,15 @@ static void rule_5_as_many_decide_as_is_wanted(void **state) {
     assert_int_equal(whose, 3);
 }
 
+static void rule_5_two_nodes_both_vote_only_on_request(void **state) {
+    (void)state;
+    static const unsigned cases[][3] = {// the option, the nodes, the voters
+                                        {2, 1, 1}, {2, 2, 2}, {2, 3, 3}, {2, 5, 3},
+                                        {1, 2, 1}, {3, 2, 1}, {5, 2, 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(policy_voters(&(struct policy){.voters = cases[i][0]}, cases[i][1]), cases[i][2]);
+}
+
 static void rule_7_who_is_away_for_long_is_replaced(void **state) {
     (void)state;
     struct world world = {.policy = {.voters = 3, .replace_after_ms = 60000}};
@@ -478,6 +487,7 @@ int main(void) {
         cmocka_unit_test(rule_4_who_is_to_leave_goes),
         cmocka_unit_test(rules_5_and_6_one_or_three_decide),
         cmocka_unit_test(rule_5_as_many_decide_as_is_wanted),
+        cmocka_unit_test(rule_5_two_nodes_both_vote_only_on_request),
         cmocka_unit_test(rule_6_whose_etcd_does_not_run_holds_up_nobody),
         cmocka_unit_test(rule_6_who_was_slow_as_a_voter_is_counted_until_it_reports_as_a_standby),
         cmocka_unit_test(rule_7_who_is_away_for_long_is_replaced),

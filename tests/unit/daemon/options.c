@@ -51,7 +51,7 @@ static const struct {
     {"backup_every", "24h", "1s", "30d", "999ms", "31d", "86400",
      "1s to 720h, such as 6h or 1d; the unit is required"},
     {"backup_keep", "7", "1", "10000", "0", "10001", "all", "a whole number, 1 to 10000"},
-    {"voters", "3", "1", "5", "2", "7", "three", "1, 3 or 5"},
+    {"voters", "3", "1", "5", "4", "7", "three", "1, 2, 3 or 5"},
     {"replace_after", "5m", "5s", "720h", "4s", "721h", "1w", "5s to 720h, or 0, such as 250ms, 5s or 2m"},
     {"survive", "0", "5s", "720h", "4s", "721h", "1w", "5s to 720h, or 0, such as 250ms, 5s or 2m"},
     {"login_failures", "5", "1", "1000000", "0", "1000001", "five", "a whole number, 1 to 1000000"},

@@ -1,0 +1,18 @@
+// The risk of two nodes. See two_nodes.h.
+#include "base/two_nodes.h"
+
+#include <stdio.h>
+
+const char *two_nodes_risk(struct str sole_voter, char risk[LISTED_TEXT_SIZE]) {
+    if (sole_voter.len == 0) {
+        (void)snprintf(risk, LISTED_TEXT_SIZE, "both nodes are voters, so writes stop while either is down");
+        return "add a third node; until then, run herald cluster recover on the remaining node if one is "
+               "lost";
+    }
+    (void)snprintf(
+        risk, LISTED_TEXT_SIZE,
+        "%.*s is the only voter, so writes stop while it is down, and a recovery without it can lose "
+        "the latest writes",
+        (int)sole_voter.len, sole_voter.ptr);
+    return "add a third node, or set voters = 2 on both nodes so that every acknowledged write is on both";
+}

@@ -1,0 +1,86 @@
+"""A cluster of two nodes, with one voter or with two."""
+
+import pytest
+from herald_harness import admin, eventually
+from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
+from herald_harness.cluster_admin import await_status, goes_on, recover, status_of
+from herald_harness.command import DONE, REFUSED, herald_run, url
+
+pytestmark = needs_etcd
+
+ONE_VOTER = "s1 is the only voter, so writes stop while it is down"
+TWO_VOTERS = "both nodes are voters, so writes stop while either is down"
+
+
+def pair(start, tmp_path, voters=None):
+    cluster = Cluster(start, tmp_path)
+    cluster.found(voters=voters)
+    cluster.join(voters=voters)
+    cluster.await_voters(voters or 1)
+    cluster.await_ready()
+    return cluster
+
+
+def command(cluster, *words):
+    node = cluster.living()[0]
+    return herald_run(cluster.folder, "cluster", *words, "--server", url(node), HERALD_TOKEN=admin(node))
+
+
+def test_the_only_voter_is_named_and_cannot_be_removed(start, tmp_path):
+    cluster = pair(start, tmp_path)
+    done = command(cluster, "status")
+    assert ONE_VOTER in done.stderr and "voters = 2" in done.stderr and len(done.stdout.splitlines()) == 3, done
+    done = command(cluster, "transfer", "s2")
+    assert (done.returncode, done.stdout) == (DONE, "s2 is the coordinator\n") and ONE_VOTER in done.stderr, done
+    for words in (["leave"], ["remove", "s1"]):
+        done = command(cluster, *words)
+        assert done.returncode == REFUSED and "s1 is the only voter" in done.stderr, done
+    Writer(cluster, "writer").make("ann")
+    assert [cluster.role(number) for number in (0, 1)] == ["voter", "standby"]
+
+
+def test_with_two_voters_a_recovery_keeps_every_acknowledged_write(start, tmp_path):
+    cluster = pair(start, tmp_path, 2)
+    assert TWO_VOTERS in command(cluster, "status").stderr
+    writer = Writer(cluster, "user")
+    writer.start()
+    eventually(lambda: len(writer.made) >= 20, "both nodes accept writes")
+    cluster.kill(0)
+    recover(cluster, 1)
+    for login, uuid in writer.stop().items():
+        assert ask(cluster.members[1], "GET", f"/v1/identities?login={login}")[1]["uuid"] == uuid
+
+
+@pytest.mark.long
+def test_with_two_voters_the_first_node_acknowledges_nothing_alone(start, tmp_path):
+    cluster = pair(start, tmp_path, 2)
+    cluster.kill(1)
+    assert ask(cluster.members[0], "POST", "/v1/identities", {"login": "ann"}, seconds=30)[0] == 503
+    await_status(cluster, 0, "1 of 2 voters are unreachable (s2)")
+    recover(cluster, 0)
+    goes_on(cluster, 1)
+    cluster.await_voters(2)
+    Writer(cluster, "writer").make("bob")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("leaver", [0, 1])
+def test_either_of_two_voters_can_be_removed(start, tmp_path, leaver):
+    cluster = pair(start, tmp_path, 2)
+    assert command(cluster, "remove", f"s{leaver + 1}").returncode == DONE
+    assert cluster.members[leaver].wait_exit() == 0
+    cluster.members[leaver] = None
+    Writer(cluster, "writer").make("ann")
+    assert len(cluster.status()["members"]) == 1
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("voters, risk", [(None, ONE_VOTER), (2, TWO_VOTERS)])
+def test_the_status_has_a_notice_until_a_third_node_votes(start, tmp_path, voters, risk):
+    cluster = pair(start, tmp_path, voters)
+    await_status(cluster, 1, risk)
+    assert "problems: none\n\nnotice two_nodes" in status_of(cluster, 1)
+    cluster.join(voters=voters)
+    cluster.await_voters(3)
+    eventually(lambda: "two_nodes" not in status_of(cluster, 1), "the notice ends")
+    assert command(cluster, "status").stderr == ""
