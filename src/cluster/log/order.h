@@ -82,6 +82,11 @@ typedef int remains_reader(void *log,
                            int (*each)(void *context, const struct wal_batch *batch, struct err *err),
                            void *context, struct err *err);
 struct order *order_remains_of(remains_reader *read, void *log, const char *elsewhere, struct err *err);
+remains_reader order_read_wal; // Its log is the path of a stopped etcd's directory, which may be absent.
+// Returns true if neither the log nor the database has a write after the position that `slots` give. Batches that only
+// advance time or a sender's progress are no writes. Returns false if a later batch is missing or unreadable.
+bool order_remains_end_at(remains_reader *read, void *log, struct store *store,
+                          const struct store_slot *slots, size_t count);
 
 struct journal;
 // Opens the implementation that orders batches through the cluster's replicated log `journal`, appending as

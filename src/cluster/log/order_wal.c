@@ -2,6 +2,7 @@
 // that the account database lacks. Afterwards the database has every change that this machine ever received.
 #include "base/address.h"
 #include "base/log.h"
+#include "base/secret.h"
 #include "cluster/log/order.h"
 #include "etcd/wal.h"
 
@@ -202,7 +203,55 @@ struct order *order_remains_of(remains_reader *read, void *log, const char *else
     return NULL;
 }
 
+// --- writes after a position -------------------------------------------------------------------------------
+
+static bool may_write(struct str batch) {
+    struct batch_header header;
+    struct change change;
+    struct str rest;
+    int more;
+    if (batch_open(batch, &header, &rest) != 0) return true;
+    do more = batch_next(&rest, &change);
+    while (more == 1 && change_family(change.kind) == FAMILY_CURSOR);
+    secret_wipe(&change, sizeof change);
+    return more != 0;
+}
+
+// Advances the position over a batch without writes. Any other new batch stops the reading.
+static int pass_idle(void *position, const struct wal_batch *batch, struct err *err) {
+    struct store_slot key = {.slot = batch->slot};
+    (void)str_copy(str_of(batch->member), key.member, sizeof key.member);
+    struct store_slot *slot = find(position, &key);
+    if (slot && batch->version <= slot->version) return 0;
+    if (!slot || batch->version != slot->version + 1 || may_write(batch->bytes))
+        return err_set(err, ERR_EXISTS, "the log may have a later write");
+    slot->version++;
+    return 0;
+}
+
+bool order_remains_end_at(remains_reader *read, void *log, struct store *store,
+                          const struct store_slot *slots, size_t count) {
+    struct remains_seen position = {0}, applied = {0};
+    struct err err;
+    for (size_t i = 0; i < count; i++) see(&position, &slots[i]);
+    bool ends = !position.failed && read(log, pass_idle, &position, &err) == 0 &&
+                store_slots(store, see, &applied, &err) == 0 && !applied.failed;
+    for (size_t i = 0; ends && i < applied.count;
+         i++) { // The database can have batches that the log has dropped.
+        const struct store_slot *slot = find(&position, &applied.slots[i]);
+        ends = slot && applied.slots[i].version <= slot->version;
+    }
+    free(position.slots);
+    free(applied.slots);
+    return ends;
+}
+
 // --- etcd's files -------------------------------------------------------------------------------------------
+
+int order_read_wal(void *log, int (*each)(void *context, const struct wal_batch *batch, struct err *err),
+                   void *context, struct err *err) {
+    return wal_read(log, each, context, err) == 0 || err->code == ERR_ABSENT ? 0 : -1;
+}
 
 struct etcd_log {
     const char *directory;

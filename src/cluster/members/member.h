@@ -158,6 +158,9 @@ bool member_may_come(struct member *member, uint64_t generation, struct str jour
 // HOST:PORT,... Returns -1 if out of memory.
 int member_host_standing(struct member *member, const char *who, uint64_t run, struct str at,
                          struct buf *out);
+// Writes the position from which this node last recovered the cluster automatically. Returns -1 if there is none.
+#define MEMBER_FORK_ROUTE "/cluster/1/fork"
+int member_host_fork(const struct member *member, struct buf *out);
 
 // --- operator requests; any thread, carried out asynchronously ---------------------------------------------
 // Creates a join token that admits one machine within an hour. Returns -1 and sets `err` on failure.

@@ -106,6 +106,15 @@ static void note_lost(struct state *now, const struct state *before) {
     for (size_t i = 0; i < before->lost_count; i++) state_lose(now, before->lost[i]);
 }
 
+// Returns true if the generation `after` began with all of this node's writes, so that there is nothing to save or
+// merge. Only the node that began that generation can tell.
+static bool has_nothing_new(struct member *member, const struct state *after) {
+    if (after->generation <= member->state.generation || after->root == after->generation) return false;
+    for (size_t i = 0; i < after->count; i++)
+        if (member_is_covered_by(member, after->others[i].address, after->journal)) return true;
+    return false;
+}
+
 static int follow(struct member *member, struct proposer *proposer, const char *address, struct err *err) {
     struct state before = member->state, after;
     int rc = member_ask_in_again(member, address, proposer_epoch(proposer),
@@ -114,7 +123,7 @@ static int follow(struct member *member, struct proposer *proposer, const char *
     member->state = before; // keep the old state until the local data is saved
     note_lost(&after, &before);
     if (rc == 0) rc = gather_remains(member, proposer, "", err);
-    if (rc == 0)
+    if (rc == 0 && !has_nothing_new(member, &after))
         rc = conflicts_keep(member->home, member->data, before.generation, since(&before, &after),
                             SAVED_REJOIN, member->settings.survive_ms > 0, err);
     if (rc == 0) rc = state_write(member->home, &after, err);
@@ -205,7 +214,8 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
     next.count = 0;
     note_lost(&next, &member->state);
     next.votes = next.founding = true;
-    if (state_write(member->home, &next, &err) == 0) {
+    if ((person || member_save_fork(member, next.journal, &err) == 0) &&
+        state_write(member->home, &next, &err) == 0) {
         member->state = next;
     } else {
         log_error(L_MSG("cluster recovery failed"), L_STR("why", err.text));
@@ -275,6 +285,7 @@ static struct standing stand(const struct member *member, struct proposer *propo
     struct standing own = {.address = state->address,
                            .generation = state->generation,
                            .root = state->root,
+                           .abstains = member->stands == ETCD_SURPASSED,
                            .clock = proposer_clock(proposer),
                            .revision = proposer_revision(proposer, NULL)};
     memcpy(own.journal, state->journal, sizeof own.journal);
@@ -302,6 +313,10 @@ static void look_around(struct member *member, struct proposer *proposer, uint64
         return;
     }
     if (outlook.move == MOVE_GO) member_go(member);
+    if (outlook.move == MOVE_RESUME) {
+        member->stands = ETCD_AS_KNOWN;
+        if (!member_try_etcd(member)) (void)member_lose_etcd(member);
+    }
     char address[ROSTER_ADDRESS] = ""; // a copy, because follow() overwrites the state
     if (outlook.other) (void)str_copy(str_of(outlook.other->address), address, sizeof address);
     if (outlook.move == MOVE_JOIN && follow(member, proposer, address, &err) != 0)

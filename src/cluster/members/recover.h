@@ -27,6 +27,13 @@ bool member_give_way(struct member *member, struct proposer *proposer, uint64_t 
 void member_merge(struct member *member, struct proposer *proposer); // does one step per iteration
 void member_merge_end(struct member *member); // ends the merge; no write result may arrive afterwards
 
+// --- where an automatic recovery left the old log (recover_fork.c) -----------------------------------------
+// Saves the database's position in its current log, before this node begins the log `journal`.
+int member_save_fork(const struct member *member, const char *journal, struct err *err);
+// Returns true if the node at `address` began its log `journal` with every write that this node has. The local etcd
+// must be stopped. Returns false if that is unknown, as with a survivor of release 0.3.0.
+bool member_is_covered_by(struct member *member, const char *address, const char *journal);
+
 // --- checking whether this node may rejoin with its data (recover_rejoin.c) --------------------------------
 // Call this before starting etcd. `before` is the node's previous address. Returns -1 if the node is running
 // elsewhere or its cluster was replaced by a new one; `err` gives the address. It also detects whether a

@@ -29,7 +29,7 @@ static bool survives_first(const struct standing *own, const struct standing *ot
 struct outlook standing_judge(const struct standing *own, const struct standing *others, size_t count,
                               uint64_t alone_ms, uint64_t survive_ms) {
     struct outlook outlook = {MOVE_STAY, NULL, NULL};
-    bool first = true;
+    bool first = true, own_runs = false;
     for (size_t i = 0; i < count; i++) {
         const struct standing *other = &others[i];
         bool same = strcmp(other->journal, own->journal) == 0;
@@ -38,15 +38,18 @@ struct outlook standing_judge(const struct standing *own, const struct standing 
         if (other->reached && same && !other->member) return (struct outlook){.move = MOVE_GO};
         // Rule 2: join the nodes that have quorum on the other side of a recovery, after waiting for this
         // node's own quorum to return.
-        if (other->reached && !same && alone_ms >= STANDING_PATIENCE_MS && other->root >= own->root &&
-            (!outlook.other || goes_before(other, outlook.other)))
+        if (other->reached && !same && (own->abstains || alone_ms >= STANDING_PATIENCE_MS) &&
+            other->root >= own->root && (!outlook.other || goes_before(other, outlook.other)))
             outlook = (struct outlook){MOVE_JOIN, other, NULL};
         const struct standing *best = outlook.better;
         bool ahead = same && is_ahead(other, best ? best : own);
         // Rule 3: this node must not recover the cluster if another node has quorum or more changes.
         if (other->reached || (ahead && !(best && best->reached))) outlook.better = other;
         first &= !survives_first(own, other);
+        own_runs |= other->reached && same;
     }
+    if (own->abstains && own_runs && (!outlook.other || goes_before(own, outlook.other)))
+        return (struct outlook){.move = MOVE_RESUME}; // rule 6
     if (outlook.move == MOVE_STAY && !outlook.better && first && survive_ms > 0 && alone_ms >= survive_ms)
         outlook.move = MOVE_FOUND; // rule 4: recover the cluster automatically on this node
     return outlook;

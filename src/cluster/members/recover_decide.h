@@ -16,6 +16,11 @@
 //  5. The node yields to a generation that has quorum and takes precedence. Precedence goes to the later
 //     root, then the earlier generation, then the lower log ID. So an automatic generation never displaces
 //     one that an operator chose, or a quorum from which it was only partitioned.
+// At startup (recover_rejoin.c):
+//  6. A voter abstains, which means that it does not start its etcd, if an operator has recovered the cluster
+//     without it, or if a generation of rule 4 began with all its writes. Its own generation could otherwise
+//     regain quorum, and displace a survivor that has more by rule 5. A node that abstains does not wait in
+//     rule 2. It resumes voting if its own generation has quorum without it and takes precedence.
 //
 // The root of a generation is the latest generation in its ancestry, itself included, that did not begin by
 // rule 4.
@@ -39,6 +44,7 @@ struct standing {
     bool survives;     // the responder would recover the cluster automatically (--survive)
     bool there;        // the responder sees the requester as online
     bool twin;         // the responder is the same node as the requester, in another process
+    bool abstains;     // only for this node itself: rule 6
     bool anew;         // no status: the peer is in a new cluster bootstrapped from this cluster's database
     char journal[STORE_JOURNAL_ID_SIZE];
     // The name and address that the responder's cluster has on record for the requester, or empty. They
@@ -46,7 +52,7 @@ struct standing {
     char name[ROSTER_NAME], place[ROSTER_ADDRESS];
 };
 
-enum move { MOVE_STAY, MOVE_GO, MOVE_JOIN, MOVE_FOUND };
+enum move { MOVE_STAY, MOVE_GO, MOVE_JOIN, MOVE_FOUND, MOVE_RESUME };
 struct outlook {
     enum move move;
     const struct standing *other;  // the node to join

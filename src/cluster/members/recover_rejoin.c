@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/secret.h"
+#include "base/startup_step.h"
 #include "cluster/members/member_token.h"
 #include "cluster/members/recover_decide.h"
 #include "store/journal.h"
@@ -27,17 +28,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LOOK_MS  1500u                     // time limit for one round of status requests
-#define MOVES_MS (PRESENCE_AWAY_MS + 500u) // how long a moved node looks for a duplicate of itself
-#define THERE_MS 10000u                    // how long a stopped node may still appear online
-#define TELL_MS  60000u // how long a rejected duplicate of this node is reported as a problem
+#define LOOK_MS     1500u                     // time limit for one round of status requests
+#define MOVES_MS    (PRESENCE_AWAY_MS + 500u) // how long a moved node looks for a duplicate of itself
+#define THERE_MS    10000u                    // how long a stopped node may still appear online
+#define TELL_MS     60000u // how long a rejected duplicate of this node is reported as a problem
+#define SURVIVOR_MS 60000u // the longest wait of the only voter for a possible survivor
 // Number of status reports under this node's ID, written by another process, that prove that a duplicate is
 // running. One is not enough, because this node's previous process may have left a write in flight.
 #define STRANGE 3u
 
 struct elsewhere {
-    bool later;   // the cluster was recovered elsewhere and has quorum only there
-    bool awaited; // a node on the same replicated log responded, and may need this one for quorum
+    bool later;     // the cluster was recovered elsewhere, so this node abstains (rule 6 of recover_decide.h)
+    bool responded; // any node has responded
+    bool awaited;   // a node on the same replicated log responded, and may need this one for quorum
     struct standing place;
     char anew[ROSTER_ADDRESS]; // address of a new cluster bootstrapped from this database
 };
@@ -57,6 +60,9 @@ static bool ask(struct member *member, const char *address, struct elsewhere *se
     bool same = strcmp(other.journal, member->state.journal) == 0;
     seen->awaited |= same;
     seen->later |= other.reached && !same && other.root > member->state.root;
+    if (!seen->later && member->state.votes && other.generation > member->state.generation)
+        seen->later = member_is_covered_by(member, address, other.journal);
+    seen->responded = true;
     if (!other.twin && !(other.reached && same)) return false;
     seen->place = other;
     if (other.twin) (void)str_copy(str_of(address), seen->place.place, sizeof seen->place.place);
@@ -98,6 +104,14 @@ static int compare(struct member *member, const struct standing *place, struct e
     return 0;
 }
 
+// The only voter has quorum as soon as it starts, and would displace a survivor that boots more slowly or that a late
+// network hides. It therefore waits for a response for as long as the other nodes wait before they continue alone.
+static bool awaits_survivor(const struct member *member, const struct elsewhere *seen, uint64_t looked_ms) {
+    if (seen->responded || !member->state.votes || member->state.count == 0 || member_others_vote(member))
+        return false;
+    return looked_ms < member->settings.survive_ms && looked_ms < SURVIVOR_MS;
+}
+
 int member_may_return(struct member *member, const char *before, struct err *err) {
     uint64_t began_ms = clock_monotonic_ms();
     bool moves = strcmp(before, member->address) != 0;
@@ -110,11 +124,14 @@ int member_may_return(struct member *member, const char *before, struct err *err
         if (place->twin || (there && looked_ms >= THERE_MS)) return say(place->name, place->place, err);
         if (seen.anew[0] && !seen.awaited) return member_refuse_old(member, seen.anew, err);
         // Do not start the local etcd if the cluster has been recovered without this node. Alone or with
-        // other returning nodes, it could form a quorum in the old cluster that an operator has abandoned.
+        // other returning nodes, it could form a quorum in the old cluster.
         // recover.c joins the recovered cluster instead.
         member->stands = member->state.votes && seen.later ? ETCD_SURPASSED : ETCD_AS_KNOWN;
         member->own_record.asked = place->place[0] != '\0';
-        if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere))) return compare(member, place, err);
+        if (awaits_survivor(member, &seen, looked_ms))
+            startup_step_set("waiting for the other nodes, which may have continued alone");
+        else if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere)))
+            return compare(member, place, err);
         member_pause(100);
     }
 }

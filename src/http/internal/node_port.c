@@ -105,6 +105,16 @@ static void standing(struct conn *conn, const struct tls_visitor *visitor) {
     buf_free(&answer);
 }
 
+static void fork_position(struct conn *conn, const struct tls_visitor *visitor) {
+    struct buf answer = {0};
+    (void)visitor;
+    if (member_host_fork(conn->worker->server->member, &answer) != 0)
+        refuse(conn, PROBLEM_NO_ROUTE, "this node has not recovered the cluster automatically");
+    else
+        reply(conn, 200, "application/json", (struct str){0}, buf_str(&answer));
+    buf_free(&answer);
+}
+
 // --- files ------------------------------------------------------------------------------------------------
 
 struct file_query {
@@ -165,6 +175,7 @@ static const struct node_route {
     {JOIN, true, join},
     {IMAGE, false, image},
     {STANDING, false, standing},
+    {MEMBER_FORK_ROUTE, false, fork_position},
     {FILE_ROUTE, false, file_piece},
     {FILE_WITNESS_ROUTE, false, file_witness},
 };

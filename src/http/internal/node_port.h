@@ -5,6 +5,8 @@
 //   GET  /cluster/1/standing?at=HOST:PORT,...
 //       200 reports whether this node has quorum and whether the caller is in its cluster. `at` lists the
 //       caller's own address and the nodes that the caller has found.
+//   GET  /cluster/1/fork
+//       200 returns the log position from which this node last recovered the cluster automatically.
 //   GET  /cluster/1/image?from=N&of=IMAGE
 //       Downloads a snapshot of the account database. 202 means retry from the start, 206 returns a chunk,
 //       and 200 returns the last chunk. `of` is the Herald-Image header of the earlier chunks.

@@ -52,7 +52,52 @@ static void what_is_damaged_is_taken_elsewhere_or_told(void **state) {
                                   "cluster at 10.0.0.2:3782, or stop that server");
 }
 
+// Each letter is one version of a slot, from 2 on: a tick, a write, a damaged batch or a gap.
+static int read_letters(void *log, int (*each)(void *context, const struct wal_batch *batch, struct err *err),
+                        void *context, struct err *err) {
+    const char *letters = *(const char **)log;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && letters[i] != '\0'; i++) {
+        struct proposal write = {.change = {.kind = CHANGE_EPOCH, .epoch = 1, .clock = 1}};
+        struct batch batch = {.first = letters[i] == 'w' ? &write : NULL};
+        if (letters[i] != 'd')
+            assert_int_equal(batch_encode(&batch, &(struct batch_header){.level = BATCH_LEVEL}), 0);
+        struct wal_batch entry = {.member = MEMBER, .version = i + 2, .bytes = buf_str(&batch.bytes)};
+        if (letters[i] != 'g') rc = each(context, &entry, err);
+        buf_free(&batch.bytes);
+    }
+    return rc;
+}
+
+static void only_writes_and_unknown_batches_continue_a_log_after_a_position(void **state) {
+    (void)state;
+    static const struct {
+        const char *log;
+        uint64_t applied;
+        bool ends;
+    } cases[] = {{"ww", 3, true},     {"w", 2, true},    {"gdtt", 5, true},  {"www", 3, false},
+                 {"wwtwt", 6, false}, {"wwd", 3, false}, {"wwgt", 3, false}, {"wwt", 5, false}};
+    const struct store_slot position = {.member = MEMBER, .version = 3};
+    struct scratch scratch;
+    assert_int_equal(scratch_make(&scratch), 0);
+    struct store *store = store_open_writer(scratch.root, NULL);
+    assert_int_equal(order_begin(store, MEMBER MEMBER, false, NULL), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *log = cases[i].log;
+        assert_int_equal(store_begin(store, NULL), 0);
+        assert_int_equal(store_journal_on(store, &(struct store_slot){MEMBER, 0, cases[i].applied}, 1, NULL),
+                         0);
+        assert_int_equal(order_remains_end_at(read_letters, (void *)&log, store, &position, 1),
+                         cases[i].ends);
+        store_rollback(store);
+    }
+    store_close(store);
+    scratch_remove(&scratch);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(what_is_damaged_is_taken_elsewhere_or_told)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_is_damaged_is_taken_elsewhere_or_told),
+        cmocka_unit_test(only_writes_and_unknown_batches_continue_a_log_after_a_position)};
     return cmocka_run_group_tests_name("remains", tests, NULL, NULL);
 }

@@ -124,6 +124,22 @@ static void rule_5_what_went_on_by_itself_gives_way(void **state) {
     assert_int_equal(outlook.move, MOVE_JOIN);
 }
 
+static void rule_6_a_node_that_abstains_joins_at_once_unless_its_own_generation_prevails(void **state) {
+    const struct standing others[] = {
+        {.journal = NEW, .generation = 2, .root = 1, .reached = true},
+        {.journal = OLD, .generation = 1, .root = 1, .reached = true, .member = true},
+        {.journal = "manual", .generation = 2, .root = 2, .reached = true}};
+    struct standing abstaining = own;
+    (void)state;
+    abstaining.abstains = true;
+    assert_int_equal(standing_judge(&abstaining, NULL, 0, 0, 0).move, MOVE_STAY);
+    assert_int_equal(standing_judge(&abstaining, others, 1, 0, 0).move, MOVE_JOIN);
+    assert_int_equal(standing_judge(&abstaining, others, 2, 0, 0).move, MOVE_RESUME);
+    assert_int_equal(standing_judge(&abstaining, others + 1, 1, 0, 0).move, MOVE_RESUME);
+    assert_ptr_equal(standing_judge(&abstaining, others, 3, 0, 0).other, &others[2]);
+    assert_int_equal(judge(others, 2, 0).move, MOVE_STAY);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rule_1_who_was_taken_out_goes),
@@ -132,6 +148,7 @@ int main(void) {
         cmocka_unit_test(rule_3_nodes_are_compared_by_log_revision),
         cmocka_unit_test(rule_4_who_shall_survive_founds_when_a_person_might),
         cmocka_unit_test(rule_5_what_went_on_by_itself_gives_way),
+        cmocka_unit_test(rule_6_a_node_that_abstains_joins_at_once_unless_its_own_generation_prevails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
