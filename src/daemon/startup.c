@@ -94,6 +94,12 @@ static void on_check(void *context) {
     report(run);
 }
 
+// A node that joins without the option `cluster` does not know yet where its HTTP port will be.
+static bool lacks_address(const struct config *config) {
+    return membership_awaits_admission(config) && !config->cluster.address[0] &&
+           config->origin[OPTION_http].kind == ORIGIN_DEFAULT;
+}
+
 int startup_run(struct startup *startup, struct err *err) {
     uint64_t now_ms = clock_monotonic_ms();
     bool responds_at_once = membership_awaits_admission(startup->config) && !inherited_sockets_exist();
@@ -101,6 +107,7 @@ int startup_run(struct startup *startup, struct err *err) {
                       .rc = -1,
                       .respond_ms = responds_at_once ? now_ms : now_ms + SILENT_MS,
                       .report_ms = now_ms + REPORT_MS};
+    if (lacks_address(startup->config)) run.respond_ms = UINT64_MAX;
     pthread_t thread;
     struct timer *check = timer_open(startup->loop, on_check, &run, &run.err);
     if (check) run.finished = wake_open(startup->loop, on_finished, &run, &run.err);

@@ -39,6 +39,7 @@ def test_a_node_without_an_address_uses_the_one_that_reaches_the_cluster(start, 
             node.signal(signal.SIGHUP)
             node.wait_log(msg="configuration reloaded")
             assert node.count_log("problem=restart") == 0
+            assert not more or node.count_log("address=127.0.0.1:378") == 0
             node.stop()
         for more in ({"tls": "off"}, {"forwarded_from": "127.0.0.1"}):
             node = start(**options, **more)
