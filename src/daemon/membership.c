@@ -89,6 +89,7 @@ int membership_open(const struct config *config, struct member **member, struct 
         struct member_settings settings = {.data = config->data,
                                            .address = config->cluster.address,
                                            .token = token.data,
+                                           .url = config->http.address,
                                            .etcd = config->cluster.etcd,
                                            .discovers = config->cluster.discover == DISCOVER_YES,
                                            .strands_proxy = strands_proxy(config),

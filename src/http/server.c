@@ -153,7 +153,6 @@ struct http_server *http_server_open(const struct serving *on, const struct http
     privacy_apply(&server->when_private, settings);
     server->stream = stream;
     server->member = member;
-    member_note_url(member, settings->address);
     server->started_ms = clock_wall_ms();
     if (start(server, err) == 0) return server;
     http_server_stop(server);

@@ -512,6 +512,7 @@ struct member *member_open(const struct member_settings *settings, struct err *e
     member->view.election = election_name(&member->election.rule);
     pthread_mutex_init(&member->mutex, NULL);
     thread_cond_init(&member->changed);
+    member_note_url(member, settings->url);
     int errnum = thread_start(&member->thread, "member", member_thread, member);
     if (errnum != 0) {
         (void)err_system(err, errnum, "cannot start the cluster thread");

@@ -167,6 +167,20 @@ def test_nodes_report_different_addresses_once_an_application_exists(start, tmp_
 
 
 @pytest.mark.long
+def test_a_joining_node_with_the_same_address_causes_no_warning(start, tmp_path):
+    """A node reports to the cluster before it has a database and serves HTTP."""
+    cluster = Cluster(start, tmp_path)
+    provider = Provider(cluster.found(address=ISSUER), ISSUER)
+    cluster.await_ready()
+    provider.add_app()
+    for _ in range(2):
+        cluster.join(address=ISSUER)
+        cluster.await_ready()
+    for node in cluster.members:
+        assert "option address" not in node.log_text()
+
+
+@pytest.mark.long
 def test_an_older_node_cannot_join_once_an_application_exists(start, tmp_path, monkeypatch):
     current, cluster = binary(), Cluster(start, tmp_path)
     provider = Provider(cluster.found(address=ISSUER), ISSUER)
