@@ -87,8 +87,7 @@ def set_up_cluster(site):
     follow(first, start)
     for machine in others:
         follow(machine, PRODUCTION[1][0])
-    follow(first, send)
-    for machine in others:
+        follow(first, with_text(send, ADDRESSES[1], machine.address))
         follow(machine, with_text(join, ADDRESSES[1], machine.address))
     for step in certificate, *keepalived:
         for machine in site.machines:
@@ -217,6 +216,8 @@ def check_node(site, machine, writer):
     for port in 3780, 3781:
         with pytest.raises(ConnectionRefusedError):
             visitor.dial(port)
+    nodes = machine.run("herald", "cluster", "status", "--user", ADMIN.login, "--password", ADMIN.password).stdout
+    assert tuple(re.findall(r" voter .* ([\d.]+):3782", nodes)) == ADDRESSES, nodes
     assert json.loads(machine.run("herald", "status", "--json").stdout)["backup"]["last"]
 
 
