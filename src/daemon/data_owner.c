@@ -6,6 +6,7 @@
 #include "daemon/config.h"
 #include "store/store.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,10 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static int refuse_root(DIR *directory, const char *data, struct err *err) {
+static int refuse_root(int directory, const char *data, struct err *err) {
     struct stat database;
     char user[USER_NAME_SIZE];
-    if (fstatat(dirfd(directory), STORE_FILE, &database, 0) != 0 || database.st_uid == 0) return 0;
+    if (fstatat(directory, STORE_FILE, &database, 0) != 0 || database.st_uid == 0) return 0;
     bool named = user_name(database.st_uid, user);
     return err_set(
         err, ERR_INVALID,
@@ -25,16 +26,15 @@ static int refuse_root(DIR *directory, const char *data, struct err *err) {
         user, named ? "" : "'#", user, named ? "" : "'", data);
 }
 
-static bool is_left_by_root(DIR *directory, const char *name) {
+static bool is_left_by_root(int directory, const char *name) {
     struct stat file;
-    return name[0] != '.' && strcmp(name, "lost+found") != 0 &&
-           fstatat(dirfd(directory), name, &file, 0) == 0 && file.st_uid == 0 &&
-           faccessat(dirfd(directory), name, R_OK, 0) != 0;
+    return name[0] != '.' && strcmp(name, "lost+found") != 0 && fstatat(directory, name, &file, 0) == 0 &&
+           file.st_uid == 0 && faccessat(directory, name, R_OK, 0) != 0;
 }
 
-static void warn_of_leftovers(DIR *directory, const char *data) {
+static void warn_of_leftovers(DIR *listing, int directory, const char *data) {
     char user[USER_NAME_SIZE], remedy[CONFIG_PATH_MAX + 200];
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+    for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
         if (!is_left_by_root(directory, entry->d_name)) continue;
         (void)user_name(geteuid(), user);
         (void)snprintf(remedy, sizeof remedy, "if heraldd has run as root, run chown -R %s '%s' and restart",
@@ -46,13 +46,14 @@ static void warn_of_leftovers(DIR *directory, const char *data) {
 }
 
 int data_owner_check(const char *data, struct err *err) {
-    DIR *directory = opendir(data);
-    int rc = 0;
-    if (directory == NULL) return 0; // Opening the database creates the directory, or reports the error.
+    DIR *listing = opendir(data);
+    if (listing == NULL) return 0; // Opening the database creates the directory, or reports the error.
+    int rc = 0, directory = dirfd(listing);
+    assert(directory >= 0);
     if (geteuid() == 0)
         rc = refuse_root(directory, data, err);
     else
-        warn_of_leftovers(directory, data);
-    closedir(directory);
+        warn_of_leftovers(listing, directory, data);
+    closedir(listing);
     return rc;
 }

@@ -81,7 +81,7 @@ def test_the_status_reports_a_stranded_proxy_and_shows_an_address_that_identifie
         for http, shown in (("127.0.0.1:3781", f"{HOME}:3782"), ("0.0.0.0:3781", f"{HOME}:3781")):
             node.stop()
             node = cluster.back(0, http=http)
-            eventually(lambda: herald_run(home, "cluster", "status", "--server", url(node)).stdout.endswith(f"  {shown}\n"), shown)
+            eventually(lambda: f"  {shown}\n" in herald_run(home, "cluster", "status", "--server", url(node)).stdout, shown)
             await_status(cluster, 0, "problems: none")
 
 

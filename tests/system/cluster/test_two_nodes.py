@@ -18,6 +18,7 @@ def pair(start, tmp_path, voters=None):
     cluster.join(voters=voters)
     cluster.await_voters(voters or 1)
     cluster.await_ready()
+    eventually(lambda: cluster.told(1)["state"] == "follower", "the second node has reported that it is ready")
     return cluster
 
 
