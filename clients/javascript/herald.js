@@ -807,18 +807,19 @@ class Stream {
    */
   async #read(stop) {
     const on = this.#on;
+    const { heartbeat } = on; // The caller may choose another interval for the next connection.
     const connection = new AbortController();
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let silence;
     const alive = () => {
       clearTimeout(silence);
       const giveUp = () => connection.abort(new NetworkError("The server is not responding."));
-      silence = setTimeout(giveUp, on.heartbeat ? (on.heartbeat * 2 + 1) * 1000 : SILENCE_MS);
+      silence = setTimeout(giveUp, heartbeat ? (heartbeat * 2 + 1) * 1000 : SILENCE_MS);
     };
     stop.addEventListener("abort", () => connection.abort());
     try {
       alive();
-      const { events, response, session, uplink, warnings } = await this.#connect(connection.signal, alive);
+      const { events, response, session, uplink, warnings } = await this.#connect(connection.signal, alive, heartbeat);
       stop.throwIfAborted();
       const now = Date.parse(response.headers.get("date") || "");
       Object.assign(this, { connected: true, failure: null, uplink });
@@ -858,8 +859,8 @@ class Stream {
     return response;
   }
 
-  /** @param {AbortSignal} signal @param {() => void} alive */
-  async #connect(signal, alive) {
+  /** @param {AbortSignal} signal @param {() => void} alive @param {number} [heartbeat] */
+  async #connect(signal, alive, heartbeat) {
     const on = this.#on;
     const transport = this.#transport;
     if (transport.login && !this.#herald.me) await this.#herald.identify(signal);
@@ -875,7 +876,7 @@ class Stream {
       last: replays ? (on.last ?? (resumes ? RECENT_IDS : 50)) : undefined,
       ...(this.#hasOneRoom ? { to: on.to, with: on.with } : rooms && { rooms: on.rooms || true }),
       events,
-      heartbeat: on.heartbeat,
+      heartbeat,
     };
     // A browser drops an expired cookie. The server would then see a guest, whose cursor passes over room messages.
     const checksSession = this.#herald.me && transport.usesCookie && (on.websocket || (rooms && transport.cookies.size === 0));

@@ -38,6 +38,8 @@ export class SessionClient extends TranslatingClient {
   offline = false;
   // Whether the chat's subscription has connected at least once.
   hasSubscribed = false;
+  // Whether the server is a node of a cluster, as of loadAbout().
+  inCluster = false;
   // Whether the user chose "Keep me signed in".
   kept = false;
   fullName = "";
@@ -123,6 +125,7 @@ export class SessionClient extends TranslatingClient {
       const response = await super.ask(method, path, body, { ...expected, ...headers }, signal);
       // The API never responds with a web page, but a captive portal does.
       if (response.headers.get("content-type")?.startsWith("text/html")) throw new Error(NO_RESPONSE);
+      if (path === "/v1/about") this.inCluster = response.headers.has("herald-cluster");
       return response;
     } catch (why) {
       if (method === "GET" && isTransient(why)) this.recoverLater();

@@ -44,6 +44,8 @@ void about_get(struct call *call) {
     }
     call_fresh(call);
     int rc = buf_append_text(&worker->header, "Cache-Control: no-store\r\n");
+    // This is a header, because clients that were generated for release 0.1.0 reject a new field.
+    if (worker->server->member != NULL) rc |= buf_append_text(&worker->header, "Herald-Cluster: true\r\n");
     rc |= buf_append_text(body, "{\"name\":");
     rc |= value_write_text(body, str_of(settings->name));
     if (site_name_read(worker_store(worker), site_name))

@@ -18,6 +18,9 @@ const ANSWER_MS = 2000;
 const RENEW_MS = 3000;
 // An attempt to connect that takes longer than this has stalled, and is replaced.
 const CONNECT_MS = 12_000;
+// A machine that loses power closes no connection. In a cluster, another node can take over, so frequent heartbeats are worth
+// their cost while a tab is visible. They continue until the next reconnect, because a reconnect costs several requests.
+const HEARTBEAT_S = 5;
 // The number of messages without history that are kept for tabs that open later.
 const BACKLOG = 400;
 
@@ -35,6 +38,10 @@ export class SharedConnection {
   /** @type {boolean | null} Null until the first attempt to connect has ended. */
   #connected = null;
   #greeted = false;
+  // Another tab counts as visible until this time.
+  #visibleUntil = 0;
+  // Whether the current connection has asked for frequent heartbeats.
+  #hasHeartbeat = false;
   // A tab that has won the election leads only after start().
   #isStarted = false;
   #isElected = false;
@@ -49,7 +56,7 @@ export class SharedConnection {
   #deliver;
   #channel;
 
-  /** @param {Herald} herald @param {(event: ChatEvent) => void} deliver Receives the events in every tab. */
+  /** @param {import("../session.js").SessionClient} herald @param {(event: ChatEvent) => void} deliver Receives the events in every tab. */
   constructor(herald, deliver) {
     this.#herald = herald;
     this.#deliver = deliver;
@@ -66,6 +73,10 @@ export class SharedConnection {
 
   get leads() {
     return this.#subscription !== null;
+  }
+
+  get #needsHeartbeat() {
+    return this.#herald.inCluster && (!document.hidden || performance.now() < this.#visibleUntil);
   }
 
   // Allows this tab to subscribe. Only the first call counts.
@@ -114,7 +125,7 @@ export class SharedConnection {
 
   /** @param {TabMessage} message */
   #post(message) {
-    if (!this.#closed.signal.aborted) this.#channel.postMessage(message);
+    if (!this.#closed.signal.aborted) this.#channel.postMessage({ ...message, visible: !document.hidden });
   }
 
   /** @param {number} ms @param {() => void} action Replaces the scheduled action. */
@@ -138,8 +149,10 @@ export class SharedConnection {
     this.#ping(FIRST_ANSWER_MS);
   }
 
-  /** @param {TabMessage} message */
+  /** @param {TabMessage & {visible?: boolean}} message */
   #receive(message) {
+    if (message.visible) this.#visibleUntil = performance.now() + PING_INTERVAL_MS + ANSWER_MS;
+    if (message.type === "ping" && this.leads && this.#needsHeartbeat && !this.#hasHeartbeat) this.renew();
     if (message.type === "event") this.#apply(message.event);
     else if (message.type === "leader") this.#meetLeader(message);
     else if (message.type === "ping" && this.leads) this.#announce(message.hello);
@@ -195,9 +208,16 @@ export class SharedConnection {
       missedRooms: () => emit({ type: "missedRooms" }),
     };
     this.#awaitConnection();
+    const chooseHeartbeat = () => {
+      this.#hasHeartbeat = this.#needsHeartbeat;
+      return this.#hasHeartbeat ? HEARTBEAT_S : undefined;
+    };
     /** @type {import("../herald.js").Listener} */
     const listener = {
       ...rooms,
+      get heartbeat() {
+        return chooseHeartbeat();
+      },
       message: (message) => emit({ type: "message", message }),
       deleted: (name) => emit({ type: "deleted", key: name.join("/") }),
       missed: (lost) => {
