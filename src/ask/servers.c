@@ -9,6 +9,13 @@
 #define REST_MS   300u // pause between two passes over the server list
 #define SILENCE_S 30u  // two heartbeat intervals of the change feed
 
+// Rule 11.
+#define MOVE_MS               12000u // keepalived needs up to 8 s.
+#define MOVE_REST_MS          1000u
+#define DISCOVERED_CONNECT_MS 1000u
+#define PROBE_S                                                                                              \
+    4u // The address's new holder resets a connection to the old holder when it gets a TCP keepalive probe.
+
 static void settle(struct ask *ask, enum ask_end end);
 static void ask_next(struct ask *ask);
 
@@ -88,6 +95,10 @@ static void give_up_memory(struct ask *ask) {
     settle(ask, ask->doubt ? ASK_UNKNOWN : ASK_UNREACHED);
 }
 
+static bool is_behind_floating_address(const struct ask *ask) {
+    return ask->servers->options.floating && ask->servers->list[ask->server].told_of;
+}
+
 static void attempt(struct ask *ask, size_t server, uint64_t now) {
     struct servers *servers = ask->servers;
     struct stamp none = {0};
@@ -96,6 +107,7 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     ask->server = server;
     struct buf kept = ask->request.answer;
     unsigned silence_s = ask->silence_s ? ask->silence_s : SILENCE_S;
+    unsigned connect_ms = is_behind_floating_address(ask) ? DISCOVERED_CONNECT_MS : SERVERS_CONNECT_MS;
     if (!ask->tried) buf_truncate(&ask->why, 0); // report only the errors of the last pass
     ask->tried |= bit_of(server);
     ask->sent = servers->clock;
@@ -105,14 +117,15 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
                                 .body = ask->body,
                                 .ca = servers->options.ca,
                                 .key = servers->list[server].key[0] ? servers->list[server].key : NULL,
-                                .connect_ms = SERVERS_CONNECT_MS,
+                                .connect_ms = connect_ms,
+                                .probe_s = servers->options.floating ? PROBE_S : 0,
                                 .on_bytes = ask->on_bytes ? pass_bytes : NULL,
                                 .silence_ms = ask->on_bytes ? silence_s * 1000 : 0,
                                 .context = ask,
                                 .answer = kept};
     uint64_t left = ask->due_ms > now ? ask->due_ms - now : 1;
     if (ask->due_ms) {
-        ask->request.connect_ms = least(SERVERS_CONNECT_MS, left);
+        ask->request.connect_ms = least(connect_ms, left);
         ask->request.answer_ms = others_left(ask) ? least(SERVERS_ANSWER_MS, left) : (unsigned)left;
     }
     (void)snprintf(ask->url, sizeof ask->url, "%s%s", servers->list[server].url, ask->path);
@@ -177,7 +190,13 @@ static void settle(struct ask *ask, enum ask_end end) {
     ask->servers->over = ask;
 }
 
-// Sends the request to the next server (rules 3 to 5 and 7). The request ends when a whole pass over the
+// Rule 11. A round needs time, because a timeout would turn a refusal into an unknown outcome.
+static bool awaits_move(const struct ask *ask, uint64_t now) {
+    uint64_t next_ms = now + MOVE_REST_MS;
+    return next_ms <= ask->move_until_ms && (!ask->due_ms || next_ms + SERVERS_CONNECT_MS <= ask->due_ms);
+}
+
+// Sends the request to the next server (rules 3 to 5, 7 and 11). The request ends when a whole pass over the
 // server list finds no server to try.
 static void ask_next(struct ask *ask) {
     uint64_t now = clock_monotonic_ms();
@@ -193,6 +212,9 @@ static void ask_next(struct ask *ask) {
     } else if (in_time && ask->patient && ask->tried) {
         ask->tried = 0;
         rest(ask, now + REST_MS);
+    } else if (ask->tried && !ask->behind && awaits_move(ask, now)) {
+        ask->tried = 0;
+        rest(ask, now + MOVE_REST_MS);
     } else if (ask->doubt) {
         settle(ask, ASK_UNKNOWN);
     } else if (ask->status) {
@@ -279,10 +301,12 @@ static void take_stranger(struct ask *ask) {
         }
     }
     learn(ask, true);
-    if (ask->request.fault == HTTP_MISNAMED && servers->options.ca)
-        ask->misnamed = true;
-    else
-        ask->strange = true;
+    if (!is_behind_floating_address(ask)) {
+        bool misnamed = ask->request.fault == HTTP_MISNAMED && servers->options.ca;
+        ask->misnamed |= misnamed;
+        ask->strange |= !misnamed;
+        ask->move_until_ms = 0;
+    }
     add_why(ask, err.text[0] ? err.text : ask->request.err.text);
     ask_next(ask);
 }
@@ -307,6 +331,8 @@ static bool listens_again(struct ask *ask) {
 }
 
 static void take(struct ask *ask) {
+    // No move corrects an unknown host name, and only the caller can resume a response that has begun.
+    if (ask->request.fault == HTTP_NO_NAME || ask->request.taken > 0) ask->move_until_ms = 0;
     switch (ask->request.end) {
     case HTTP_STOPPED:
     case HTTP_ANSWERED: take_answer(ask); break;
@@ -335,6 +361,7 @@ void servers_start(struct servers *servers, struct ask *ask, unsigned delay_ms) 
     ask->etag[0] = '\0';
     buf_truncate(&ask->why, 0);
     ask->due_ms = ask->timeout_ms ? now + delay_ms + ask->timeout_ms : 0;
+    ask->move_until_ms = servers->options.floating && !ask->fails_fast ? now + delay_ms + MOVE_MS : 0;
     servers->asks++;
     rest(ask, now + delay_ms);
 }

@@ -26,6 +26,9 @@
 // 10. With `rolled_back`, if no server has the revision, one that lacked it gets the request again as a
 //     linearizable request. A lagging node then catches up or refuses. A success with an earlier revision proves
 //     a rollback, and that revision replaces the latest one.
+// 11. With `floating`, the first server's address can move to another machine, which takes a few seconds. A request
+//     without `fails_fast` then starts new rounds for a limited time, unless that server has failed in a way that no
+//     move corrects. Discovered servers are often unusable from outside, so they neither delay nor end a request.
 #pragma once
 
 #include "ask/ranking.h"
@@ -49,6 +52,7 @@ struct ask {
     bool changes;
     unsigned timeout_ms; // for all attempts together; 0 means no limit
     bool patient;        // start over after the last server has failed (rule 5)
+    bool fails_fast;     // See rule 11.
     bool (*on_bytes)(struct ask *ask,
                      struct str bytes); // see struct client_request; restarts after a lost connection
     unsigned silence_s;                 // see struct client_request
@@ -76,6 +80,7 @@ struct ask {
     bool verifies;             // the attempt is linearizable instead of requiring `sent` (rule 10)
     bool doubt;                // a request was sent and got no response
     uint64_t begin_ms, due_ms; // due_ms is 0 if there is no deadline
+    uint64_t move_until_ms;    // Rule 11 starts no round after this time.
     struct ask *next;
 };
 
@@ -95,6 +100,7 @@ struct servers_options {
     const char *const *urls; // must outlive the struct servers
     size_t count;
     const char *ca;
+    bool floating;      // See rule 11.
     struct stamp clock; // the database revision to require at first, or 0.0 for none
     size_t order[SERVERS_MAX];
     // Called for a server with an untrusted certificate and no pinned key. Fills server->key, or returns

@@ -62,7 +62,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "time without progress after which the upload ends, by default 2m.",
     [CLI_OPTION_patience] =
         "TIME can have units such as 500ms, 30s or 5m. Without this option, each server is tried once, "
-        "within 15s in total. With it, the servers are retried until the time is up. For `file get`, it is "
+        "within 15s in total. A single URL of another machine without a port is retried during that time, to "
+        "outlast a failover. With this option, the servers are retried until the time is up. For `file get`, "
+        "it is "
         "the time without progress after which the download ends, by default 2m.",
     [CLI_OPTION_both_ways] =
         "This needs an admin token. If the setting has also changed on the server, the local edit is kept in "

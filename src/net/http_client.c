@@ -200,6 +200,8 @@ static int set_up(CURL *handle, struct client_request *request) {
     SET(HEADERFUNCTION, take_header);
     SET(HEADERDATA, request);
     SET(TCP_KEEPALIVE, 1L);
+    if (request->probe_s) SET(TCP_KEEPIDLE, (long)request->probe_s);
+    if (request->probe_s) SET(TCP_KEEPINTVL, (long)request->probe_s);
     if (request->body.ptr) {
         SET(POSTFIELDSIZE_LARGE, (curl_off_t)request->body.len);
         SET(POSTFIELDS, request->body.ptr);

@@ -61,7 +61,8 @@ struct client_request {
     unsigned connect_ms;                   // connect timeout
     unsigned answer_ms;                    // timeout of the whole request; 0 for none
     unsigned silence_ms;                   // idle timeout; 0 for none
-    size_t most;                           // response size limit in bytes; 0 for HTTP_BODY_MAX
+    unsigned probe_s; // interval of TCP keepalive probes on a new connection; 0 for libcurl's minute
+    size_t most;      // response size limit in bytes; 0 for HTTP_BODY_MAX
     // If set, receives the body of a 200 or 206 response as it arrives, instead of `answer`. `status` and the
     // headers are known by then. Returns false to abort.
     bool (*on_bytes)(struct client_request *request, struct str bytes);

@@ -104,6 +104,7 @@ static void fill(struct import *import, struct slot *slot, const char *method, c
     ask->why = why;
     ask->request.answer = spare;
     ask->patient = false;
+    ask->fails_fast = true; // The caller retries.
     ask->timeout_ms = work_timeout(import);
     ask->context = slot;
 }

@@ -88,6 +88,7 @@ static bool start(struct api *api, struct err *err) {
     const struct servers_options options = {.urls = api->urls,
                                             .count = args->server_count,
                                             .ca = args->ca,
+                                            .floating = known_nodes_may_float(api),
                                             .meet = meet,
                                             .rolled_back = continues ? report_rollback : NULL,
                                             .context = api};
@@ -171,10 +172,10 @@ void api_close(struct api *api) {
 // --- who asks -------------------------------------------------------------------------------------------
 
 void api_warn_plain(const struct api *api) {
-    for (size_t i = 0; i < api->args->server_count; i++) {
-        if (strncmp(api->urls[i], "http://", 7) != 0 || known_nodes_is_here(api->urls[i])) continue;
-        say("%s is not encrypted: anyone on the network path can read passwords and tokens", api->urls[i]);
-    }
+    for (size_t i = 0; i < api->args->server_count; i++)
+        if (!is_sealed(api->urls[i]) && !known_nodes_is_here(api->urls[i]))
+            say("%s is not encrypted: anyone on the network path can read passwords and tokens",
+                api->urls[i]);
 }
 
 static bool set_token(struct api *api, struct str token) {
@@ -317,8 +318,7 @@ bool api_wait(struct api *api, struct ask *ask) {
     }
     servers_start(&api->servers, ask, 0);
     for (;;) {
-        struct ask *over = servers_wait(&api->servers, -1, api->signals);
-        if (over) return true;
+        if (servers_wait(&api->servers, -1, api->signals)) return true;
         if (signals_take(api->signals) == 0) continue;
         api->interrupted = true;
         servers_drop(&api->servers, ask);

@@ -56,6 +56,7 @@ void file_transfer_fill(const struct file_transfer *transfer, struct ask *ask, c
     api_fill(transfer->api, ask, method, path, tail);
     ask->timeout_ms = file_transfer_stall_ms(transfer);
     ask->patient = false;
+    ask->fails_fast = true; // The caller retries.
 }
 
 static bool is_temporary(struct api *api, const struct ask *ask) {

@@ -32,6 +32,13 @@ bool known_nodes_is_here(const char *url) {
     return is_loopback(host);
 }
 
+bool known_nodes_may_float(const struct api *api) {
+    struct str host, port;
+    if (api->args->server_count != 1) return false;
+    address_cut(host_and_port(api->urls[0]), &host, &port);
+    return !is_loopback(host) && (port.len == 0 || str_equal_text(port, "443"));
+}
+
 bool known_nodes_url(const char *teller, struct str http, struct str address,
                      char url[KNOWN_NODES_URL_SIZE]) {
     struct str host, port, machine, other;

@@ -45,3 +45,6 @@ void known_nodes_take(struct api *api, const struct value *cluster, size_t by);
 // that is safe to use.
 bool known_nodes_url(const char *teller, struct str http, struct str address, char url[KNOWN_NODES_URL_SIZE]);
 bool known_nodes_is_here(const char *url); // true if the URL is on this machine
+// Returns true if the only configured server is a site's public URL, which may lead to a floating address or a load
+// balancer. Only the URL can tell, because a client's first request may already fall into a failover.
+bool known_nodes_may_float(const struct api *api);

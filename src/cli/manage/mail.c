@@ -53,6 +53,7 @@ static enum exits send_test(struct api *api) {
     ask.body = buf_str(&body);
     ask.type = JSON_TYPE;
     ask.timeout_ms = (unsigned)args->timeout_ms; // The server limits how long it waits for the mail server.
+    ask.fails_fast = true;                       // A retry could send another e-mail.
     enum exits outcome = status ? output_out_of_memory() : exchange_send(api, &ask, NULL);
     buf_free(&body);
     if (outcome != EXIT_DONE || args->json) return outcome;

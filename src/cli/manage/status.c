@@ -163,6 +163,7 @@ static enum exits advise(const struct args *args, enum exits outcome) {
 static enum exits ask_health(struct api *api) {
     struct ask ask;
     api_fill(api, &ask, "GET", "/health/ready", STR(""));
+    ask.fails_fast = true; // A health check must report an outage.
     enum exits outcome = EXIT_REFUSED;
     (void)api_wait(api, &ask);
     if (ask.status == 200 || ask.status == 503) {
