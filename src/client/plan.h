@@ -40,6 +40,8 @@
 // 11. Who asks for rooms is logged in when LOGIN_SUCCESS is followed by the server's roll; from the second time on it has to be the
 //     same one, for the "teachers" of another roll are others. Any other server counts as one that does not answer. So nothing
 //     is ever published at one, nor heard there.
+// 12. A session with rooms dials the server that it has just lost last. A node without quorum closes such sessions, but
+//     would accept them again.
 #pragma once
 
 #include "client/plan_state.h"

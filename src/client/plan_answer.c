@@ -73,10 +73,12 @@ static void note_stay(struct plan *plan) {
 void plan_lost(struct plan *plan, const char *why) {
     const char *server = plan_server_at(plan, plan->chosen)->where.text;
     uint64_t doubtful = plan->ops->over(plan->context, false);
+    size_t lost = plan->slots[plan->chosen].server;
     plan->doubtful += doubtful;
     plan_let_go(plan, plan->chosen);
     note_stay(plan);
-    plan->redirects = 0; // in a row: no longer
+    if (plan->settings.rooms && lost < plan->count) plan->redirector = lost; // rule 12
+    plan->redirects = 0;                                                     // in a row: no longer
     if (plan_leaves_nothing(plan)) {
         plan_end_asked(plan);
         return;

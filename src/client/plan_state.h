@@ -95,7 +95,7 @@ struct plan {
     size_t line_len, next;
     uint64_t next_dial; // when to start connecting to the next server
     uint64_t arrivals;
-    size_t redirector; // the server that redirected, to be tried last; `count` for none
+    size_t redirector; // the server that redirected or was lost (rule 12), to be tried last; `count` for none
 
     uint64_t now, until;       // current time; end of the retry pause or logout timeout
     uint64_t apart;            // start of the period without a stable login

@@ -72,6 +72,7 @@ struct hub {
     atomic_bool logins;    // LOGIN is answered: `open` is set, and stream_hold_logins does not hold it back
     atomic_bool clustered; // The cluster has other nodes, online or not.
     atomic_uint links;     // that are up: the core thread hears the reel
+    atomic_uint_fast64_t quorum_lost_ms; // the monotonic time since which this node lacks quorum, or 0
     unsigned shard_count;
     struct hub_shard **shards;
     struct hub_counters counters;

@@ -356,11 +356,20 @@ bool stream_has_public_messages(const struct stream *stream) {
 
 // --- changing ----------------------------------------------------------------------------------------------
 
+static void note_quorum(struct hub *hub, const struct member_view *view) {
+    bool is_lost = !view->reached && view->trouble[0] != '\0';
+    if (is_lost != (atomic_load(&hub->quorum_lost_ms) != 0))
+        atomic_store(&hub->quorum_lost_ms, is_lost ? clock_monotonic_ms() : 0);
+    // An idle worker must also close its room subscriptions.
+    for (unsigned i = 0; is_lost && i < hub->shard_count; i++) wake_send(hub->shards[i]->wake);
+}
+
 void stream_accompany(struct stream *stream, const char *cluster, const struct member_view *view) {
     char others[CLUSTER_NODES_SIZE];
     struct hub *hub = &stream->hub;
     cluster_nodes_of(view, others);
     atomic_store(&hub->clustered, view->roster.count > 1);
+    note_quorum(hub, view);
     hub->presence.other_nodes = 0;
     // A node of an earlier release would close the link on which it is asked for presence.
     for (size_t i = 0; i < view->roster.count && proposer_may(stream->proposer, CHANGE_MESSAGE); i++)

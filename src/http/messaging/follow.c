@@ -158,7 +158,13 @@ void follow_tick(struct http_worker *worker) {
                               : "your credentials have expired or were revoked; reconnect with new ones");
             continue;
         }
-        if (has_vanished(follow, now)) conn->doomed = true;
+        bool is_stranded = room_subscription_is_stranded(room_subscription_of(follow->listen), now);
+        if (is_stranded && conn->talks) {
+            websocket_close_stranded(conn);
+            conn_settle(conn);
+            continue;
+        }
+        if (is_stranded || has_vanished(follow, now)) conn->doomed = true;
         bool changed = conn->doomed || send_heartbeat(follow, now) || conn->rests;
         if (conn->talks && websocket_tick(conn)) changed = true;
         if (conn->rests && conn->follow != NULL) websocket_retry(conn);

@@ -386,6 +386,10 @@ void websocket_part(struct conn *conn) {
     close_now(conn->follow->socket, WSLAY_CODE_GOING_AWAY, "the server is stopping; reconnect");
 }
 
+void websocket_close_stranded(struct conn *conn) {
+    close_now(conn->follow->socket, WSLAY_CODE_GOING_AWAY, "this node has no quorum; reconnect");
+}
+
 void websocket_dismiss(struct conn *conn, const char *reason) {
     close_now(conn->follow->socket, WSLAY_CODE_POLICY_VIOLATION, reason);
 }

@@ -10,6 +10,8 @@ struct websocket;
 void websocket_talk(struct conn *conn, struct str *input);
 // Closes the connection because the server is stopping (conn_ops.part).
 void websocket_part(struct conn *conn);
+// Closes the connection because this node has no quorum.
+void websocket_close_stranded(struct conn *conn);
 // Retries publishing the client's messages that were delayed (conn->rests).
 void websocket_retry(struct conn *conn);
 void websocket_heartbeat(struct conn *conn); // Sends a keepalive that scripts can see, unlike a ping.

@@ -15,6 +15,7 @@
     X(MEMORY, "out of memory")                                                                               \
     X(ADOPTED, "the connection became a server link")                                                        \
     X(ENDED, "its account was renamed, disabled or deleted, or its password changed")                        \
+    X(NO_QUORUM, "this node has no quorum")                                                                  \
     X(STOPPING, "the server is stopping")
 
 enum close_reason {

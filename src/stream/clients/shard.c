@@ -110,6 +110,21 @@ static void shard_beat(struct shard *shard) {
     DL_FOREACH2(shard->all, client, all_next) client_beat(client);
 }
 
+#define STRANDED_SEARCH_MS 250u
+
+// A client first gets the results of its messages, because it could not tell otherwise whether they were stored.
+static void shard_close_stranded(struct shard *shard) {
+    uint64_t now = loop_now(shard->loop);
+    struct client *client;
+    if (atomic_load(&shard->hub->quorum_lost_ms) == 0 || now < shard->stranded_ms) return;
+    shard->stranded_ms = now + STRANDED_SEARCH_MS;
+    DL_FOREACH2(shard->all, client, all_next) {
+        if (room_subscription_is_stranded(room_subscription_of(client->listen), now) &&
+            client->publisher.outstanding == 0)
+            client_finish(client, CLOSE_NO_QUORUM);
+    }
+}
+
 static uint64_t deadlines_sooner(const struct deadlines *list, uint64_t when) {
     return list->list != NULL && list->list->deadline_ms < when ? list->list->deadline_ms : when;
 }
@@ -288,6 +303,7 @@ static void shard_turn(void *context) {
     shard_let_go(shard);
     deadlines_rested(shard);
     shard_beat(shard);
+    shard_close_stranded(shard);
     shard_retry_stalled(shard);
     if (shard->appended) hub_wake_readers(shard->hub, shard->seen.participant);
     uint64_t owes_us = atomic_exchange_explicit(&shard->seen.owes_us, 0, memory_order_relaxed);
@@ -392,6 +408,7 @@ static int shard_fill(struct shard *shard, struct err *err) {
                                       .mailbox = shard->mailbox,
                                       .settings = settings,
                                       .clustered = &shard->hub->clustered,
+                                      .quorum_lost_ms = &shard->hub->quorum_lost_ms,
                                       .told = shard->told,
                                       .seats.directory = shard->hub->directory};
     return 0;

@@ -26,12 +26,14 @@ struct room_feed {
     struct catch_up_reader *catch_up;
     struct mailbox *mailbox;
     const struct stream_settings *settings;
-    const atomic_bool *clustered; // See struct hub.
+    const atomic_bool *clustered;               // See struct hub.
+    const atomic_uint_fast64_t *quorum_lost_ms; // See struct hub.
     uint64_t told; // The worker has stopped the subscriptions that were revoked up to this database revision.
 
     struct seats seats;
     struct room_subscription *all; // those with an account
     struct room_subscription *due; // those whose subscribers have to be notified
+    unsigned opened;               // counts the subscriptions
     struct member_events member_events;
     struct update_throttle updates;
     // How far the database has been read:

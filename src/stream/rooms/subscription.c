@@ -1,6 +1,7 @@
 // One connection's queue of room events. See subscription.h.
 #include "stream/rooms/subscription_private.h"
 
+#include "base/clock.h"
 #include "stream/clients/subscriber_private.h"
 #include "stream/rooms/room_lookup.h"
 
@@ -15,6 +16,14 @@
 #define WORKER_QUEUE_BYTES ((size_t)16 << 20)
 #define OWED_MAX           16384u // A client with more unread acknowledgements is disconnected.
 #define IDLE_QUEUE_BYTES   256u   // An empty queue keeps an allocation up to this size.
+
+// A node without quorum closes a subscription after this time, which outlasts an election and lets health checks fail.
+#define STRANDED_MS 5000u
+// A subscription that began without quorum lasts longer, because there may be no better node.
+#define STRANDED_AGAIN_MS 30000u
+// The subscriptions are closed one step apart, so that their clients do not all reconnect at once.
+#define STAGGER_STEP_MS 10u
+#define STAGGER_STEPS   500u
 
 struct queued_event {
     struct delivery *delivery;
@@ -354,6 +363,13 @@ void room_subscription_heartbeat(struct room_subscription *subscription) {
         subscription_notice(subscription, ROOM_EVENT_HEARTBEAT);
 }
 
+bool room_subscription_is_stranded(const struct room_subscription *subscription, uint64_t now_ms) {
+    if (subscription == NULL || subscription->person == NULL) return false;
+    uint64_t lost_ms = atomic_load(subscription->feed->quorum_lost_ms), opened_ms = subscription->opened_ms;
+    uint64_t due_ms = opened_ms > lost_ms ? opened_ms + STRANDED_AGAIN_MS : lost_ms + STRANDED_MS;
+    return lost_ms != 0 && now_ms >= due_ms + subscription->stagger_ms;
+}
+
 // --- the connection's own messages -------------------------------------------------------------------------
 
 void room_subscription_published(struct room_subscription *subscription, bool outstanding, uint64_t id) {
@@ -443,6 +459,8 @@ static enum subscribe_result attach(struct room_subscription *subscription,
     if (found == 1 && user_presence_enter(feed->presence, presence_key_of(subscription)) != 0) found = -1;
     if (found != 1) return found == 0 ? SUBSCRIBE_NO_ROOM : SUBSCRIBE_FAILED;
     subscription->person = person;
+    subscription->opened_ms = clock_monotonic_ms();
+    subscription->stagger_ms = feed->opened++ % STAGGER_STEPS * STAGGER_STEP_MS;
     subscription->changes = seats->clock;
     subscription->sent = (struct room_position){.generation = seats->generation, .id = history->last_id};
     subscription->queued_id = history->last_id;

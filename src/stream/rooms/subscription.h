@@ -60,6 +60,9 @@ int room_subscription_switch(struct room_subscription *subscription, const struc
 void room_subscription_stop(struct room_subscription *subscription);
 // Queues an event that carries only a cursor, if the position has moved since the last cursor.
 void room_subscription_heartbeat(struct room_subscription *subscription);
+// Returns whether the connection should be closed because this node lacks quorum. The other nodes may be storing
+// messages that it cannot deliver, and a proxy chooses another node only for a new connection.
+bool room_subscription_is_stranded(const struct room_subscription *subscription, uint64_t now_ms);
 
 // Tells the subscription whether its connection has published messages whose results it has not been sent
 // yet, and the ID in the latest result, or 0. Clients take the broadcast of their own message as proof that

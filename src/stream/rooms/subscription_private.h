@@ -13,6 +13,8 @@ struct room_subscription {
     struct person *person; // NULL if the client is anonymous or the subscription is stopped
     uint64_t as_of;        // the database revision at which the account was authenticated
     uint64_t changes;      // The client knows of the membership changes up to this revision.
+    uint64_t opened_ms;
+    unsigned stagger_ms; // See room_subscription_is_stranded.
 
     struct room_position sent; // the position after the last event that left the queue
     uint64_t cursor_id;        // the ID in the last cursor that was written
