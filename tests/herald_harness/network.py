@@ -35,8 +35,8 @@ def _new_namespace():
 
 
 class Machine:
-    def __init__(self, number):
-        self.address, self.port = f"10.77.0.{number + 1}", f"port{number}"
+    def __init__(self, number, subnet):
+        self.address, self.port = f"{subnet}.{number + 1}", f"port{number}"
         self.namespace = _new_namespace()
         place = f"/proc/{os.getpid()}/fd/{self.namespace}"
         self.under = ("nsenter", f"--net={place}")
@@ -69,8 +69,8 @@ class Machine:
 
 
 @contextlib.contextmanager
-def network(count):
-    """So many machines."""
+def network(count, home=HOME):
+    """Yields `count` machines, which have the first addresses in the /24 network of `home`."""
     if os.geteuid() != 0 or not shutil.which("ip") or not hasattr(os, "unshare"):
         pytest.skip("networks of one's own need root, iproute2 and Python 3.12")
     before = os.open(f"/proc/self/task/{threading.get_native_id()}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
@@ -79,9 +79,9 @@ def network(count):
         os.unshare(os.CLONE_NEWNET)
         _ip("link", "set", "lo", "up")
         _ip("link", "add", "bridge", "type", "bridge", "forward_delay", "0")
-        _ip("address", "add", f"{HOME}/24", "dev", "bridge")
+        _ip("address", "add", f"{home}/24", "dev", "bridge")
         _ip("link", "set", "bridge", "up")
-        machines += [Machine(number) for number in range(count)]
+        machines += [Machine(number, home.rpartition(".")[0]) for number in range(count)]
         yield machines
     finally:
         os.setns(before, os.CLONE_NEWNET)

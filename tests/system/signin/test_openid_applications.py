@@ -242,7 +242,7 @@ def test_applications_work_through_a_load_balancer_while_a_node_is_killed(folder
     cluster.await_ready()
     (folder / "haproxy.pem").write_text((folder / "server.crt").read_text() + (folder / "server.key").read_text())
     documented = code_block("cluster/features.md", "haproxy", "backend herald")
-    backend = replaced(documented, {SYSTEM_CERTIFICATES: str(folder / "server.crt")} | {
+    backend = replaced(documented, {"/etc/haproxy/nodes.pem": str(folder / "server.crt")} | {
         f"10.0.0.{number + 1}:3781": f"127.0.0.1:{node.http_port}" for number, node in enumerate(cluster.members)})
     config = HAPROXY.format(port=port, folder=folder) + backend
     proxy = start.keep(Daemon(folder, config, port, "haproxy", "-db", "-n", "200", "-f"))
