@@ -14,6 +14,7 @@ import tempfile
 
 from backup.backup import fill
 from cluster.members import Members
+from cluster.power_loss import measure_power_losses, report
 from cluster.spread import spread, wipe
 from shared.common import BUILD, ROOT, Failed, build, describe, say, stoppable
 
@@ -58,15 +59,24 @@ def main(words: list[str]) -> int:
     parser.add_argument("--accounts", type=int, default=1_000_000,
                         help="accounts for the replication test (default 1000000); 0 skips it")
     parser.add_argument("--rate", type=int, default=1000, help="accounts created per second during that test (default 1000)")
+    parser.add_argument("--power-losses", type=int, default=9,
+                        help="number of times that the holder of the floating address loses power (default 9); needs root")
+    parser.add_argument("--programs", metavar="FOLDER",
+                        help="measure only the power losses, with the heraldd in this folder, and build nothing")
     arguments = parser.parse_args(words)
+    if min(arguments.kills, arguments.accounts, arguments.power_losses) < 0:
+        parser.error("--kills, --accounts and --power-losses must not be negative; 0 skips that part")
     try:
         with stoppable():
-            build("heraldd", "herald", "bench/inquire")
-            describe()
-            if arguments.kills:
+            if not arguments.programs:
+                build("heraldd", "herald", "bench/inquire")
+            describe(arguments.programs)
+            if arguments.kills and not arguments.programs:
                 measure(arguments.kills)
-            if arguments.accounts:
+            if arguments.accounts and not arguments.programs:
                 measure_large(arguments.accounts, arguments.rate)
+            if arguments.power_losses:
+                report(measure_power_losses(arguments.programs or BUILD, arguments.power_losses))
     except Failed as failure:
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1
