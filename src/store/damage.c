@@ -93,6 +93,7 @@ bool store_suspend_failed_cleanup(struct store *writer) {
         [CLEANUP_CHANGES] = "trimming the change log",
         [CLEANUP_REQUESTS] = "removing old idempotency keys",
         [CLEANUP_FILES] = "removing expired files",
+        [CLEANUP_SIGNUPS] = "removing expired sign-up requests",
     };
     enum cleanup which = writer->failed_cleanup;
     writer->failed_cleanup = CLEANUP_NONE;

@@ -19,6 +19,7 @@ enum cleanup {
     CLEANUP_CHANGES,
     CLEANUP_REQUESTS,
     CLEANUP_FILES,
+    CLEANUP_SIGNUPS,
     CLEANUP_COUNT
 };
 bool cleanup_is_suspended(const struct store *store, enum cleanup which);

@@ -364,6 +364,8 @@ static const struct {
     {20, SIGNUP_MIGRATION},
     // The tables behind batch level 18.
     {21, UNIX_MIGRATION},
+    // The column behind batch level 19.
+    {22, SIGNUP_AGEING_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -12,6 +12,7 @@
 //     files/         the contents of uploaded files (files/file_bytes.h)
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"
+#include "store/signin/signups_private.h"
 
 #include "base/atomic_file.h"
 #include "store/backup/shrink.h"
@@ -296,8 +297,11 @@ static int keep_meta(struct store *store, struct err *err) {
 
 int store_tick(struct store *store, uint32_t ms, struct err *err) {
     const struct store_meta *meta = &store->meta;
-    if (ms == 0 || (meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 &&
-                    store->history.last_id == 0 && store->history.files == 0))
+    if (ms == 0) return 0;
+    int signups = signup_requests_age(store, meta->elapsed_ms + ms, err);
+    if (signups < 0) return -1;
+    if (signups == 0 && meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 &&
+        store->history.last_id == 0 && store->history.files == 0)
         return 0; // nothing could age
     store->meta.elapsed_ms += ms;
     store->changed = true;

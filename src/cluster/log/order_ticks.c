@@ -4,6 +4,7 @@
 #include "cluster/log/order_replica.h"
 #include "store/files/files.h"
 #include "store/messages/messages.h"
+#include "store/signin/signups.h"
 
 #define PAUSE_DIVISOR 8 // The pause after a removal is this fraction of its duration.
 
@@ -46,6 +47,8 @@ static uint64_t interval_for_contents(struct store *store) {
 // A single server needs no ticks for keys, sessions and names, because its next write expires them first.
 uint64_t tick_interval(struct store *store, const struct store_meta *meta, bool in_cluster) {
     uint64_t accounts_ms = in_cluster ? interval_for_accounts(meta) : UINT64_MAX;
+    if (accounts_ms == UINT64_MAX && store_has_signup_requests(store, NULL) == 1)
+        accounts_ms = REPLICA_TICK_MS;
     uint64_t contents_ms = interval_for_contents(store);
     return accounts_ms < contents_ms ? accounts_ms : contents_ms;
 }
@@ -76,6 +79,7 @@ int ticks_apply_removal(struct replica *replica, const struct batch_header *head
                         uint64_t now_ms, struct err *err) {
     struct removal_pace *pace = &replica->removal;
     if (header->level >= BATCH_REMOVALS && store_adopt_hiding(replica->store, err) != 0) return -1;
+    if (store_choose_signup_ageing(replica->store, header->level >= BATCH_SIGNUP_AGEING, err) != 0) return -1;
     if (!header->removes) return 0;
     int more = store_remove_rows(replica->store, err);
     pace->unfinished = pace->timing = more == 1;
@@ -126,6 +130,8 @@ void ticks_fill_header(struct replica *replica, bool is_empty, uint64_t now_ms, 
     uint64_t elapsed_ms = replica->kept_time ? now_ms - replica->ticked_ms : 0;
     header->elapsed_ms = elapsed_ms < UINT32_MAX ? (uint32_t)elapsed_ms : UINT32_MAX;
     if (has_removals(replica) && header->level < BATCH_REMOVALS) header->level = BATCH_REMOVALS;
+    if (replica->level >= BATCH_SIGNUP_AGEING && header->level < BATCH_SIGNUP_AGEING)
+        header->level = BATCH_SIGNUP_AGEING;
     header->removes = is_empty && may_remove(replica, now_ms);
     if (!header->removes) return;
     header->asks = replica->removal.unfinished;

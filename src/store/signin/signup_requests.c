@@ -59,6 +59,40 @@ int store_count_signup_requests(struct store *store, int64_t now_ms, struct err 
     return signup_count_at(store, STATEMENT_SIGNUP_REQUESTS_COUNT, now_ms, err);
 }
 
+// --- expiry ------------------------------------------------------------------------------------------------
+
+static int run_at(struct store *store, enum statement which, int64_t ms, struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, ms);
+    return row_run(&row, err);
+}
+
+int signup_requests_expire(struct store *store, int64_t now_ms, struct err *err) {
+    return run_at(store, STATEMENT_SIGNUP_REQUESTS_EXPIRE, now_ms, err);
+}
+
+int store_has_signup_requests(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_ANY);
+    return row_exists(&row, err);
+}
+
+int store_choose_signup_ageing(struct store *store, bool by_elapsed_time, struct err *err) {
+    store->ages_signups = by_elapsed_time;
+    if (!by_elapsed_time || cleanup_is_suspended(store, CLEANUP_SIGNUPS)) return 0;
+    return cleanup_result(store, CLEANUP_SIGNUPS, store_run(store, STATEMENT_SIGNUP_REQUESTS_ADOPT, err));
+}
+
+int signup_requests_age(struct store *store, int64_t elapsed_ms, struct err *err) {
+    if (cleanup_is_suspended(store, CLEANUP_SIGNUPS)) return 0;
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_AGEING);
+    int found = row_exists(&row, err);
+    if (found == 1 &&
+        (run_at(store, STATEMENT_SIGNUP_REQUESTS_BEGIN, elapsed_ms + SIGNUP_REQUEST_MS, err) != 0 ||
+         run_at(store, STATEMENT_SIGNUP_REQUESTS_OVER, elapsed_ms, err) != 0))
+        found = -1;
+    return cleanup_result(store, CLEANUP_SIGNUPS, found);
+}
+
 // --- creating the account ----------------------------------------------------------------------------------
 
 // The change has no admin behind it, also after an approval, so it can create only an ordinary account.
@@ -161,12 +195,6 @@ enum outcome store_check_signup(struct store *store, const struct change *use, s
     return answer->outcome = check_use(store, use, &request, &waits, answer, err);
 }
 
-int signup_requests_expire(struct store *store, int64_t now_ms, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_EXPIRE);
-    row_put_number(&row, now_ms);
-    return row_run(&row, err);
-}
-
 static enum outcome add_request(struct store *store, const struct signup_request *request,
                                 const struct change *use, struct err *err) {
     if (signup_requests_expire(store, use->at_ms, err) != 0) return OUTCOME_FAILED;
@@ -184,6 +212,7 @@ static enum outcome add_request(struct store *store, const struct signup_request
     row_put_text(&row, request->created_from);
     row_put_bytes(&row, use->secret_key.bytes, sizeof use->secret_key.bytes);
     row_put_text(&row, use->secret_hash);
+    row_put_number(&row, store->ages_signups);
     return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 

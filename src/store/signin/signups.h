@@ -4,7 +4,8 @@
 // that expired 30 days ago, and the oldest inactive row if there are too many.
 //
 // A request is not an account, and reserves its login only against other sign-ups. It has its own copy of the link's
-// groups, and outlives the link. An expired request is hidden at once, and the next sign-in or request deletes it.
+// groups, and outlives the link. It expires by elapsed time (store_tick), which no wrong clock can move. Before batch
+// level 19, it expires by the wall clock: it is hidden at once, and the next sign-in or request deletes it.
 //
 // Times are wall-clock milliseconds. Lookups return 1, 0 if nothing was found, or -1. Lists work as in store.h, and
 // their cursor is `created`.
@@ -68,3 +69,9 @@ int store_signup_requests(struct store *store, int64_t now_ms, uint64_t after, u
                           bool (*each)(const struct signup_request *request, void *context), void *context,
                           struct err *err);
 int store_count_signup_requests(struct store *store, int64_t now_ms, struct err *err); // Returns -1 on error.
+
+// These two are for the writer. The first also counts hidden requests.
+int store_has_signup_requests(struct store *store, struct err *err);
+// Call it before the changes of each batch. With `by_elapsed_time`, the requests from before batch level 19 start their
+// 30 days again, because their age is known only by the wall clock. Returns 0 or -1.
+int store_choose_signup_ageing(struct store *store, bool by_elapsed_time, struct err *err);

@@ -14,3 +14,5 @@ int signup_count_at(struct store *store, enum statement which, int64_t now_ms, s
 // --- signup_requests.c -------------------------------------------------------------------------------------
 apply_function apply_signup_use, apply_signup_decision;
 int signup_requests_expire(struct store *store, int64_t now_ms, struct err *err);
+// Deletes the requests that have expired at this elapsed time. Returns 1 if any request was ageing, 0 if not, or -1.
+int signup_requests_age(struct store *store, int64_t elapsed_ms, struct err *err);

@@ -34,6 +34,12 @@
     ") STRICT;"                                                                                              \
     "CREATE INDEX signup_requests_age ON signup_requests (created_ms);"
 
+// `until_ms` is the elapsed time at which a request expires. It is 0 until the next tick, and NULL for a request that
+// still expires by the wall clock.
+#define SIGNUP_AGEING_MIGRATION                                                                              \
+    "ALTER TABLE signup_requests ADD COLUMN until_ms INTEGER;"                                               \
+    "CREATE INDEX signup_requests_until ON signup_requests (until_ms);"
+
 #define SIGNUP_DIGEST_QUERIES                                                                                \
     "SELECT * FROM signups ORDER BY created", "SELECT * FROM signup_requests ORDER BY created"
 
@@ -44,7 +50,8 @@
 #define SIGNUP_IS_ACTIVE "(ended = 0 AND used < uses AND expires_ms > ?1)"
 #define SIGNUP_CUTOFF    "(?1 - 30 * 86400000)"
 
-#define SIGNUP_REQUESTS_WAITING "FROM signup_requests WHERE created_ms > " SIGNUP_CUTOFF " "
+#define SIGNUP_REQUESTS_WAITING                                                                              \
+    "FROM signup_requests WHERE (until_ms IS NOT NULL OR created_ms > " SIGNUP_CUTOFF ") "
 #define SIGNUP_REQUEST_ROW                                                                                   \
     "SELECT created, id, signup, created_ms, groups, login, fold, name, email, email_fold, created_from, "   \
     "secret_key, secret_hash " SIGNUP_REQUESTS_WAITING
@@ -69,6 +76,12 @@
     X(SIGNUP_REQUESTS_COUNT, true, "SELECT count(*) " SIGNUP_REQUESTS_WAITING)                               \
     X(SIGNUP_REQUEST_ADD, false,                                                                             \
       "INSERT OR REPLACE INTO signup_requests VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, "   \
-      "?13)")                                                                                                \
+      "?13, iif(?14, 0, NULL))")                                                                             \
     X(SIGNUP_REQUEST_DELETE, false, "DELETE FROM signup_requests WHERE id = ?1")                             \
-    X(SIGNUP_REQUESTS_EXPIRE, false, "DELETE FROM signup_requests WHERE created_ms <= " SIGNUP_CUTOFF)
+    X(SIGNUP_REQUESTS_EXPIRE, false,                                                                         \
+      "DELETE FROM signup_requests WHERE until_ms IS NULL AND created_ms <= " SIGNUP_CUTOFF)                 \
+    X(SIGNUP_REQUESTS_ANY, false, "SELECT 1 FROM signup_requests LIMIT 1")                                   \
+    X(SIGNUP_REQUESTS_AGEING, false, "SELECT 1 FROM signup_requests WHERE until_ms >= 0 LIMIT 1")            \
+    X(SIGNUP_REQUESTS_ADOPT, false, "UPDATE signup_requests SET until_ms = 0 WHERE until_ms IS NULL")        \
+    X(SIGNUP_REQUESTS_BEGIN, false, "UPDATE signup_requests SET until_ms = ?1 WHERE until_ms = 0")           \
+    X(SIGNUP_REQUESTS_OVER, false, "DELETE FROM signup_requests WHERE until_ms <= ?1")

@@ -15,6 +15,7 @@ from herald_harness.http import Http
 from herald_harness.mail_requests import reset
 from herald_harness.mail_server import MailServer
 from herald_harness.openid import SAME_ORIGIN, Provider, User
+from herald_harness.places import WallClock
 from herald_harness.receiver import Receiver
 from herald_harness.server import Server
 from herald_harness.signups import PASSWORD, REQUESTS, Link, members, waiting
@@ -293,3 +294,13 @@ def test_the_lists_have_pages(site):
         first = site.manage("GET", f"{path}?limit=1")
         second = site.manage("GET", f"{path}?limit=1&after={first['next']}")
         assert first[field] + second[field] == site.manage("GET", f"{path}?limit=2")[field]
+
+
+def test_a_clock_that_is_a_year_ahead_expires_no_request(start, tmp_path):
+    clock = WallClock(tmp_path)
+    site = Provider(start(env=clock.env))
+    assert Link(site, approve=True).use("nina").status == 202
+    clock.jump(365 * 86400)
+    assert waiting(site) == ["nina"]
+    site.sign_in(site.add_user())
+    assert waiting(site) == ["nina"]

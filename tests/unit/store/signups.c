@@ -89,6 +89,36 @@ static void a_request_expires_after_30_days_and_the_next_sign_in_deletes_it(void
     assert_int_equal(ask(store, "SELECT count(*) FROM signup_requests"), 0);
 }
 
+static void begin_batch(struct store *store, int64_t elapsed_ms, bool has_level) {
+    assert_int_equal(store_begin(store, NULL), 0);
+    assert_int_equal(store_tick(store, (uint32_t)elapsed_ms, NULL), 0);
+    assert_int_equal(store_choose_signup_ageing(store, has_level, NULL), 0);
+    assert_int_equal(store_commit(store, NULL), 0);
+}
+
+static void migrated_and_new_requests_expire_by_elapsed_time_from_level_19(void **state) {
+    const int64_t wrong_time = NOW + 2 * SIGNUP_REQUEST_MS;
+    assert_int_equal(add_link(store_of(state), LINK, APPROVAL_ALWAYS, NOW), OUTCOME_DONE);
+    expect(store_of(state), use("ann", 1, NOW), OUTCOME_DONE);
+    undo_migrations_after_21(store_of(state));
+    assert_int_equal(store_exec(store_of(state), "PRAGMA user_version = 21", NULL), 0);
+    place_reopen(*state);
+    struct store *store = store_of(state);
+    begin_batch(store, SIGNUP_REQUEST_MS, false);
+    begin_batch(store, SIGNUP_REQUEST_MS, true);
+    assert_int_equal(ask(store, "SELECT elapsed_ms FROM meta"), 0); // An older node would not count either.
+    begin_batch(store, SIGNUP_DAY_MS, true);
+    expect(store, use("bob", 2, wrong_time), OUTCOME_DONE);
+    assert_int_equal(store_count_signup_requests(store, 2 * wrong_time, NULL), 2);
+    begin_batch(store, SIGNUP_REQUEST_MS - 1, true);
+    assert_int_equal(store_count_signup_requests(store, NOW, NULL), 2);
+    begin_batch(store, 1, false); // A node that has just started does not know the level yet.
+    expect(store, by_admin(CHANGE_SIGNUP_APPROVE, 1, NOW), OUTCOME_ABSENT);
+    assert_int_equal(store_has_signup_requests(store, NULL), 1);
+    begin_batch(store, SIGNUP_REQUEST_MS - 1, true);
+    assert_int_equal(store_has_signup_requests(store, NULL), 0);
+}
+
 static void a_registration_lock_or_a_full_group_refuses_the_whole_write(void **state) {
     struct store *store = store_of(state);
     struct change group = change_creating("choir", GROUP);
@@ -115,7 +145,7 @@ static void links_and_requests_are_limited(void **state) {
         NUMBERS(999) "INSERT INTO signups SELECT 100 + i, randomblob(16), randomblob(32), 0, expires_ms, 1, "
                      "0, x'', NULL, 0, 0 FROM n, signups;" NUMBERS(
                          9999) "INSERT INTO signup_requests SELECT 100 + i, randomblob(16), signup, "
-                               "created_ms, x'', i, i, '', '', '', '', x'', '' FROM n, signup_requests";
+                               "created_ms, x'', i, i, '', '', '', '', x'', '', NULL FROM n, signup_requests";
     assert_int_equal(store_exec(store, copies, NULL), 0);
     assert_int_equal(add_link(store, 5, APPROVAL_NEVER, NOW), OUTCOME_FULL);
     struct change refused = use("bob", 2, NOW);
@@ -132,6 +162,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(a_link_works_until_it_expires_or_is_used_up_after_a_migration),
         STORY(a_request_expires_after_30_days_and_the_next_sign_in_deletes_it),
+        STORY(migrated_and_new_requests_expire_by_elapsed_time_from_level_19),
         STORY(a_registration_lock_or_a_full_group_refuses_the_whole_write),
         STORY(links_and_requests_are_limited),
     };
