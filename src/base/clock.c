@@ -2,8 +2,12 @@
 #include "base/clock.h"
 
 #include <assert.h>
+#include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+static _Atomic int64_t expected_offset_us, expected_limit_us;
 
 static int64_t now_us(clockid_t id) {
     struct timespec now;
@@ -21,7 +25,19 @@ int64_t clock_wall_ms(void) {
 }
 
 int64_t clock_wall_us(void) {
-    return now_us(CLOCK_REALTIME);
+    int64_t system_us = now_us(CLOCK_REALTIME), offset_us = atomic_load(&expected_offset_us);
+    if (offset_us == 0) return system_us;
+    int64_t expected_us = now_us(CLOCK_MONOTONIC) + offset_us;
+    return llabs(system_us - expected_us) < atomic_load(&expected_limit_us) ? system_us : expected_us;
+}
+
+void clock_expect(int64_t offset_ms, int64_t limit_ms) {
+    atomic_store(&expected_limit_us, limit_ms * 1000);
+    atomic_store(&expected_offset_us, offset_ms * 1000);
+}
+
+int64_t clock_system_ms(void) {
+    return now_us(CLOCK_REALTIME) / 1000;
 }
 
 unsigned clock_backoff(unsigned ms, unsigned first_ms, unsigned most_ms) {

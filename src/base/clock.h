@@ -11,6 +11,11 @@ uint64_t clock_monotonic_ms(void); // since some start; never jumps
 int64_t clock_wall_ms(void);       // since 1970 UTC; may jump
 int64_t clock_wall_us(void);       // The same clock, in microseconds.
 
+// While the system clock is at least `limit_ms` away from the monotonic time plus `offset_ms`, the wall clock above
+// returns that sum instead, in all threads. An offset of 0 ends this. Only a cluster node calls it (member_clock.h).
+void clock_expect(int64_t offset_ms, int64_t limit_ms);
+int64_t clock_system_ms(void); // The wall clock without that correction.
+
 // The pause before the next try, after one of `ms` (0: there was none): `first_ms`, then twice as long each time, `most_ms` at most.
 unsigned clock_backoff(unsigned ms, unsigned first_ms, unsigned most_ms);
 

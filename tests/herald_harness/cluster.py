@@ -13,6 +13,7 @@ import shutil
 import sqlite3
 import threading
 import time
+from email.utils import parsedate_to_datetime
 
 import pytest
 
@@ -39,6 +40,14 @@ def ask(server, method, path, body=None, headers=None, seconds=10.0):
         raise OSError(str(error)) from error
     finally:
         connection.close()
+
+
+def await_health(node, status, text="", seconds=None):
+    """Without `text`, the node must report no problem."""
+    def matches():
+        found, body = ask(node, "GET", "/health/ready")
+        return found == status and (text in str(body) if text else "trouble" not in body)
+    eventually(matches, lambda: f"the health check gives {status} {text}: {ask(node, 'GET', '/health/ready')}", seconds)
 
 
 class Cluster:
@@ -113,6 +122,14 @@ class Cluster:
             eventually(lambda server=server: self.is_ready(server),
                        lambda server=server: f"{server.address} is ready: {ask(server, 'GET', '/health/ready')}\n"
                                              f"{server.log_text()[-4000:]}")
+
+    def await_time(self, ahead):
+        """Waits until each node's time is `ahead` seconds ahead. A node follows its clock only after asking the others."""
+        def has_followed(server):
+            with Http(server, host=server.host) as client:
+                date = client.request("GET", "/health/live").header("Date")
+            return abs(parsedate_to_datetime(date).timestamp() - time.time() - ahead) < 30
+        eventually(lambda: all(map(has_followed, self.living())), "all nodes follow their clocks")
 
     @staticmethod
     def is_ready(server):

@@ -183,6 +183,20 @@ def endure(cluster, seed, seconds):
     return len(told), len(history.told), sizes
 
 
+class Clocked(Cluster):
+    """Each node has its own wall clock."""
+
+    def __init__(self, start, tmp_path):
+        super().__init__(start, tmp_path)
+        self.clocks = []
+
+    def _options(self):
+        place = self.folder / f"clock{len(self.clocks)}"
+        place.mkdir()
+        self.clocks.append(WallClock(place))
+        return super()._options() | {"env": self.clocks[-1].env}
+
+
 class OnDisks(Cluster):
     """The etcd of each member is on a disk that can be slowed down."""
 

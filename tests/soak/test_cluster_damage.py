@@ -12,7 +12,7 @@ from herald_harness import admin, eventually, run
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.command import herald_run
 from herald_harness.freezer import send_signal
-from herald_harness.places import WallClock
+from herald_harness.faults import Clocked
 
 pytestmark = needs_etcd
 BAD = 2  # the machine
@@ -97,19 +97,9 @@ class Damaged:
         self.told(rf"^{self.name} .*\n +.*started at")
 
     def clock(self):
-        self.cluster.clocks[BAD].jump(self.dice.randrange(-10 * 86400, 10 * 86400))
-
-
-class Clocked(Cluster):
-    def __init__(self, start, tmp_path):
-        super().__init__(start, tmp_path)
-        self.clocks = []
-
-    def _options(self):
-        place = self.folder / f"clock{len(self.clocks)}"
-        place.mkdir()
-        self.clocks.append(WallClock(place))
-        return super()._options() | {"env": self.clocks[-1].env}
+        self.cluster.clocks[BAD].jump(self.dice.choice((-1, 1)) * self.dice.randrange(60, 10 * 86400))
+        self.told(rf"^{self.name} .*\n +.*clock of this node")
+        self.cluster.clocks[BAD].jump(0)
 
 
 def test_one_bad_machine_stops_nobody_and_is_named(start, tmp_path, row):

@@ -49,6 +49,7 @@ static bool read_standing(struct member *member, const char *address, struct str
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");
     (void)text_parse_u64(value_member_text(object, "revision"), &standing->revision);
     (void)text_parse_u64(value_member_text(object, "synced"), &standing->synced);
+    (void)text_parse_u64(value_member_text(object, "time"), &standing->wall_ms);
     (void)str_copy(value_member_text(object, "name"), standing->name, sizeof standing->name);
     (void)str_copy(value_member_text(object, "place"), standing->place, sizeof standing->place);
     parser_forget(member->parser);
@@ -146,7 +147,8 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
                         ",\"clock\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"reached\":%d,\"survives\":%d",
                         view->journal, view->generation, view->root, clock, revision, view->reached,
                         member->settings.survive_ms > 0) |
-             write_known(member, who, run, out) | buf_append_text(out, "}");
+             write_known(member, who, run, out) |
+             buf_printf(out, ",\"time\":%" PRId64 "}", clock_system_ms());
     pthread_mutex_unlock(&member->mutex);
     return rc;
 }

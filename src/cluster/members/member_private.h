@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "cluster/log/order_trim.h"
 #include "cluster/members/member.h"
+#include "cluster/members/member_clock.h"
 #include "cluster/members/member_compare_etcd.h"
 #include "cluster/members/member_copies.h"
 #include "cluster/members/member_lag.h"
@@ -62,6 +63,7 @@ struct member {
     atomic_bool started;            // member_is_starting has returned false; it is read without the mutex
     _Atomic uint64_t term, term_ms; // for member_coordinator_term, which reads them without the mutex
     _Atomic uint64_t behind_ms;     // a copy of lag.own.behind_ms; it is read without the mutex
+    atomic_bool clock_outvoted;     // for member_has_wrong_clock, which reads it without the mutex
     bool stopping, left;            // left: this node makes no more changes to the cluster
     struct proposer *proposer;      // NULL before member_serve and after member_leave_off
     struct member_served served;
@@ -95,6 +97,7 @@ struct member {
     struct parser *parser;
     struct presence presence;
     struct report_lease lease;
+    struct clock_check clock;
     struct token_times tokens;
     struct member_copies copies;
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CLOCKS_APART_MS 10000u
-
 // Appends `part` only if all of it fits.
 static void join(char text[ROSTER_TROUBLE], struct str part) {
     size_t len = strlen(text);
@@ -144,20 +142,6 @@ const struct roster_member *member_latest_clock(const struct member *member) {
         if (latest == NULL || other->wall_ms > latest->wall_ms) latest = other;
     }
     return latest;
-}
-
-// A report that seems old may only be delayed, but one from the future proves that the clocks differ. Of two such
-// nodes, the one that is behind therefore reports the problem.
-void member_check_clocks(struct member *member) {
-    const struct roster_member *other = member_latest_clock(member);
-    char text[ROSTER_TROUBLE] = "";
-    if (other != NULL && other->wall_ms > (uint64_t)clock_wall_ms() + CLOCKS_APART_MS)
-        (void)snprintf(
-            text, sizeof text,
-            "the clock of %s is more than 10 seconds ahead of this node's, so sign-in codes can expire "
-            "early: synchronize the clocks of all nodes with NTP",
-            other->name);
-    (void)member_trouble(member, TROUBLE_CLOCK, text);
 }
 
 void member_check_lag(struct member *member, struct proposer *proposer, uint64_t now_ms) {

@@ -25,7 +25,7 @@ enum member_trouble {
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
-    TROUBLE_CLOCK,   // the wall clock of another node is ahead
+    TROUBLE_CLOCK,   // this node's clock is wrong, or that of another node is ahead
     TROUBLE_URL,     // another node has a different `address`
     TROUBLE_COUNT
 };
@@ -45,8 +45,6 @@ void member_check_links(struct member *member);
 // Advances the wall clock time of each unchanged report in a roster that has just been read, because an idle
 // node rarely reports. The result is never ahead of that node's clock. Call it on the cluster thread.
 void member_advance_clocks(struct member *member, struct roster *roster);
-// Updates TROUBLE_CLOCK from the latest reports of the other nodes. Call it on the cluster thread.
-void member_check_clocks(struct member *member);
 // Returns the other online node that has reported the latest wall clock time, or NULL if there is none.
 const struct roster_member *member_latest_clock(const struct member *member);
 // Updates TROUBLE_URL from the latest reports of the other nodes. Call it on the cluster thread.

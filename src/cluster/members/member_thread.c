@@ -278,7 +278,7 @@ static void send_report(struct member *member, struct proposer *proposer, uint64
     if (!own || now_ms - member->last.reported_ms < MEMBER_REPORT_MS) return;
     struct roster_member now = *own;
     now.level = BATCH_LEVEL;
-    now.wall_ms = (uint64_t)clock_wall_ms();
+    now.wall_ms = (uint64_t)clock_system_ms();
     now.roll = member_roll(member);
     now.number = member->number;
     now.space = file_volume_latest().space;
@@ -379,13 +379,13 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
     struct err err = {0};
     tend_child(member, now_ms);
     member_check_links(member);
-    member_check_clocks(member);
     member_check_urls(member);
     member_check_quorum(member);
     member_check_setup(member, now_ms);
     if (!member->etcd) move_etcd(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);
+    member_check_clocks(member, now_ms);
     if (!reached && member->child && !member->state.votes) {
         // The other nodes' etcd is unreachable, perhaps just after the local etcd was given a vote. Alternate
         // between the local and the remote etcd.
@@ -450,6 +450,7 @@ static void *member_thread(void *context) {
     struct member *member = context;
     struct err err = {0};
     int rc = member_start(member, &err);
+    if (rc == 0) member_check_clock_at_start(member);
     if (rc == 0) member_remove_snapshots(member);
     if (rc == 0) member_check_saved(member);
     member->reach.last_ms = clock_monotonic_ms();

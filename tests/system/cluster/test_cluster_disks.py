@@ -357,6 +357,9 @@ def test_clocks_that_are_days_apart_change_nothing(start, tmp_path):
     create(cluster.members[1], "bob")
     create(cluster.members[2], "carol")
     cluster.back(0, env=clocks[2].env)
+    eventually(lambda: "a minute behind" in ask(cluster.members[1], "GET", "/health/ready")[1].get("detail", ""),
+               "two agreeing nodes outvote the third")
+    clocks[1].jump(86400)
     cluster.await_ready()
     cluster.await_same()
     cluster.stop()

@@ -598,7 +598,7 @@ def test_nodes_see_each_others_problems_and_mail_a_shared_problem_once(site, sta
     for node in first, second, third:
         await_problems(node, "history")
     site.mail.wait(ADMIN)
-    clock.jump(-60)  # The third node has no mail server, so another node tells the admin.
+    clock.jump(-30)  # The third node has no mail server, so another node tells the admin.
     eventually(lambda: "clock_skew" in problems(third) and "clock_skew@s3" in problems(second), lambda: problems(second))
     assert "seconds ahead" in trouble(third) and "seconds ahead" not in trouble(second) and metrics(third)["clock_skew"]
     assert "Node:    s3" in site.mail.wait(ADMIN, 2).text

@@ -54,6 +54,7 @@ def test_a_revocation_wins_against_an_extension_in_any_order(three):
         cases.append((*case, user, session, site.enter(session)))
     await_equal_tables(cluster)
     clock.jump(10 * DAY)
+    cluster.await_time(10 * DAY)
     for order, revoke, (revoking, for_api, for_site), user, session, cookie in cases:
         if order == "before":
             assert for_api.is_signed_in(session)
@@ -84,9 +85,11 @@ def test_a_node_that_is_behind_waits_for_an_extension_and_a_node_without_quorum_
     with Http(lagging.server) as proxy:
         with frozen(lagging.server, "storage"):
             clock.jump(29 * DAY)
+            cluster.await_time(29 * DAY)
             assert first.is_signed_in(session)
             first.await_days(user, 59)
             clock.jump(31 * DAY)
+            cluster.await_time(31 * DAY)
             proxy.send(encode_request("GET", site.route, Cookie=cookie, X_Forwarded_Uri="/"))
             assert lagging.request("GET", "/health/live").status == 200  # The only worker has read the check.
         assert proxy.answer().status == 200

@@ -661,6 +661,7 @@ def test_session_lifetimes_wait_for_the_last_node_of_0_2_0(start, tmp_path, monk
         assert not site.admits(cookie)
     cookies = [site.at(node).enter(session) for node in (old, new) for session in sessions]
     clock.jump(5 * DAY)
+    cluster.await_time(5 * DAY)
     assert all(site.at(node).admits(cookie) for node in (old, new) for cookie in cookies)
 
     restart(cluster, 2)
@@ -668,6 +669,7 @@ def test_session_lifetimes_wait_for_the_last_node_of_0_2_0(start, tmp_path, monk
     assert write_devices(new, service)
     sessions.append(new.keep(user))
     clock.jump(15 * DAY)
+    cluster.await_time(15 * DAY)
     assert all(map(site.at(new).admits, cookies)) and all(map(new.is_signed_in, sessions))
     new.await_days(user, 30, 30, 30, 35)
     assert all(session["kept"] for session in new.listed(user))
