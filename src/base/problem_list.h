@@ -20,6 +20,7 @@
     X(CONNECTIONS, "connections", "the server has reached its connection limit")                             \
     X(CLUSTER, "cluster", "a node of the cluster needs attention")                                           \
     X(OFFLINE, "offline", "a node of the cluster is offline")                                                \
+    X(SLOW_DISK, "slow_disk", "the disk of a node is too slow for a cluster")                                \
     X(CERTIFICATE, "certificate", "the TLS certificate needs attention")                                     \
     X(UPLOADS, "uploads", "the server cannot store uploaded files")                                          \
     X(FILES_MISSING, "files_missing", "uploaded files are missing or damaged")                               \

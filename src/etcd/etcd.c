@@ -8,9 +8,8 @@
 #include <string.h>
 
 // Largest response, in bytes. It fits the latest batches of changes from all nodes of a large cluster.
-#define ANSWER_MAX  (64u << 20)
-#define PATIENCE_MS 1000
-#define OPERATIONS  128 // etcd's limit on operations per transaction
+#define ANSWER_MAX (64u << 20)
+#define OPERATIONS 128 // etcd's limit on operations per transaction
 
 struct etcd *etcd_open(const struct etcd_place *place, struct err *err) {
     struct etcd *etcd = calloc(1, sizeof *etcd);
@@ -21,7 +20,7 @@ struct etcd *etcd_open(const struct etcd_place *place, struct err *err) {
     rpc_init(&etcd->rpc, ANSWER_MAX);
     etcd->place = *place;
     etcd->url = rpc_next_url(place, ETCD_URLS_MAX - 1); // start with the first URL
-    etcd->patience_ms = PATIENCE_MS;
+    etcd->patience_ms = ETCD_PATIENCE_MS;
     return etcd;
 }
 

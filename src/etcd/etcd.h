@@ -26,7 +26,8 @@ struct etcd_place {
 struct etcd;
 struct etcd *etcd_open(const struct etcd_place *place, struct err *err); // connects on the first request
 void etcd_close(struct etcd *etcd);                                      // accepts NULL
-void etcd_patience(struct etcd *etcd, uint32_t ms); // sets the request timeout; the default is 1000 ms
+#define ETCD_PATIENCE_MS 1000u                                           // the default
+void etcd_patience(struct etcd *etcd, uint32_t ms);                      // sets the request timeout
 
 // Each request returns 0, or -1 with one of these values in err->code:
 //   ERR_BUSY      the request had no effect and can be retried (no leader, no connection)

@@ -86,3 +86,7 @@ struct journal *etcd_journal_open(const struct etcd_place *place, const char *me
 // Switches to another etcd endpoint. Pending writes end with JOURNAL_UNSURE, and the watch resumes there
 // after the last batch that it received. Thread-safe.
 void etcd_journal_move(struct journal *journal, const struct etcd_place *place);
+// While *is_slow is true, reads and writes get this timeout, because quick retries only add to the load of a slow disk.
+// Call it before the first request. The flag must outlive the journal.
+#define JOURNAL_SLOW_PATIENCE_MS 4000u
+void etcd_journal_watch_slowness(struct journal *journal, const _Atomic bool *is_slow);

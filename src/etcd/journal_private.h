@@ -90,6 +90,7 @@ struct etcd_journal {
     char member[JOURNAL_MEMBER_SIZE], identity[IDENTITY_SIZE];
     void (*ready)(void *context);
     void *context;
+    const _Atomic bool *is_slow; // may be NULL
     pthread_t thread;
     struct http2_many *exchanges; // requests in progress
 

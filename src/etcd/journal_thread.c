@@ -108,13 +108,17 @@ static struct etcd_journal *of(struct journal *journal) {
     return (struct etcd_journal *)journal; // `journal` is the struct's first field
 }
 
+static uint32_t patience_for(const struct etcd_journal *journal, uint32_t usual_ms) {
+    return journal->is_slow != NULL && *journal->is_slow ? JOURNAL_SLOW_PATIENCE_MS : usual_ms;
+}
+
 static void journal_write(struct journal *base, unsigned number, uint64_t version, struct str bytes,
                           uint32_t patience_ms) {
     struct etcd_journal *journal = of(base);
     assert(number < JOURNAL_SLOTS && version > 0 && bytes.len <= JOURNAL_BATCH_MAX);
     pthread_mutex_lock(&journal->lock);
     assert(!journal->writes[number].wanted);
-    journal->writes[number] = (struct slot_wanted){true, version, bytes, patience_ms};
+    journal->writes[number] = (struct slot_wanted){true, version, bytes, patience_for(journal, patience_ms)};
     pthread_mutex_unlock(&journal->lock);
     http2_wake(journal->exchanges);
 }
@@ -134,7 +138,7 @@ static void journal_read(struct journal *base, uint64_t number, uint32_t patienc
     assert(number != 0);
     pthread_mutex_lock(&journal->lock);
     journal->read_number = number;
-    journal->read_patience_ms = patience_ms;
+    journal->read_patience_ms = patience_for(journal, patience_ms);
     pthread_mutex_unlock(&journal->lock);
     http2_wake(journal->exchanges);
 }
@@ -144,6 +148,10 @@ static bool journal_next(struct journal *base, struct journal_event *event) {
     bool eased = false, any = feed_take(&journal->feed, event, &eased);
     if (eased) http2_wake(journal->exchanges);
     return any;
+}
+
+void etcd_journal_watch_slowness(struct journal *base, const _Atomic bool *is_slow) {
+    of(base)->is_slow = is_slow;
 }
 
 void etcd_journal_move(struct journal *base, const struct etcd_place *place) {

@@ -21,6 +21,7 @@ SLOW = r"""
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
+#include <signal.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,14 +35,18 @@ SLOW = r"""
 
 static void delay_syncs(int listener, const volatile long *delay_us) {
     struct pollfd news = {listener, POLLIN, 0};
+    signal(SIGCHLD, SIG_IGN);
     while (poll(&news, 1, -1) >= 0 || errno == EINTR) {
         struct seccomp_notif asked;
         memset(&asked, 0, sizeof asked);
         if (news.revents & POLLHUP) return; /* nobody is left who could ask */
         if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &asked) != 0) continue;
+        pid_t child = delay_us[1] ? fork() : -1; /* The second number lets syncs overlap. */
+        if (child > 0) continue;
         if (*delay_us > 0) poll(NULL, 0, (int)(*delay_us / 1000));
         struct seccomp_notif_resp answer = {.id = asked.id, .flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE};
         ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &answer);
+        if (child == 0) _exit(0);
     }
 }
 
@@ -59,7 +64,7 @@ int main(int count, char **words) {
     struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room};
     int ends[2], file = open(words[1], O_RDONLY | O_CLOEXEC), listener;
     if (count < 3 || file < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return 125;
-    const volatile long *delay_us = mmap(NULL, sizeof *delay_us, PROT_READ, MAP_SHARED, file, 0);
+    const volatile long *delay_us = mmap(NULL, 2 * sizeof *delay_us, PROT_READ, MAP_SHARED, file, 0);
     if (delay_us == MAP_FAILED) return 125;
     pid_t first = fork();
     if (first == 0) {
@@ -102,10 +107,11 @@ class SlowDisk:
     def under(self):
         return str(self.folder / "slow"), str(self.folder / "delay")
 
-    def delay(self, seconds):
+    def delay(self, seconds, overlapping=False):
+        """Unless syncs are `overlapping`, each also waits for the earlier ones."""
         file = self.folder / "delay"
         with file.open("r+b" if file.exists() else "wb") as written:
-            written.write(struct.pack("=q", int(seconds * 1e6)))
+            written.write(struct.pack("=qq", int(seconds * 1e6), overlapping))
 
     def program(self, program, more=""):
         """A path that runs it on this disk, with an option more."""

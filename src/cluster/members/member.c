@@ -53,8 +53,8 @@ bool member_may_be_split(struct member *member) {
 
 // The cluster thread writes the term before its time, so a new time never confirms an old term.
 uint64_t member_coordinator_term(struct member *member, bool *confirmed) {
-    uint64_t read_ms = atomic_load(&member->term_ms);
-    *confirmed = read_ms != 0 && clock_monotonic_ms() - read_ms < MEMBER_LEASE_S * UINT64_C(1000);
+    uint64_t until_ms = atomic_load(&member->term_ms);
+    *confirmed = clock_monotonic_ms() < until_ms;
     return atomic_load(&member->term);
 }
 
@@ -85,6 +85,7 @@ struct order *member_order(void *context, struct proposer *proposer, struct err 
     pthread_mutex_lock(&member->mutex);
     struct journal *journal = etcd_journal_open(&member->place, member->state.id, member->state.journal,
                                                 proposer_news, proposer, err);
+    if (journal) etcd_journal_watch_slowness(journal, &member->slow.is_patient);
     struct order *order = journal ? order_journal_open(journal, member->state.id) : NULL;
     if (journal && !order) {
         journal->ops->close(journal);

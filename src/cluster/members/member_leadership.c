@@ -48,6 +48,7 @@ void member_read_election(struct member *member, struct proposer *proposer) {
 void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms) {
     struct etcd_state state;
     struct err err;
+    member_time_request(member, took_ms);
     member->slow.writes = took_ms >= SLOW_MS ? member->slow.writes + 1 : 0;
     if (member->slow.writes < MEMBER_SLOW_WRITES || !member->state.votes || member->stands == ETCD_WAITS ||
         now_ms < member->slow.until_ms || etcd_status(member->etcd, &state, &err) != 0 ||
@@ -66,7 +67,8 @@ void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms)
 static bool can_lead(const struct member *member, const struct roster_member *one, uint64_t now_ms) {
     if (!one || one->role != ROSTER_VOTER || !one->ready) return false;
     if (strcmp(one->id, member->state.id) == 0) return now_ms >= member->slow.until_ms;
-    return !one->unfit && presence_is_there(&member->presence, one->id, now_ms);
+    return !one->unfit && one->problems[LISTED_SLOW_DISK] == 0 &&
+           presence_is_there(&member->presence, one->id, now_ms);
 }
 
 // Returns the node whose etcd should lead: the coordinator if it can, otherwise this node, otherwise any node

@@ -14,7 +14,7 @@ static bool may_lease(const struct member *member, const struct roster_member *r
     for (size_t i = 0; i < roster->count; i++)
         if (roster->members[i].report != 0 && !roster->members[i].knows_leases) return false;
     bool is_busy = member->lease.changes >= (member->lease.id != 0 ? BUSY_CHANGES : 1);
-    return report->ready && !is_busy && now_ms >= member->lease.again_ms;
+    return report->ready && !is_busy && !member->slow.is_patient && now_ms >= member->lease.again_ms;
 }
 
 // Returns true if the report differs from that of the previous call. `applied` is ignored, because `synced` follows

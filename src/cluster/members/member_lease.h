@@ -8,6 +8,7 @@
 //  3. It has no lease, and writes every second, while it is not ready or its report keeps changing, and for
 //     LEASE_PAUSE_MS after a failure. A lease would only add requests when etcd may be overloaded. The same applies
 //     while any node's last report is from a release that does not know leases. Offline nodes count too.
+//     A node that waits for a slow disk has no lease either, because it could not renew it in time (member_disk.h).
 //  4. It also writes an unchanged report now and then, because only a write reveals a slow disk or an etcd alarm.
 //     The coordinator does so more often, because its etcd is normally the leader.
 #pragma once

@@ -47,6 +47,9 @@ void presence_hear(struct presence *presence, const struct roster *roster, uint6
             node->doubted_ms = node->lease_term = 0;
         }
         hear_lease(node, roster, member, now_ms);
+        if (node->doubted_ms == 0 && now_ms - node->reported_ms < PRESENCE_SLOWED_MS &&
+            roster_is_slowed(roster, member))
+            hear(node, 0, now_ms);
     }
 }
 

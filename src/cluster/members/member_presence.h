@@ -5,7 +5,8 @@
 
 #include "cluster/members/member_roster.h"
 
-#define PRESENCE_AWAY_MS 3000u // a node is offline after this long without a report or a renewal of its lease
+#define PRESENCE_AWAY_MS   3000u // a node is offline after this long without a report or a renewal of its lease
+#define PRESENCE_SLOWED_MS 20000u // the additional time for a node that waits for a slow disk
 
 struct presence { // zero-initialised
     struct presence_node {

@@ -7,6 +7,7 @@
 #include "cluster/members/member_clock.h"
 #include "cluster/members/member_compare_etcd.h"
 #include "cluster/members/member_copies.h"
+#include "cluster/members/member_disk.h"
 #include "cluster/members/member_lag.h"
 #include "cluster/members/member_lease.h"
 #include "cluster/members/member_problems.h"
@@ -60,12 +61,13 @@ struct member {
         int rc;
         struct err err;
     } start;
-    atomic_bool started;            // member_is_starting has returned false; it is read without the mutex
-    _Atomic uint64_t term, term_ms; // for member_coordinator_term, which reads them without the mutex
-    _Atomic uint64_t behind_ms;     // a copy of lag.own.behind_ms; it is read without the mutex
-    atomic_bool clock_outvoted;     // for member_has_wrong_clock, which reads it without the mutex
-    bool stopping, left;            // left: this node makes no more changes to the cluster
-    struct proposer *proposer;      // NULL before member_serve and after member_leave_off
+    atomic_bool started; // member_is_starting has returned false; it is read without the mutex
+    _Atomic uint64_t term,
+        term_ms; // member_coordinator_term and the end of its confirmation; read without the mutex
+    _Atomic uint64_t behind_ms; // a copy of lag.own.behind_ms; it is read without the mutex
+    atomic_bool clock_outvoted; // for member_has_wrong_clock, which reads it without the mutex
+    bool stopping, left;        // left: this node makes no more changes to the cluster
+    struct proposer *proposer;  // NULL before member_serve and after member_leave_off
     struct member_served served;
     char url[ROSTER_URL];    // see member_note_url
     struct roster_mail mail; // see member_note_mail
@@ -116,10 +118,7 @@ struct member {
         uint64_t look_ms, pause_ms;       // time of the next check; last backoff delay
         uint64_t stumbled_ms, learner_ms; // since when a new etcd keeps exiting, or 0; last time as a learner
     } able;
-    struct {                       // member_leadership.c: slow disk detection
-        unsigned writes;           // consecutive slow writes
-        uint64_t until_ms, for_ms; // end and length of the period in which the disk counts as slow
-    } slow;
+    struct slow_disk slow;
 
     struct { // contact with a quorum
         uint64_t last_ms, looked_ms;
@@ -149,7 +148,7 @@ struct member {
     } election;
     struct {      // used only while this node is the coordinator
         bool now; // this node was the coordinator when etcd was last read
-        int64_t lease;
+        int64_t lease, lease_s;
         struct trim trim;
         struct comparison comparison;
         uint64_t trimmed_ms, greeted_ms, enough_voters_ms;

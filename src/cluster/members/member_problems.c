@@ -52,6 +52,7 @@ static void list_entry(enum listed_id id, const struct entry *entry) {
 
 static enum listed_id listed_as(enum member_trouble which) {
     return which == TROUBLE_DAMAGE  ? LISTED_DAMAGE
+           : which == TROUBLE_DISK  ? LISTED_SLOW_DISK
            : which == TROUBLE_CLOCK ? LISTED_CLOCK_SKEW
                                     : LISTED_CLUSTER;
 }

@@ -24,6 +24,7 @@ enum member_trouble {
     TROUBLE_VOTERS,  // a node that should vote does not; reported by the coordinator
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
+    TROUBLE_DISK,    // this node's disk is slow
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
     TROUBLE_CLOCK,   // this node's clock is wrong, or that of another node is ahead
     TROUBLE_URL,     // another node has a different `address`

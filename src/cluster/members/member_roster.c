@@ -225,6 +225,23 @@ void roster_sort(struct roster *roster) {
     qsort(roster->members, roster->count, sizeof *roster->members, by_rank);
 }
 
+static bool is_slow_voter(const struct roster_member *member) {
+    return member->role == ROSTER_VOTER && member->problems[LISTED_SLOW_DISK] != 0;
+}
+
+bool roster_has_slow_quorum(const struct roster *roster) {
+    size_t voters = 0, slow = 0;
+    for (size_t i = 0; i < roster->count; i++) {
+        voters += roster->members[i].role == ROSTER_VOTER;
+        slow += is_slow_voter(&roster->members[i]);
+    }
+    return slow > 0 && slow * 2 >= voters;
+}
+
+bool roster_is_slowed(const struct roster *roster, const struct roster_member *member) {
+    return is_slow_voter(member) || roster_has_slow_quorum(roster);
+}
+
 bool roster_is_leased(const struct roster *roster, const struct roster_member *member) {
     return member->lease_term != 0 && member->lease_term == roster->term;
 }

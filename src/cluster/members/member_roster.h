@@ -127,6 +127,10 @@ void roster_sort(struct roster *roster);
 // Returns true if a lease keeps the node's report valid. A new etcd leader extends all leases, including those
 // of dead nodes, so a lease counts only in the term in which the report was written.
 bool roster_is_leased(const struct roster *roster, const struct roster_member *member);
+// Returns true if every quorum includes a voter that reports a slow disk (member_disk.h).
+bool roster_has_slow_quorum(const struct roster *roster);
+// Returns true if the node's requests to etcd wait for a slow disk.
+bool roster_is_slowed(const struct roster *roster, const struct roster_member *member);
 unsigned roster_free_rank(const struct roster *roster); // the lowest unused node number; numbers are reused
 const struct roster_member *roster_find(const struct roster *roster, const char *id); // NULL if not found
 const struct roster_member *

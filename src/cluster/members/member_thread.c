@@ -275,7 +275,9 @@ static void write_report(struct member *member, const struct roster_member *repo
 // Writes this node's status report to etcd or renews its lease, if that is due.
 static void send_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *own = own_of(member);
-    if (!own || now_ms - member->last.reported_ms < MEMBER_REPORT_MS) return;
+    if (!own) return;
+    bool slowed = member->slow.is_patient && roster_is_slowed(&member->view.roster, own);
+    if (now_ms - member->last.reported_ms < (slowed ? SLOW_DISK_REPORT_MS : MEMBER_REPORT_MS)) return;
     struct roster_member now = *own;
     now.level = BATCH_LEVEL;
     now.wall_ms = (uint64_t)clock_system_ms();
@@ -308,6 +310,7 @@ static void send_report(struct member *member, struct proposer *proposer, uint64
     memcpy(now.url, member->url, sizeof now.url);
     pthread_mutex_unlock(&member->mutex);
     (void)str_copy(str_of(member->settings.version), now.version, sizeof now.version);
+    member_check_disk(member); // On a slow disk, reading the roster has taken seconds.
     member_report_problems(member, &now);
     enum lease_result result = member_renew_lease(member, own, &now, now_ms);
     if (result == LEASE_RENEWED) member->last.reported_ms = now_ms;
@@ -318,11 +321,16 @@ static void send_report(struct member *member, struct proposer *proposer, uint64
 
 // --- coordinating -----------------------------------------------------------------------------------------
 
-// Renews this node's lease, or creates a new one if it has expired.
+// Renews this node's lease, or creates a new one if it has expired. On a slow disk, it must outlast an iteration.
 static bool keep_lease(struct member *member, struct err *err) {
+    int64_t seconds = member->slow.is_patient ? PRESENCE_SLOWED_MS / 1000 : MEMBER_LEASE_S;
     bool lost = member->leads.lease == 0;
+    if (seconds < member->leads.lease_s && etcd_lease_end(member->etcd, member->leads.lease, err) != 0)
+        return false;
     if (!lost && etcd_lease_keep(member->etcd, member->leads.lease, &lost, err) != 0) return false;
-    return !lost || etcd_lease(member->etcd, MEMBER_LEASE_S, &member->leads.lease, err) == 0;
+    if (lost && etcd_lease(member->etcd, seconds, &member->leads.lease, err) != 0) return false;
+    if (lost) member->leads.lease_s = seconds;
+    return true;
 }
 
 static int carry_out(struct member *member, const struct decision *decision, uint64_t now_ms,
@@ -351,7 +359,9 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     member->leads.now = ours;
     proposer_keep_time(proposer, ours);
     atomic_store(&member->term, ours ? roster->coordinator_since : 0);
-    atomic_store(&member->term_ms, now_ms);
+    int64_t lease_s =
+        ours && roster->coordinator_lease == member->leads.lease ? member->leads.lease_s : MEMBER_LEASE_S;
+    atomic_store(&member->term_ms, now_ms + (uint64_t)lease_s * 1000);
     if ((ours || decision.change == MEMBERSHIP_COORDINATE) && !keep_lease(member, &err)) return;
     if (carry_out(member, &decision, now_ms, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
@@ -383,7 +393,9 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
     member_check_quorum(member);
     member_check_setup(member, now_ms);
     if (!member->etcd) move_etcd(member);
+    member_check_disk(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
+    member_time_request(member, clock_monotonic_ms() - now_ms);
     if (!reached) publish(member, NULL, now_ms);
     member_check_clocks(member, now_ms);
     if (!reached && member->child && !member->state.votes) {
@@ -399,9 +411,11 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
         member->last.tried_ms = now_ms;
         if (member_try_etcd(member)) move_etcd(member);
     }
-    if (proposer) note_reach(member, reached, &err);
+    if (reached) member_check_quorum(member);
+    bool is_slow = proposer && member_is_only_slow(member, proposer);
+    if (proposer) note_reach(member, reached || is_slow, &err);
     if (proposer) member_check_lag(member, proposer, now_ms);
-    if (reached) member->reach.last_ms = now_ms;
+    if (reached || is_slow) member->reach.last_ms = now_ms;
     return reached;
 }
 
@@ -472,6 +486,7 @@ static void *member_thread(void *context) {
     }
     pthread_mutex_unlock(&member->mutex);
     member_stop_checking_saved(member);
+    member_stop_checking_disk(member);
     if (member->leads.lease != 0 && member->etcd)
         (void)etcd_lease_end(member->etcd, member->leads.lease, &err);
     etcd_close(member->etcd);

@@ -114,8 +114,9 @@ static enum problem find_obstacle(struct http_worker *worker, char detail[DETAIL
         return tell(detail, PROBLEM_STORAGE, trouble, ": reads work, but writes are rejected");
     if (worker->server->member == NULL && store_is_damaged(store)) return PROBLEM_COUNT;
     // A node retries by itself, so its error is current. Only the log has the error, because it may name files.
-    bool has_wrong_clock = member_has_wrong_clock(worker->server->member);
-    if (member_say_trouble(worker->server->member, detail) || has_wrong_clock) return PROBLEM_STORAGE;
+    bool is_unfit =
+        member_has_wrong_clock(worker->server->member) || member_is_too_slow(worker->server->member);
+    if (member_say_trouble(worker->server->member, detail) || is_unfit) return PROBLEM_STORAGE;
     if (worker->server->member != NULL) proposer_trouble(worker->proposer, why, sizeof why);
     if (why[0] && strstr(detail, STORE_DAMAGED) != NULL) return PROBLEM_STORAGE;
     if (why[0])

@@ -65,6 +65,22 @@ static void who_was_let_in_and_never_came_holds_nothing_back(void **state) {
     assert_ptr_equal(oldest, &world.roster.members[1]);
 }
 
+static void a_node_that_waits_for_a_slow_disk_may_report_less_often(void **state) {
+    (void)state;
+    for (unsigned slow = 1; slow <= 2; slow++)
+        for (unsigned silent = 1; silent <= 3; silent++) {
+            struct world world = {.now_ms = 10000};
+            for (unsigned rank = 1; rank <= 3; rank++) add(&world, rank, ROSTER_VOTER);
+            for (unsigned i = 0; i < slow; i++) world.roster.members[i].problems[LISTED_SLOW_DISK] = 1;
+            pass(&world, 1000, 0);
+            pass(&world, PRESENCE_SLOWED_MS, silent);
+            assert_int_equal(presence_is_there(&world.presence, id(silent), world.now_ms),
+                             silent == 1 || slow == 2);
+            pass(&world, PRESENCE_AWAY_MS, silent);
+            assert_false(presence_is_there(&world.presence, id(silent), world.now_ms));
+        }
+}
+
 static enum membership_change change(const struct world *world, unsigned self, unsigned *whose) {
     struct decision decision =
         decide(&world->policy, &world->election, &world->roster, &world->presence, id(self), world->now_ms);
@@ -478,6 +494,7 @@ static void rule_4_an_image_holds_it_back_but_not_for_ever(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_node_that_waits_for_a_slow_disk_may_report_less_often),
         cmocka_unit_test(who_was_let_in_and_never_came_holds_nothing_back),
         cmocka_unit_test(rule_1_who_is_elected_takes_the_key_and_gets_it_back),
         cmocka_unit_test(a_newcomer_has_the_lowest_rank_that_is_free),
