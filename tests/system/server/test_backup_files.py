@@ -154,8 +154,7 @@ def test_the_backup_of_every_release_restores(start, home, tmp_path, monkeypatch
         old = start(data=tmp_path / "old")
     user = old.register()
     back_up(home, old, tmp_path / "old.backup")
-    migrated = "migrated the restored database" in restore(home, tmp_path / "old.backup", tmp_path / "restored")
-    assert migrated == (release != LEVEL_18), "only 0.3.0 has the current schema"
+    assert "migrated the restored database" in restore(home, tmp_path / "old.backup", tmp_path / "restored")
     assert start(data=tmp_path / "restored").lets_in(*user)
 
 
