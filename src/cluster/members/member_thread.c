@@ -441,6 +441,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     if (proposer) note_space(member, proposer, now_ms);
     if (proposer) agree(member, proposer, now_ms);
     play_role(member);
+    if (!member->etcd) return; // The next iteration connects again.
     member_judge_etcd(member, now_ms);
     if (own_of(member)) member_tell_address(member, own_of(member));
     send_report(member, proposer, now_ms);
