@@ -217,15 +217,32 @@ class Compose:
                    "--server", "https://127.0.0.1:3781"]
         return subprocess.run(command, env=self.podman.env, capture_output=True, text=True, check=False).stdout
 
+    def status(self, number):
+        return self.podman("exec", f"herald_s{number}_1", "herald", "status", check=False)
+
+
+def check_public_messages(podman, run):
+    """Sends a public message on each node, and expects it on all three."""
+    nodes = [f"herald_s{number}_1" for number in (1, 2, 3)]
+    for sender in nodes:
+        text = f"from {sender} in run {run}"
+        podman("exec", "-e", "HOME=/data", sender, "herald", "post", text)
+        for node in nodes:
+            replay = "exec", "-e", "HOME=/data", node, "timeout", "1", "herald", "follow", "--since", "5m"
+            eventually(lambda: text in podman(*replay, check=False), lambda: podman.logs(node)[-3000:])
+
 
 def test_one_command_starts_a_cluster_whose_members_find_each_other_by_name(podman, tmp_path):
     with network(0):
         compose = Compose(podman, tmp_path)
-        for _ in range(2):  # the second time they come back
+        for run in range(2):  # the second time they come back
             compose.with_health_checks("herald", lambda: compose("up", "-d", "--no-build"))
             eventually(lambda: compose.ask(2, "cluster", "status").count("voter") == 3,
                        lambda: compose.ask(2, "cluster", "status"), seconds=60)
             eventually(lambda: "alice" in compose.ask(1, "create", "alice") + compose.ask(3, "lookup", "alice"), "she is there")
+            check_public_messages(podman, run)
+            for number in 1, 2, 3:
+                eventually(lambda: "problems: none" in compose.status(number), lambda: compose.status(number))
             compose("down")
         compose("down", "--volumes")
 
