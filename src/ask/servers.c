@@ -193,6 +193,8 @@ static void settle(struct ask *ask, enum ask_end end) {
 // Rule 11. A round needs time, because a timeout would turn a refusal into an unknown outcome.
 static bool awaits_move(const struct ask *ask, uint64_t now) {
     uint64_t next_ms = now + MOVE_REST_MS;
+    if (ask->doubt && ask->key == NULL)
+        return false; // Without an idempotency key, the write could take effect twice.
     return next_ms <= ask->move_until_ms && (!ask->due_ms || next_ms + SERVERS_CONNECT_MS <= ask->due_ms);
 }
 

@@ -121,6 +121,7 @@ static enum exits token(struct api *api) {
     struct ask ask;
     const struct value *answer;
     api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
+    ask.changes = true;
     enum exits outcome = exchange_send(api, &ask, &answer);
     return outcome == EXIT_DONE ? print_token(api->args, api->parser, answer) : outcome;
 }
@@ -128,6 +129,8 @@ static enum exits token(struct api *api) {
 static enum exits take_out(struct api *api, const char *path, const char *tail, const char *said) {
     struct ask ask;
     api_fill(api, &ask, "DELETE", path, str_of(tail));
+    ask.changes = true;
+    ask.fails_fast = api->args->subcommand->one_node; // After a move, another node would leave.
     enum exits outcome = exchange_send(api, &ask, NULL);
     if (outcome != EXIT_DONE) return outcome;
     return output_sentence(api->args, "leaving", "", str_of(said), " is leaving the cluster");

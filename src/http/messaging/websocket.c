@@ -387,7 +387,10 @@ void websocket_part(struct conn *conn) {
 }
 
 void websocket_close_stranded(struct conn *conn) {
-    close_now(conn->follow->socket, WSLAY_CODE_GOING_AWAY, "this node has no quorum; reconnect");
+    struct websocket *socket = conn->follow->socket;
+    bool is_in_doubt = socket->publisher.outstanding > 0;
+    close_now(socket, is_in_doubt ? WSLAY_CODE_INTERNAL_SERVER_ERROR : WSLAY_CODE_GOING_AWAY,
+              "this node has no quorum; reconnect");
 }
 
 void websocket_dismiss(struct conn *conn, const char *reason) {

@@ -10,7 +10,7 @@ struct websocket;
 void websocket_talk(struct conn *conn, struct str *input);
 // Closes the connection because the server is stopping (conn_ops.part).
 void websocket_part(struct conn *conn);
-// Closes the connection because this node has no quorum.
+// Closes the connection because this node has no quorum. The code 1011 says that messages are still pending.
 void websocket_close_stranded(struct conn *conn);
 // Retries publishing the client's messages that were delayed (conn->rests).
 void websocket_retry(struct conn *conn);

@@ -2,13 +2,14 @@
 
 import http.client
 import http.server
+import json
 import threading
 from contextlib import ExitStack, closing, suppress
 
 import pytest
 from herald_harness.clock import eventually, patience
-from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.command import DONE, REFUSED, UNREACHABLE, Command
+from herald_harness.cluster import Cluster, ask, await_health, needs_etcd
+from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, Command
 from herald_harness.http import admin, basic, control
 from herald_harness.network import HOME, network
 from herald_harness.one_host_name import URL, USER, BalancedSite, FloatingSite, kill_group
@@ -60,6 +61,23 @@ def test_a_node_without_quorum_closes_room_subscriptions_and_lets_them_resume(st
 
 
 @pytest.mark.long
+def test_a_websocket_that_is_closed_with_a_pending_message_learns_of_the_unknown_outcome(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    school = School(cluster.found(), {"7b": ["ann"]})
+    cluster.grow(2)
+    websocket = start.keep(WebSocket(cluster.members[1], "?to=7b", Authorization=basic(school["ann"].user))).begun()
+    cluster.kill(0)
+    await_health(cluster.members[1], 503, "unreachable")
+    pending, frame = 0, (None, b"")
+    while frame[0] != CLOSE:  # Each refusal is followed by two more messages, so one is always pending.
+        for pending in (pending + 1, pending + 2):
+            message = {"command": "ROOM_MESSAGE", "username": "ann", "to": "7b", "key": f"key {pending}", "activity": {"n": 1}}
+            websocket.send(1, json.dumps(message).encode())
+        frame = websocket.frame()
+    assert frame[1] == (1011).to_bytes(2) + b"this node has no quorum; reconnect"
+
+
+@pytest.mark.long
 def test_herald_follow_leaves_a_node_that_is_cut_off(start, tmp_path, home, stack):
     machines = stack.enter_context(network(3))
     places = iter(machines)
@@ -81,27 +99,43 @@ def test_herald_follow_leaves_a_node_that_is_cut_off(start, tmp_path, home, stac
     machines[0].mend()
 
 
-def test_herald_retries_a_url_without_a_port_and_applies_the_write_once(start, home, stack):
-    stack.enter_context(network(0))
-    server, failures = start(), []
-
-    class FailingProxy(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
+def failing_proxy(stack, server, port, failures):
+    """Returns the URL of a proxy that forwards every request, and replaces the first statuses with `failures`."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def forward(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             with closing(http.client.HTTPConnection("127.0.0.1", server.http_port)) as backend:
-                backend.request("POST", self.path, self.rfile.read(int(self.headers["Content-Length"])), dict(self.headers))
+                backend.request(self.command, self.path, body, dict(self.headers))
                 response = backend.getresponse()
-                self.send_response(failures.pop() if failures else response.status)
+                self.send_response(failures.pop() if failures and self.command != "GET" else response.status)
                 self.end_headers()
                 self.wfile.write(response.read())
+        do_GET = do_POST = do_DELETE = forward
 
-    for port, status in (80, DONE), (8080, REFUSED):
-        proxy = stack.enter_context(http.server.HTTPServer((HOME, port), FailingProxy))
-        threading.Thread(target=proxy.serve_forever, args=(0.01,)).start()
-        stack.callback(proxy.shutdown)
-        failures.append(503)
-        url = f"http://{HOME}:{port}".removesuffix(":80")
+    proxy = stack.enter_context(http.server.HTTPServer((HOME, port), Handler))
+    threading.Thread(target=proxy.serve_forever, args=(0.01,)).start()
+    stack.callback(proxy.shutdown)
+    return f"http://{HOME}:{port}".removesuffix(":80")
+
+
+def test_herald_retries_a_url_without_a_port_and_applies_the_write_once(start, home, stack):
+    stack.enter_context(network(0))
+    server = start()
+    for port, failures, status in (80, [502, 503], DONE), (8080, [503], REFUSED):
+        url = failing_proxy(stack, server, port, failures)
         start.keep(Command(home, "user", "add", f"ann{port}", "--server", url, HERALD_TOKEN=admin(server))).expect_exit(status)
         assert not failures
+
+
+def test_herald_does_not_repeat_a_write_that_could_take_effect_twice(start, home, stack):
+    stack.enter_context(network(0))
+    server, failures = start(cluster=None, etcd=None), []
+    url = failing_proxy(stack, server, 80, failures)
+    for words, failure, status in (("group add team", 502, UNKNOWN), ("cluster remove s2", 502, UNKNOWN),
+                                   ("cluster token", 502, UNKNOWN), ("cluster leave", 503, REFUSED)):
+        failures[:] = failure, failure
+        start.keep(Command(home, *words.split(), "--server", url, HERALD_TOKEN=admin(server))).expect_exit(status)
+        assert len(failures) == 1, words
 
 
 def herald_at(site, home, *words, token=None):
