@@ -482,11 +482,10 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         return 0;
     }
     if (leaver == roster_sole_voter(&view->roster))
-        return err_set(
-            err, ERR_INVALID,
-            "%s is the only voter, so all writes would stop: first give another node a vote, by adding "
-            "a third node or with voters = 2",
-            leaver->name);
+        return err_set(err, ERR_INVALID,
+                       "%s is the only voter, so all writes would stop: first give another node a vote, with "
+                       "voters = 2 on every node",
+                       leaver->name);
     struct member_write *made = calloc(1, sizeof *made);
     if (!made) return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(made->leaves, leaver->id, sizeof made->leaves);

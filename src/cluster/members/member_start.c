@@ -57,14 +57,14 @@ void member_drop_etcd(struct member *member) {
     member_remove_etcd(member);
 }
 
-bool member_others_vote(const struct member *member) {
+static bool others_vote(const struct member *member) {
     bool others = false;
     for (size_t i = 0; i < member->state.count; i++) others |= member->state.others[i].votes;
     return others;
 }
 
 bool member_lose_etcd(struct member *member) {
-    if (!member_others_vote(member)) return false;
+    if (!others_vote(member)) return false;
     child_close(member->child, 0);
     member->child = NULL;
     member->stands = ETCD_OUSTED;
@@ -105,7 +105,7 @@ int member_place(struct member *member, struct err *err) {
     *place = (struct etcd_place){
         .authority = member->papers[0], .certificate = member->papers[1], .key = member->papers[2]};
     if ((member->state.votes || member->stands == ETCD_BESIDE) &&
-        !(member->stands == ETCD_WAITS && member_others_vote(member))) {
+        !(member->stands == ETCD_WAITS && others_vote(member))) {
         if ((size_t)snprintf(place->socket, sizeof place->socket, "%s/etcd.sock", member->home) <
             sizeof place->socket)
             return 0;

@@ -14,7 +14,6 @@ int member_start(struct member *member, struct err *err);
 int member_run_etcd(struct member *member, bool founding, struct err *err);
 int member_place(struct member *member, struct err *err); // sets the etcd endpoints from the saved state
 void member_drop_etcd(struct member *member);             // stops and deletes the local etcd, if any
-bool member_others_vote(const struct member *member);     // whether the saved state has another voter
 // Stops the local etcd because its data is lost or unusable; it is then removed from the etcd cluster.
 // Returns false, and does nothing, if there is no other voter.
 bool member_lose_etcd(struct member *member);

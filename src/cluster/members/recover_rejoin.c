@@ -32,7 +32,7 @@
 #define MOVES_MS    (PRESENCE_AWAY_MS + 500u) // how long a moved node looks for a duplicate of itself
 #define THERE_MS    10000u                    // how long a stopped node may still appear online
 #define TELL_MS     60000u // how long a rejected duplicate of this node is reported as a problem
-#define SURVIVOR_MS 60000u // the longest wait of the only voter for a possible survivor
+#define SURVIVOR_MS 60000u // the longest wait of a voter for a possible survivor
 // Number of status reports under this node's ID, written by another process, that prove that a duplicate is
 // running. One is not enough, because this node's previous process may have left a write in flight.
 #define STRANGE 3u
@@ -104,11 +104,10 @@ static int compare(struct member *member, const struct standing *place, struct e
     return 0;
 }
 
-// The only voter has quorum as soon as it starts, and would displace a survivor that boots more slowly or that a late
-// network hides. It therefore waits for a response for as long as the other nodes wait before they continue alone.
+// Starting voters would regain quorum, and displace a survivor that boots more slowly or that a late network hides. Each
+// therefore waits for as long as a node waits before it continues alone. A node that responds has already waited.
 static bool awaits_survivor(const struct member *member, const struct elsewhere *seen, uint64_t looked_ms) {
-    if (seen->responded || !member->state.votes || member->state.count == 0 || member_others_vote(member))
-        return false;
+    if (seen->responded || !member->state.votes || member->state.count == 0) return false;
     return looked_ms < member->settings.survive_ms && looked_ms < SURVIVOR_MS;
 }
 

@@ -38,6 +38,11 @@ class Outage:
         self.session, self.link = site.sign_in(self.ann), Link(site)
         site.manage("PUT", f"/v1/groups/{self.group['uuid']}/members/{self.ann.uuid}", {})
 
+    def verdict_at(self, node):
+        """Returns the status that the ended session gets, or None while the node is starting."""
+        status = self.site.at(node).request("GET", "/v1/sessions/self", Cookie=self.ended).status
+        return None if status == 503 else status
+
     def check(self):
         self.cluster.come_together()
         for number, node in enumerate(self.cluster.members):
@@ -53,7 +58,7 @@ def test_nodes_without_later_writes_join_the_survivor(start, tmp_path, count):
         cluster = cluster_on(start, tmp_path, machines)
         outage = Outage(cluster, count - 1)
         for node in [cluster.back(number) for number in range(count - 1)]:
-            assert not outage.site.at(node).is_signed_in(outage.ended)
+            assert eventually(lambda: outage.verdict_at(node), node.log_text, 60) == 401
         outage.check()
 
 
@@ -69,20 +74,21 @@ def test_two_nodes_survive_each_other_in_turn(start, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("late", ["network", "survivor"])
-def test_the_only_voter_waits_for_a_late_survivor(start, tmp_path, late):
-    with network(2) as machines:
-        cluster = cluster_on(start, tmp_path, machines)
-        outage = Outage(cluster, 1)
-        cluster.cut_off(0) if late == "network" else cluster.kill(1)
-        cluster.options[0]["survive"] = "1m"
-        first = cluster.back(0, waits=False)
-        first.wait_log("waiting for the other nodes", msg="still starting")
+@pytest.mark.parametrize("count, late", [(2, "network"), (2, "boot"), (3, "boot")])
+def test_voters_wait_for_a_late_survivor(start, tmp_path, count, late):
+    with network(count) as machines:
+        cluster, survivor = cluster_on(start, tmp_path, machines), count - 1
+        outage = Outage(cluster, survivor)
+        (cluster.cut_off if late == "network" else cluster.kill)(survivor)
+        for number in range(survivor):
+            cluster.options[number]["survive"] = "1m"
+            cluster.back(number, waits=False).wait_log("waiting for the other nodes", msg="still starting")
         for machine in machines:
             machine.mend()
-        if late == "survivor":
-            cluster.back(1)
-        first.await_listening()
+        if late == "boot":
+            cluster.back(survivor)
+        for node in cluster.members:
+            node.await_listening()
         outage.check()
 
 
