@@ -79,6 +79,12 @@ def test_its_figures_are_those_that_were_measured(row):
     assert re.search(r"commit (\w{8})", README)[1] in (ROOT / "docs" / "benchmarks" / page).read_text()
 
 
+def test_its_failover_times_are_those_that_were_measured():
+    page = (ROOT / "docs/benchmarks/README.md").read_text()
+    measured = re.findall(r"(?m)^\| A (?:message is acknowledged|page that only reads.*?) \| ([\d.]+ s)", page)
+    assert len(measured) == 2 and re.findall(r"(?:writes resume|reads) after ([\d.]+ s)", README) == measured
+
+
 @pytest.fixture
 def project(tmp_path):
     """A tiny project that scripts/build can build quickly."""
