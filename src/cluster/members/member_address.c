@@ -265,6 +265,14 @@ static bool is_gone(const char *text) {
     return gone;
 }
 
+int member_check_address(const struct member *member, struct err *err) {
+    if (!is_gone(member->address)) return 0;
+    return err_set(
+        err, ERR_INVALID,
+        "%s is not an address of this machine: correct the option cluster, or wait for the network",
+        member->address);
+}
+
 // Finds this node's new address: the local address from which it reaches another node, with the old port.
 static int find_own(struct member *member, struct err *err) {
     const char *before = member->state.address;

@@ -444,6 +444,7 @@ int member_start(struct member *member, struct err *err) {
     const struct member_settings *settings = &member->settings;
     bool founds = !member_is_there(settings->data) && !(settings->token && settings->token[0]);
     choose_address(member);
+    if (member_check_address(member, err) != 0) return -1;
     if (founds && member_check_etcd(member, err) != 0) return -1; // fail before creating any files
     if (enter(member, err) != 0 || state_read(member->home, member->parser, &member->state, err) != 0)
         return -1;

@@ -11,6 +11,8 @@ struct state;
 struct store;
 
 int member_start(struct member *member, struct err *err);
+// Fails if the machine lacks this node's address, which the cluster would otherwise record (member_address.c).
+int member_check_address(const struct member *member, struct err *err);
 int member_run_etcd(struct member *member, bool founding, struct err *err);
 int member_place(struct member *member, struct err *err); // sets the etcd endpoints from the saved state
 void member_drop_etcd(struct member *member);             // stops and deletes the local etcd, if any

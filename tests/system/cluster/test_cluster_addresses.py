@@ -47,13 +47,15 @@ def test_a_node_without_an_address_uses_the_one_that_reaches_the_cluster(start, 
             node.stop()
 
 
-def test_a_cluster_of_several_machines_refuses_a_loopback_address_and_keeps_the_token(start, tmp_path):
+def test_a_loopback_or_mistyped_address_is_refused_before_the_token_is_used(start, tmp_path):
     with network(2) as machines:
         cluster = Spread(start, tmp_path, machines)
         cluster.found()
-        for host in ("127.0.0.1", "localhost"):
+        for host, reason in (("127.0.0.1", "loopback address 127.0.0.1:3782; set the option cluster"),
+                             ("localhost", "loopback address localhost:3782; set the option cluster"),
+                             ("10.77.0.1", "10.77.0.1:3782 is not an address of this machine")):
             done = run(data=tmp_path / "member1", cluster=host, join_file=cluster.token, under=machines[1].under)
-            assert done.returncode == 1 and f"loopback address {host}:3782; set the option cluster" in done.stderr, done.stderr
+            assert done.returncode == 1 and reason in done.stderr, done.stderr
         cluster.join()
         assert addresses(cluster) == {"s1": "10.77.0.1:3782", "s2": "10.77.0.2:3782"}
 
