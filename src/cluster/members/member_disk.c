@@ -96,7 +96,9 @@ void member_time_request(struct member *member, uint64_t took_ms) {
 void member_check_disk(struct member *member) {
     struct slow_disk *slow = &member->slow;
     unsigned count = slow->probe != NULL ? atomic_load(&slow->probe->slow_syncs) : 0;
-    slow->is_patient = (count > 0 && member->state.votes) || roster_has_slow_quorum(&member->view.roster);
+    slow->is_patient = (count > 0 && member->child != NULL) ||
+                       clock_monotonic_ms() < slow->delayed_until_ms ||
+                       roster_has_slow_quorum(&member->view.roster);
     if (member->etcd != NULL)
         etcd_patience(member->etcd, slow->is_patient ? SLOW_PATIENCE_MS : ETCD_PATIENCE_MS);
     (void)member_trouble(
@@ -113,10 +115,16 @@ bool member_is_too_slow(struct member *member) {
     return member != NULL && member->slow.is_too_slow;
 }
 
-bool member_is_only_slow(struct member *member, struct proposer *proposer) {
-    uint64_t before = member->slow.applied;
-    member->slow.applied = proposer_revision(proposer, NULL);
-    return member->slow.is_patient && proposer_is_current(proposer) && member->slow.applied > before;
+bool member_is_only_slow(struct member *member, struct proposer *proposer, uint64_t read_ms) {
+    struct slow_disk *slow = &member->slow;
+    uint64_t before = slow->applied, now_ms = clock_monotonic_ms();
+    slow->applied = proposer_revision(proposer, NULL);
+    slow->late_reads = read_ms >= ETCD_PATIENCE_MS ? slow->late_reads + 1 : 0;
+    bool has_applied = proposer_is_current(proposer) && slow->applied > before;
+    // Writes that arrive during the first late read can be older than a loss of quorum.
+    if (has_applied && slow->late_reads >= (now_ms < slow->delayed_until_ms ? 1 : LATE_REQUESTS))
+        slow->delayed_until_ms = now_ms + PRESENCE_SLOWED_MS;
+    return has_applied && (slow->is_patient || now_ms < slow->delayed_until_ms);
 }
 
 void member_stop_checking_disk(struct member *member) {

@@ -5,7 +5,8 @@
 //   a slow request to etcd ──► a thread times syncs in DATA/cluster ──► one is slow: this node waits longer for etcd
 //                                                                  └─► several in a row: the problem `slow_disk`
 //
-// A busy CPU or a slow network delays requests but not syncs, and so changes nothing. The longer wait does not hide a
+// A busy CPU, a slow network or another node's disk delays requests but not syncs. This node then lists no problem, and
+// waits longer only if its reads keep timing out while writes arrive. The longer wait does not hide a
 // lost quorum from /health/ready, because etcd then ends the watch on the replicated log (etcd/journal_follow.c).
 #pragma once
 
@@ -22,6 +23,8 @@ struct slow_disk {             // It starts zeroed.
     _Atomic bool is_patient;   // This node waits longer for etcd. The storage thread also reads it.
     _Atomic bool is_too_slow;  // for member_is_too_slow
     unsigned late_requests;    // consecutive requests that took longer than a client waits for a write
+    unsigned late_reads;       // consecutive reads of the roster that reached the usual timeout
+    uint64_t delayed_until_ms; // Until then, this node waits longer because of such reads.
     uint64_t applied;          // the log revision at the last call of member_is_only_slow
     unsigned writes;           // member_leadership.c: consecutive slow writes to etcd
     uint64_t until_ms, for_ms; // end and length of the period in which the local etcd should not lead
@@ -32,7 +35,7 @@ struct slow_disk {             // It starts zeroed.
 void member_time_request(struct member *member, uint64_t took_ms);
 // Updates TROUBLE_DISK and the timeout of requests to etcd.
 void member_check_disk(struct member *member);
-// Returns true if this node waits for a slow disk, and has applied writes since the last call. Those prove quorum even
-// if reading the roster has timed out.
-bool member_is_only_slow(struct member *member, struct proposer *proposer);
+// Returns true if this node waits longer for etcd, and has applied writes since the last call. Those prove quorum even
+// if reading the roster, which took `read_ms`, has timed out.
+bool member_is_only_slow(struct member *member, struct proposer *proposer, uint64_t read_ms);
 void member_stop_checking_disk(struct member *member);

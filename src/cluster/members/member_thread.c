@@ -395,7 +395,8 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
     if (!member->etcd) move_etcd(member);
     member_check_disk(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
-    member_time_request(member, clock_monotonic_ms() - now_ms);
+    uint64_t read_ms = clock_monotonic_ms() - now_ms;
+    member_time_request(member, read_ms);
     if (!reached) publish(member, NULL, now_ms);
     member_check_clocks(member, now_ms);
     if (!reached && member->child && !member->state.votes) {
@@ -412,7 +413,7 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
         if (member_try_etcd(member)) move_etcd(member);
     }
     if (reached) member_check_quorum(member);
-    bool is_slow = proposer && member_is_only_slow(member, proposer);
+    bool is_slow = proposer && member_is_only_slow(member, proposer, read_ms);
     if (proposer) note_reach(member, reached || is_slow, &err);
     if (proposer) member_check_lag(member, proposer, now_ms);
     if (reached || is_slow) member->reach.last_ms = now_ms;

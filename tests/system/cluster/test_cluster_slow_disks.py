@@ -54,6 +54,14 @@ def await_steady_writes(node):
     eventually(is_steady, lambda: f"the node writes and is ready: {results}", 90)
 
 
+def write_on_slow_disks(cluster, slow):
+    cluster.slow_down(slow, 0.4)
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(await_steady_writes, cluster.members))
+    for node in cluster.members:
+        assert not node.count_log("problem=quorum"), node.log_text()
+
+
 @pytest.mark.parametrize("slow", [[0], [0, 1, 2]], ids=["one node", "all nodes"])
 def test_nodes_whose_syncs_take_400_ms_are_ready_and_name_their_disks(cluster, slow):
     token = {"Authorization": "Bearer " + admin(cluster.members[0])}
@@ -61,10 +69,7 @@ def test_nodes_whose_syncs_take_400_ms_are_ready_and_name_their_disks(cluster, s
     def problems():
         status = ask(cluster.members[1], "GET", "/v1/status", headers=token)[1]
         return [problem["name"] for problem in status["problems"]]
-    cluster.slow_down(slow, 0.4)
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(await_steady_writes, cluster.members))
-    assert not any(node.count_log("problem=quorum") for node in cluster.members)
+    write_on_slow_disks(cluster, slow)
     for number, node in enumerate(cluster.members):
         await_health(node, 200, SLOW if number in slow else "")
     eventually(lambda: problems() == ["slow_disk"] * len(slow) and cluster.status()["coordinator"], problems, 60)
@@ -89,11 +94,10 @@ def test_a_node_whose_disk_makes_requests_time_out_is_not_ready(cluster, writer)
     await_health(cluster.members[2], 200)
 
 
-def test_slow_requests_on_a_fast_disk_blame_no_disk(cluster, writer):
-    """The other disks delay the requests of the third node, as a busy CPU or a slow network would."""
-    cluster.slow_down([0, 1], 0.4)
-    for node in cluster.members[:2]:
+def test_a_standby_that_waits_for_slow_voters_is_ready_and_does_not_blame_its_disk(cluster):
+    standby = cluster.join(cluster.new_token())
+    cluster.await_ready()
+    write_on_slow_disks(cluster, [0, 1, 2])
+    for node in cluster.members[:3]:
         await_health(node, 200, SLOW)
-    await_steady_writes(cluster.members[2])
-    writer.stop()
-    assert not cluster.members[2].count_log("problem=slow_disk")
+    assert not standby.count_log("problem=slow_disk")
