@@ -15,6 +15,7 @@ from herald_harness import eventually
 from herald_harness.browser import Driver
 from herald_harness.chat_page import GENERAL, Chat
 from herald_harness.daemons import code_block
+from herald_harness.http import basic
 from herald_harness.openid import SAME_ORIGIN
 from herald_harness.production import (ADMIN, Visitor, accepts_anonymous_bind, follow, numbered_steps, page_sections,
                                        turn_on_ldaps, with_text)
@@ -81,14 +82,19 @@ def set_up_production(site):
     return cookie, credentials
 
 
+def add_machine(first, machine):
+    send, join = (with_text(step, ADDRESSES[1], machine.address) for step in SETUP[2])
+    follow(first, send)
+    follow(machine, join)
+
+
 def set_up_cluster(site):
     first, *others = site.machines
-    (start,), (send, join), (certificate,), keepalived, (check,) = SETUP.values()
+    (start,), _, (certificate,), keepalived, (check,) = SETUP.values()
     follow(first, start)
     for machine in others:
         follow(machine, PRODUCTION[1][0])
-        follow(first, with_text(send, ADDRESSES[1], machine.address))
-        follow(machine, with_text(join, ADDRESSES[1], machine.address))
+        add_machine(first, machine)
     for step in certificate, *keepalived:
         for machine in site.machines:
             follow(machine, step)
@@ -221,6 +227,19 @@ def check_node(site, machine, writer):
     assert json.loads(machine.run("herald", "status", "--json").stdout)["backup"]["last"]
 
 
+def restore_cluster(site):
+    first, *others = site.machines
+    first.run("sh", "-ec", "HERALD_TOKEN=$(herald admin token add backup) herald backup /var/backups/herald/latest")
+    (stop,) = page_sections("cluster/cluster-recovery.md")["Restore a cluster"]
+    (restore,) = (step for step in page_sections("admin/backup.md")["Restore a backup"] if "systemctl stop" in step.text)
+    for machine in site.machines:
+        follow(machine, stop)
+    follow(first, with_text(restore, "FILE", "latest"))
+    for machine in others:
+        add_machine(first, machine)
+    await_no_problems(site)
+
+
 def test_three_machines_set_up_as_documented_survive_power_losses(site):
     first, *others = machines = site.machines
     cookie, credentials = set_up_production(site)
@@ -262,3 +281,8 @@ def test_three_machines_set_up_as_documented_survive_power_losses(site):
         check_node(site, machine, writer)
         follow(machine, SETUP[5][0])
     print(f"{len(writer.acknowledged)} writes were acknowledged")
+
+    restore_cluster(site)
+    writer.headers = {"Authorization": basic(ADMIN.basic)}
+    for machine in machines:
+        eventually(lambda: not writer.missing_at(visit(site, machine.address)), f"{machine.address} has the restored messages")
