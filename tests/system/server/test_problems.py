@@ -484,7 +484,7 @@ def test_the_manual_and_the_metric_name_every_problem(start):
     names = re.findall(r'X\(\w+, "(\w+)"', (ROOT / "src/base/problem_list.h").read_text())
     manual = (ROOT / "docs/admin/monitoring.md").read_text()
     assert re.findall(r"(?m)^\| `(\w+)` \|", manual[manual.index("## Problems"):manual.index("### ")]) == names
-    assert metrics(start()) == {name: 0 for name in names if name not in ("open", "recipients")}
+    assert metrics(start()) == {name: 0 for name in names if name not in ("open", "two_nodes", "recipients")}
 
 
 # --- the e-mail --------------------------------------------------------------------------------------------------------
