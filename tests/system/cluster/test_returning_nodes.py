@@ -2,7 +2,7 @@
 
 import pytest
 from herald_harness import eventually
-from herald_harness.cluster import needs_etcd
+from herald_harness.cluster import Writer, needs_etcd
 from herald_harness.cluster_admin import at_home, await_equal_sessions, await_status
 from herald_harness.network import network
 from herald_harness.openid import Provider
@@ -17,8 +17,8 @@ pytestmark = needs_etcd
 def cluster_on(start, tmp_path, machines):
     cluster = Surviving(start, tmp_path, machines)
     cluster.found()
-    cluster.grow(len(machines))
-    cluster.await_voters(3 if len(machines) == 3 else 1)
+    cluster.grow(min(len(machines), 3))
+    cluster.await_voters(3 if len(machines) >= 3 else 1)
     return cluster
 
 
@@ -90,6 +90,26 @@ def test_voters_wait_for_a_late_survivor(start, tmp_path, count, late):
         for node in cluster.members:
             node.await_listening()
         outage.check()
+
+
+@pytest.mark.long
+def test_a_voter_that_loses_the_survivor_votes_again_when_its_own_cluster_has_quorum(start, tmp_path):
+    with network(4) as machines:
+        cluster = cluster_on(start, tmp_path, machines)
+        original = cluster.status()["id"]
+        cluster.join(cluster.new_token())
+        cluster.await_ready()
+        Outage(cluster, 3)
+        for options in cluster.options:
+            options["survive"] = "1h"
+        first = cluster.back(0)
+        cluster.kill(3)
+        cluster.back(1)
+        cluster.back(2)
+        cluster.await_ready()
+        cluster.kill(2)
+        Writer(cluster, "writer").make("ann")  # This write needs the first node's vote.
+        assert cluster.status(first)["id"] == original
 
 
 @pytest.mark.long
