@@ -100,6 +100,7 @@ struct member {
     struct presence presence;
     struct report_lease lease;
     struct clock_check clock;
+    struct setup_check setup;
     struct token_times tokens;
     struct member_copies copies;
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
@@ -151,7 +152,7 @@ struct member {
         int64_t lease, lease_s;
         struct trim trim;
         struct comparison comparison;
-        uint64_t trimmed_ms, greeted_ms, enough_voters_ms;
+        uint64_t trimmed_ms, greeted_ms;
         size_t greets; // which offline node to ask for its status next
     } leads;
     struct comparer *comparer;    // recover_compare.c

@@ -215,7 +215,7 @@ void member_tell_lost(struct member_view *view) {
                        "refused; if this persists, check the logs of the nodes");
     else
         (void)snprintf(view->trouble, sizeof view->trouble,
-                       "%u of %u voters are unreachable%s, so writes are refused: start %s, or, if they "
-                       "are permanently lost, run herald cluster recover on this machine",
+                       "%u of %u voters are unreachable%s, so writes are refused: start %s, or, after a "
+                       "permanent loss, run herald cluster recover on this machine",
                        silent, voters, names, silent == 1 ? "it" : "one of them");
 }

@@ -22,6 +22,7 @@ enum member_trouble {
     TROUBLE_ROLL,    // the account database differs from that of the other nodes
     TROUBLE_ADDRESS, // the other nodes or a local proxy cannot reach this node's addresses
     TROUBLE_VOTERS,  // a node that should vote does not; reported by the coordinator
+    TROUBLE_PORTS,   // this node cannot reach the etcd of an online voter
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_DISK,    // this node's disk is slow
@@ -57,7 +58,13 @@ void member_check_lag(struct member *member, struct proposer *proposer, uint64_t
 void member_tell_lost(struct member_view *view);
 
 // --- member_setup.c ----------------------------------------------------------------------------------------
-// Updates TROUBLE_ADDRESS and TROUBLE_VOTERS. Call it on the cluster thread.
+struct setup_check {           // It starts zeroed.
+    uint64_t enough_voters_ms; // when no voter was last missing
+    uint64_t probe_ms;         // when the next etcd port is due
+    unsigned voters, next;     // the number of voters to probe, and whose turn it is
+    unsigned failures;         // in a row, of that voter's peer port
+};
+// Updates TROUBLE_ADDRESS, TROUBLE_VOTERS and TROUBLE_PORTS. Call it on the cluster thread.
 void member_check_setup(struct member *member, uint64_t now_ms);
 // Returns a node whose cluster address is not on loopback, or NULL.
 const struct roster_member *member_find_remote(const struct roster *roster);

@@ -481,6 +481,10 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         pthread_mutex_unlock(&member->mutex);
         return 0;
     }
+    if (!view->reached && view->trouble[0] != '\0') // The removal would otherwise happen when quorum returns.
+        return err_set(
+            err, ERR_BUSY,
+            "no node can be removed without quorum: start the other nodes, or run herald cluster recover");
     if (leaver == roster_sole_voter(&view->roster))
         return err_set(err, ERR_INVALID,
                        "%s is the only voter, so all writes would stop: first give another node a vote, with "

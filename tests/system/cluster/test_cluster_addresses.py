@@ -1,6 +1,7 @@
 """The addresses of nodes on separate machines: host names, loopback, and addresses that nobody has configured."""
 
 import signal
+import subprocess
 
 import pytest
 from herald_harness import eventually
@@ -100,3 +101,19 @@ def test_a_third_node_without_etcd_is_reported_until_it_votes(start, tmp_path):
         start(**options)
         cluster.await_voters(3)
         await_status(cluster, 1, "problems: none")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", [Spread, Named])
+def test_a_blocked_etcd_port_between_followers_is_reported_until_it_opens(start, tmp_path, kind):
+    with network(3) as machines:
+        def change_rule(action):
+            rule = f"ip rule {action} to {machines[2].address} ipproto tcp dport 3783 blackhole"
+            subprocess.run([*machines[1].under, *rule.split()], check=True)
+        change_rule("add")
+        cluster = kind(start, tmp_path, machines)
+        nodes = cluster.found(), cluster.join(), cluster.join()
+        await_status(cluster, 0, f"cannot reach the etcd of s3 at {cluster.options[2]['cluster']}:3783", 90)
+        change_rule("delete")
+        await_status(cluster, 0, "problems: none")
+        assert [node.count_log("cannot reach the etcd of") > 0 for node in nodes] == [False, True, False]

@@ -19,12 +19,12 @@ def pair(start, tmp_path, voters=None):
     cluster.await_voters(voters or 1)
     cluster.await_ready()
     eventually(lambda: cluster.told(1)["state"] == "follower", "the second node has reported that it is ready")
+    cluster.admin = admin(cluster.members[0])
     return cluster
 
 
 def command(cluster, *words):
-    node = cluster.living()[0]
-    return herald_run(cluster.folder, "cluster", *words, "--server", url(node), HERALD_TOKEN=admin(node))
+    return herald_run(cluster.folder, "cluster", *words, "--server", url(cluster.members[0]), HERALD_TOKEN=cluster.admin)
 
 
 def test_the_only_voter_is_named_and_cannot_be_removed(start, tmp_path):
@@ -58,6 +58,8 @@ def test_with_two_voters_the_first_node_acknowledges_nothing_alone(start, tmp_pa
     cluster.kill(1)
     assert ask(cluster.members[0], "POST", "/v1/identities", {"login": "ann"}, seconds=30)[0] == 503
     await_status(cluster, 0, "1 of 2 voters are unreachable (s2)")
+    done = command(cluster, "remove", "s2")
+    assert done.returncode == REFUSED and "no node can be removed without quorum" in done.stderr, done
     recover(cluster, 0)
     goes_on(cluster, 1)
     cluster.await_voters(2)
