@@ -160,9 +160,15 @@ def version():
 def reserve_ports(count):
     """A port with the others after it, so many in all."""
     while True:
-        port = reserve_port()
-        if all(_is_free(other) and _is_free(other + 1) and _reserve(other) for other in range(port + 2, port + count, 2)):
+        taken = [port := reserve_port()]
+        for other in range(port + 2, port + count, 2):
+            if not (_is_free(other) and _is_free(other + 1) and _reserve(other)):
+                break
+            taken.append(other)
+        else:
             return port
+        for other in taken:  # A long range needs many attempts, which would otherwise use up all ports.
+            _reserved.pop(other).close()
 
 
 def membership():
