@@ -79,7 +79,11 @@ int store_has_signup_requests(struct store *store, struct err *err) {
 int store_choose_signup_ageing(struct store *store, bool by_elapsed_time, struct err *err) {
     store->ages_signups = by_elapsed_time;
     if (!by_elapsed_time || cleanup_is_suspended(store, CLEANUP_SIGNUPS)) return 0;
-    return cleanup_result(store, CLEANUP_SIGNUPS, store_run(store, STATEMENT_SIGNUP_REQUESTS_ADOPT, err));
+    // The update creates a temporary table even without a match, which is too expensive for every batch.
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_OLDER);
+    int rc = row_exists(&row, err);
+    if (rc == 1) rc = store_run(store, STATEMENT_SIGNUP_REQUESTS_ADOPT, err);
+    return cleanup_result(store, CLEANUP_SIGNUPS, rc);
 }
 
 int signup_requests_age(struct store *store, int64_t elapsed_ms, struct err *err) {

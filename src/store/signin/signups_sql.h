@@ -82,6 +82,7 @@
       "DELETE FROM signup_requests WHERE until_ms IS NULL AND created_ms <= " SIGNUP_CUTOFF)                 \
     X(SIGNUP_REQUESTS_ANY, false, "SELECT 1 FROM signup_requests LIMIT 1")                                   \
     X(SIGNUP_REQUESTS_AGEING, false, "SELECT 1 FROM signup_requests WHERE until_ms >= 0 LIMIT 1")            \
+    X(SIGNUP_REQUESTS_OLDER, false, "SELECT 1 FROM signup_requests WHERE until_ms IS NULL LIMIT 1")          \
     X(SIGNUP_REQUESTS_ADOPT, false, "UPDATE signup_requests SET until_ms = 0 WHERE until_ms IS NULL")        \
     X(SIGNUP_REQUESTS_BEGIN, false, "UPDATE signup_requests SET until_ms = ?1 WHERE until_ms = 0")           \
     X(SIGNUP_REQUESTS_OVER, false, "DELETE FROM signup_requests WHERE until_ms <= ?1")
