@@ -92,6 +92,7 @@ class Reader:
 
     def chat(self, admin: Window, password: str) -> Window:
         self.choose(admin, "Chat")
+        admin.find(".chat")  # Until then, the tab Groups still shows its own "7b".
         self.send(admin, "Welcome, Bob!")
         bob: Window = self.driver.open(from_page("http://127.0.0.1:3781"))
         self.enter(bob, "Username", "bob")
