@@ -20,6 +20,10 @@ endif
 if not sanitized and get_option('optimization') != '0' and cc.get_define('_FORTIFY_SOURCE') == ''
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
 endif
+# Less optimized builds leave local variables uninitialized, so that valgrind can report their use.
+if not sanitized and get_option('optimization') in ['2', '3']
+  add_project_arguments(cc.get_supported_arguments('-ftrivial-auto-var-init=zero'), language: 'c')
+endif
 if get_option('b_lto') and cc.get_id() == 'gcc'
   add_project_link_arguments('-flto-partition=one', language: 'c') # several, one after the other, it warns of
 endif
