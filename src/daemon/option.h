@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/config.h"
+#include "daemon/flags.h"
 
 enum option_type {
 #define OPTION_TYPE_ENUM(type, word) TYPE_##type,

@@ -180,21 +180,3 @@
       "minimum level of log messages")                                                                       \
     X(log_format, CHOICE, log_format, "text", "text|json", NULL, NULL, RELOAD, LOG,                          \
       "log format: key=value text, or one JSON object per line")
-
-// Flags with no key of their own: flag, the word for its value (NULL: none), what it means, help (NULL:
-// another form of the one that has it). The one-letter pairs are those of the 2016 and 2018 skeletons of seed
-// 004's course.
-#define FLAGS(X)                                                                                             \
-    X("-c", "FILE", CONFIG_FILE, "read options from FILE (herald.conf)")                                     \
-    X("--config", "FILE", CONFIG_FILE, NULL)                                                                 \
-    X("--check", NULL, CHECK, "validate the configuration and exit")                                         \
-    X("--print-config", NULL, PRINT, "print the effective configuration as a herald.conf")                   \
-    X("-h", NULL, HELP, NULL)                                                                                \
-    X("--help", NULL, HELP, "print this help")                                                               \
-    X("--version", NULL, VERSION, "print the version")                                                       \
-    X("-lp", "PORT", COURSE_LISTEN_PORT, "the port of --listen")                                             \
-    X("-lh", "HOST", COURSE_LISTEN_HOST, "--advertise, and the host of --listen if numeric")                 \
-    X("-rp", "PORT", COURSE_CONNECT_PORT, "the port of --connect")                                           \
-    X("-rh", "HOST", COURSE_CONNECT_HOST, "the host of --connect (localhost)")                               \
-    X("-s", "SECRET", COURSE_SECRET, "--secret")                                                             \
-    X("-a", "MILLISECONDS", COURSE_ANNOUNCE, "--announce-interval")

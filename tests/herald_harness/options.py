@@ -45,7 +45,7 @@ def permits(span, words):
 @functools.cache
 def reloads():
     """{key: whether SIGHUP takes it over}, from the table that the server is built from."""
-    table = (ROOT / "src/daemon/options.h").read_text().split("#define OPTIONS(X)")[1].split("// Flags")[0]
+    table = (ROOT / "src/daemon/options.h").read_text().split("#define OPTIONS(X)")[1]
     table = table.replace("\\\n", " ")
     rows = re.findall(r'X\((\w+),(?:[^()"]|"(?:[^"\\]|\\.)*")*?\b(RELOAD|RESTART)\b', table)
     return {key: how == "RELOAD" for key, how in rows}
