@@ -11,7 +11,7 @@ import re
 import subprocess
 from collections.abc import Iterator, Sequence
 
-from sources import CODE, ROOT, Fault, files, includes, is_named, is_new, lines
+from sources import BEFORE, CODE, ROOT, Fault, files, includes, is_named, is_new, lines, older_files
 
 SCRIPTS = ("scripts", ".ci", "packaging")
 TIDY = ROOT / "build-test" / "tidy"  # configured but never built; provides the compile commands
@@ -34,6 +34,13 @@ def _say(run: subprocess.CompletedProcess[str], name: str, only: str = "") -> It
 
 def _run(*command: str | pathlib.Path, **environment: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=ROOT, env=os.environ | environment, text=True, capture_output=True, check=False)
+
+
+def exemptions() -> Iterator[Fault]:
+    """Every path in before.txt is a file. Otherwise a later file at that path would escape the checkers."""
+    for path, number in older_files().items():
+        if not path.is_file():
+            yield BEFORE, number, f"there is no file {path.relative_to(ROOT)}: remove this line, or give the new path"
 
 
 # --- C --------------------------------------------------------------------------------------------------------
@@ -147,4 +154,4 @@ def shellcheck() -> Iterator[Fault]:
 
 
 # tidy comes last because only it can use every core, which matters once the other stages of scripts/test have finished.
-ALL = [flake8, mypy, shellcheck, tidy]
+ALL = [exemptions, flake8, mypy, shellcheck, tidy]

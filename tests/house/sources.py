@@ -9,6 +9,7 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 Fault = tuple[pathlib.Path | str, int, str]  # A file, a line, and the problem with its remedy.
 CODE = ("src", "include", "tests", "fuzz", "bench")
+BEFORE = ROOT / "tests" / "house" / "before.txt"
 NAMED: list[pathlib.Path] = [ROOT]  # The external checkers examine only these files and folders.
 
 
@@ -36,20 +37,14 @@ def includes(path: pathlib.Path) -> Iterator[tuple[int, bool, str]]:
 
 
 @functools.cache
-def _before() -> frozenset[str]:
-    """FOLDER/NAME of before.txt, whose lines are `FOLDER: NAME...`, continued where they begin with a blank."""
-    found, folder = set(), ""
-    for line in lines(ROOT / "tests" / "house" / "before.txt"):
-        if not line.startswith((" ", "#")):
-            folder, line = line.split(":", 1)
-        found |= {f"{folder}/{name}" for name in line.split() if not line.startswith("#")}
-    return frozenset(found)
+def older_files() -> dict[pathlib.Path, int]:
+    """Returns the paths that before.txt lists, each with its line number."""
+    return {ROOT / line: number for number, line in enumerate(lines(BEFORE), 1) if line and not line.startswith("#")}
 
 
 def is_new(path: pathlib.Path) -> bool:
-    """Whether it came after the checkers of checkers.py. A file from before stays one wherever it moves within its first
-    folder."""
-    return f"{path.relative_to(ROOT).parts[0]}/{path.name}" not in _before()
+    """Returns whether the file is newer than the checkers of checkers.py."""
+    return path not in older_files()
 
 
 def is_named(path: pathlib.Path) -> bool:

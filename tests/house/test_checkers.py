@@ -1,9 +1,10 @@
-"""Checking several files in one clang-tidy process hides no finding."""
+"""Neither before.txt nor checking several files in one clang-tidy process hides a finding in a new file."""
 
 import shutil
 
 import checkers
 import pytest
+import sources
 
 GOOD = "#include <stdlib.h>\nint one(void) { return abs(-1); }\n"
 NULL_DEREFERENCE = "int first(void) {\n    int *numbers = 0;\n    return *numbers;\n}\n"
@@ -33,3 +34,36 @@ def test_a_finding_after_a_good_file_is_reported_and_only_good_files_are_remembe
 
     assert {(name, line) for name, line, text in faults if check in text} == {(str(tmp_path / file), 3)}
     assert [checkers._stamp(path).exists() for path in paths] == [True, False, True]
+
+
+@pytest.fixture
+def older_script(tmp_path, monkeypatch):
+    """Returns the only file of a project. It has a finding, and before.txt lists it."""
+    script = tmp_path / "scripts" / "run"
+    script.parent.mkdir()
+    script.write_text("#!/bin/sh\ncd folder\n")
+    (tmp_path / "before.txt").write_text("# A comment.\nscripts/run\n")
+    for module in (sources, checkers):
+        monkeypatch.setattr(module, "ROOT", tmp_path)
+        monkeypatch.setattr(module, "BEFORE", tmp_path / "before.txt")
+    monkeypatch.setattr(sources, "NAMED", [tmp_path])
+    sources.older_files.cache_clear()
+    yield script
+    sources.older_files.cache_clear()
+
+
+def test_a_new_file_with_the_name_of_an_older_file_is_checked(older_script):
+    (older_script.parent / "new").mkdir()
+    copy = shutil.copy(older_script, older_script.parent / "new")
+
+    assert {name for name, _, _ in checkers.shellcheck()} == {copy}
+
+
+def test_a_listed_file_that_has_moved_is_reported(older_script):
+    assert not list(checkers.exemptions())
+
+    older_script.rename(older_script.with_name("start"))
+
+    [(path, line, text)] = checkers.exemptions()
+    assert (path.name, line) == ("before.txt", 2)
+    assert "there is no file scripts/run" in text

@@ -82,9 +82,9 @@ uint64_t saved_bytes(const char *path) {
     struct stat file;
     DIR *directory = opendir(path);
     if (directory == NULL) return 0;
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
-        if (fstatat(dirfd(directory), entry->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&
-            S_ISREG(file.st_mode))
+    int fd = dirfd(directory);
+    for (const struct dirent *entry; fd >= 0 && (entry = readdir(directory)) != NULL;)
+        if (fstatat(fd, entry->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(file.st_mode))
             bytes += (uint64_t)file.st_size;
     closedir(directory);
     return bytes;

@@ -240,11 +240,13 @@ static bool next_group(struct call *call) {
         int found = group_name_parse(str_of(name), &parsed, &err) == 0
                         ? store_group_named(store, parsed.fold, &group, &err)
                         : -1;
-        if (found == 0 && (change = try(call, make_group)) != NULL) {
+        if (found == 0) change = try(call, make_group);
+        if (found == 1 && store_membership(store, &group.uuid, &import->who, &membership, &err) == 0)
+            change = try(call, make_member);
+        if (change != NULL && found == 0) {
             change->login = parsed;
             uuid_timed(&change->uuid, clock_wall_ms());
-        } else if (found == 1 && store_membership(store, &group.uuid, &import->who, &membership, &err) == 0 &&
-                   (change = try(call, make_member)) != NULL) {
+        } else if (change != NULL) {
             change->uuid = group.uuid;
             change->member = import->who;
         }

@@ -27,8 +27,10 @@ bool follow_since(struct call *call, struct str *since, const char **field) {
     bool found;
     *field = "Last-Event-ID";
     if (!call_header(call, *field, &found, since)) return false;
-    for (int i = 0; i < 2 && !found; i++)
-        if (!call_parameter(call, *field = parameters[i], &found, since)) return false;
+    for (int i = 0; i < 2 && !found; i++) {
+        *field = parameters[i];
+        if (!call_parameter(call, *field, &found, since)) return false;
+    }
     if (!found) *field = NULL;
     return true;
 }
