@@ -7,8 +7,9 @@ project('herald', 'c',
 cc = meson.get_compiler('c')
 add_project_arguments(
   cc.get_supported_arguments('-Wshadow', '-Wconversion', '-Wstrict-prototypes', '-Wmissing-prototypes',
-    '-Werror=switch', '-Wvla', '-Wno-missing-field-initializers', '-fstack-protector-strong', '-fstack-clash-protection',
-    '-fcf-protection', '-fno-omit-frame-pointer', '-ffile-prefix-map=' + meson.project_source_root() + '/='),
+    '-Werror=switch', '-Wvla', '-Wformat=2', '-Wno-missing-field-initializers', '-fstack-protector-strong',
+    '-fstack-clash-protection', '-fcf-protection', '-mbranch-protection=standard', '-fstrict-flex-arrays=3',
+    '-fno-omit-frame-pointer', '-ffile-prefix-map=' + meson.project_source_root() + '/='),
   '-D_GNU_SOURCE', '-DHERALD_VERSION="' + meson.project_version() + '"', language: 'c')
 sanitized = get_option('b_sanitize') != 'none' or get_option('fuzz')
 if get_option('fuzz')

@@ -194,9 +194,8 @@ static void say_secret(const struct config *config, const struct stream_settings
     char host[ADDRESS_TEXT_SIZE];
     address_format_host(address, host);
     const char *told = settings->advertise[0] ? settings->advertise : host;
-    const char *form = strchr(told, ':') ? "[%s]:%u" : "%s:%u";
     char target[ADDRESS_HOST_MAX + 16], text[1024];
-    snprintf(target, sizeof target, form, told,
+    snprintf(target, sizeof target, strchr(told, ':') ? "[%s]:%u" : "%s:%u", told,
              settings->advertise_port ? settings->advertise_port : address_port(address));
     (void)snprintf(
         text, sizeof text,

@@ -308,8 +308,8 @@ static int targets_print(const struct config *config, struct buf *out) {
     int rc = 0;
     for (size_t i = 0; i < config->stream.tree.connect_count && rc == 0; i++) {
         const struct settings_target *target = &config->stream.tree.connect[i];
-        const char *format = strchr(target->host, ':') ? "%s[%s]:%u" : "%s%s:%u";
-        rc = buf_printf(out, format, i > 0 ? ", " : "", target->host, target->port);
+        rc = buf_printf(out, strchr(target->host, ':') ? "%s[%s]:%u" : "%s%s:%u", i > 0 ? ", " : "",
+                        target->host, target->port);
     }
     return rc;
 }

@@ -77,7 +77,6 @@ static void find_door(const char *reached, char door[ADDRESS_TEXT_SIZE]) {
 }
 
 static int write_line(struct child *child, const struct child_settings *settings) {
-    const char *papers = "--%s%s-file=%s";
     char door[ADDRESS_TEXT_SIZE], peers_door[ADDRESS_TEXT_SIZE];
     find_door(settings->client, door);
     find_door(settings->peer, peers_door);
@@ -99,9 +98,9 @@ static int write_line(struct child *child, const struct child_settings *settings
     add(child, "--experimental-peer-skip-client-san-verification");
     for (int peer = 0; peer < 2; peer++) {
         const char *whose = peer ? "peer-" : "";
-        add(child, papers, whose, "cert", settings->certificate);
-        add(child, papers, whose, "key", settings->key);
-        add(child, papers, whose, "trusted-ca", settings->authority);
+        add(child, "--%scert-file=%s", whose, settings->certificate);
+        add(child, "--%skey-file=%s", whose, settings->key);
+        add(child, "--%strusted-ca-file=%s", whose, settings->authority);
     }
     add(child, "--initial-cluster=%s", settings->cluster);
     if (settings->token) add(child, "--initial-cluster-token=%s", settings->token);

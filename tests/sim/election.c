@@ -47,7 +47,7 @@ struct world {
     unsigned taken, refused, faults;
 };
 
-static void tell(const struct world *world, const char *format, ...) {
+__attribute__((format(printf, 2, 3))) static void tell(const struct world *world, const char *format, ...) {
     va_list arguments;
     if (!getenv("HERALD_LOG")) return;
     va_start(arguments, format);

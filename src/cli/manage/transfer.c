@@ -47,10 +47,9 @@ static enum exits look(struct transfer *transfer) {
     transfer->leads = str_equal_text(value_member_text(cluster, "coordinator"), transfer->name);
     // The vote stays where it is, so the admin may still be unable to stop the former coordinator.
     if (transfer->leads && !led) cluster_warn_of_two_nodes(cluster);
-    transfer->why = !member ? "%s is not in the cluster; herald cluster status lists the nodes"
-                    : str_equal_text(state, "away")
-                        ? "%s is offline; only an online node can be the coordinator"
-                    : str_equal_text(state, "joining") ? "%s has not caught up yet; try again later"
+    transfer->why = !member ? "is not in the cluster; herald cluster status lists the nodes"
+                    : str_equal_text(state, "away") ? "is offline; only an online node can be the coordinator"
+                    : str_equal_text(state, "joining") ? "has not caught up yet; try again later"
                                                        : NULL;
     ask_fini(&ask);
     return outcome == EXIT_DONE && !cluster ? EXIT_REFUSED : outcome;
@@ -65,10 +64,12 @@ static enum exits await(struct transfer *transfer, bool role, uint64_t patience_
     while ((outcome = look(transfer)) == EXIT_DONE && (role ? !transfer->leads : transfer->why != NULL)) {
         if (!transfer->absent) (void)api_rest(api, LOOK_MS);
         if (!transfer->absent && !api->interrupted && clock_monotonic_ms() < end_ms) continue;
-        say(api->interrupted ? "interrupted: %s is not the coordinator yet"
-            : transfer->why  ? transfer->why
-                             : "%s did not become the coordinator in time; check herald cluster status",
-            transfer->name);
+        if (api->interrupted)
+            say("interrupted: %s is not the coordinator yet", transfer->name);
+        else if (transfer->why != NULL)
+            say("%s %s", transfer->name, transfer->why);
+        else
+            say("%s did not become the coordinator in time; check herald cluster status", transfer->name);
         return EXIT_REFUSED;
     }
     return outcome;
