@@ -1,6 +1,8 @@
 // Reads small files and replaces files atomically. See atomic_file.h.
 #include "base/atomic_file.h"
 
+#include "base/secret_file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -20,16 +22,17 @@ static bool is_private(const struct stat *status) {
 int atomic_file_read(const char *path, bool secret, struct buf *bytes, struct err *err) {
     struct stat status;
     int rc = -1, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); // opening a FIFO must not block
+    if (fd < 0 && errno == ENOENT) return err_set(err, ERR_ABSENT, "file %s does not exist", path);
     if (fd < 0)
-        return errno == ENOENT ? err_set(err, ERR_ABSENT, "file %s does not exist", path)
-                               : err_system(err, errno, "cannot open %s", path);
+        return secret ? secret_file_open_failed(path, errno, err)
+                      : err_system(err, errno, "cannot open %s", path);
     if (fstat(fd, &status) != 0) {
         err_system(err, errno, "cannot read %s", path);
     } else if (!S_ISREG(status.st_mode)) {
         err_set(err, ERR_INVALID, "%s is not a regular file", path);
     } else if (status.st_size > (off_t)ATOMIC_FILE_MAX) {
         err_set(err, ERR_LIMIT, "%s is longer than %u bytes", path, ATOMIC_FILE_MAX);
-    } else if (secret && !is_private(&status)) {
+    } else if (secret && !is_private(&status) && !secret_file_is_managed(path, &status)) {
         err_set(err, ERR_INVALID, "other users can read the key in %s: chmod 600 %s", path, path);
     } else if (buf_reserve(bytes, (size_t)status.st_size + 1) != 0) {
         err_set(err, ERR_MEMORY, "out of memory");

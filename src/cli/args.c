@@ -4,6 +4,7 @@
 //          └option─┘ └command        └─ words ──┘   options can appear anywhere before `--`
 #include "cli/args.h"
 
+#include "base/boolean.h"
 #include "base/clock.h"
 #include "base/nearest.h"
 #include "base/secret.h"
@@ -259,9 +260,12 @@ static int add_servers(struct walk *walk, const char *value) {
 }
 
 static int take_choice(struct walk *walk, const char *name, const char *value, const char **choice) {
-    bool yes = strcmp(value, "yes") == 0;
-    if (!yes && strcmp(value, "no") != 0) return wrong(walk, name, "must be yes or no");
-    *choice = yes ? "true" : "false";
+    enum boolean meaning = boolean_parse(str_of(value));
+    // Either of these two words would mean its opposite after --disabled.
+    bool misleads = choice == &walk->args->disabled &&
+                    (strcasecmp(value, "enabled") == 0 || strcasecmp(value, "disabled") == 0);
+    if (meaning == BOOLEAN_INVALID || misleads) return wrong(walk, name, "must be yes or no");
+    *choice = meaning == BOOLEAN_YES ? "true" : "false";
     return 0;
 }
 

@@ -8,7 +8,9 @@
 
 #include <assert.h>
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -45,7 +47,26 @@ static void warn_of_leftovers(DIR *listing, int directory, const char *data) {
     }
 }
 
+// The remedy has the user's number, because the host of a container does not know its name. It never names the parent,
+// which may be /srv or the mount point of an absent disk.
+static int check_access(const char *data, struct err *err) {
+    char parent[CONFIG_PATH_MAX + 1];
+    if (faccessat(AT_FDCWD, data, R_OK | W_OK | X_OK, AT_EACCESS) == 0) return 0;
+    if (errno == EACCES)
+        return err_set(err, ERR_SYSTEM,
+                       "cannot use the data directory %s: Permission denied; run chown -R %u on it, and let "
+                       "that user enter its parents",
+                       data, (unsigned)geteuid());
+    if (errno != ENOENT || !str_copy(str_of(data), parent, sizeof parent)) return 0;
+    if (faccessat(AT_FDCWD, dirname(parent), W_OK, AT_EACCESS) == 0 || errno != EACCES) return 0;
+    return err_set(err, ERR_SYSTEM,
+                   "cannot create the data directory %s: Permission denied; mount its disk, or create the "
+                   "directory and run chown %u on it",
+                   data, (unsigned)geteuid());
+}
+
 int data_owner_check(const char *data, struct err *err) {
+    if (geteuid() != 0 && check_access(data, err) != 0) return -1;
     DIR *listing = opendir(data);
     if (listing == NULL) return 0; // Opening the database creates the directory, or reports the error.
     int rc = 0, directory = dirfd(listing);

@@ -5,5 +5,6 @@
 #include "base/err.h"
 
 // Call this before anything is written to `data`. As root, it returns -1 if the database belongs to another user. As
-// another user, it logs a warning with the remedy if root has left files there.
+// another user, it returns -1 if permissions keep it from using or creating the directory, and logs a warning if root has
+// left files there. Each text has the remedy.
 int data_owner_check(const char *data, struct err *err);

@@ -5,7 +5,9 @@
 // inih tells no line numbers; it asks for a line, then hands over what that line says, so that the last
 // line it asked for is the place.
 #include "base/byte_order_mark.h"
+#include "base/config_syntax.h"
 #include "base/secret.h"
+#include "base/secret_file.h"
 #include "daemon/parts.h"
 
 #include <errno.h>
@@ -38,18 +40,6 @@ static void complain_here(struct file_reading *reading, unsigned line, const cha
     complain(reading->complaints, place, "%s", text);
 }
 
-// Like text_line, but a line may end with LF, CR LF or CR.
-static bool take_line(struct str *text, struct str *line) {
-    size_t len = 0;
-    if (text->len == 0) return false;
-    while (len < text->len && text->ptr[len] != '\n' && text->ptr[len] != '\r') len++;
-    size_t taken = len < text->len ? len + 1 : len;
-    if (taken < text->len && text->ptr[len] == '\r' && text->ptr[taken] == '\n') taken++;
-    *line = (struct str){text->ptr, len};
-    *text = (struct str){text->ptr + taken, text->len - taken};
-    return true;
-}
-
 // Returns false, with a complaint, unless the whole file is UTF-8 without NUL bytes.
 static bool check_encoding(struct file_reading *reading, struct str text) {
     // UTF-16 and UTF-32 start with a byte order mark, or with an ASCII character that includes a NUL byte.
@@ -59,7 +49,7 @@ static bool check_encoding(struct file_reading *reading, struct str text) {
         return false;
     }
     struct str line;
-    for (unsigned number = 1; take_line(&text, &line); number++) {
+    for (unsigned number = 1; config_take_line(&text, &line); number++) {
         bool has_nul = memchr(line.ptr, '\0', line.len) != NULL;
         if (!has_nul && text_is_utf8(line)) continue;
         complain_here(reading, number,
@@ -81,7 +71,7 @@ static bool has_option_after_section(const char *line) {
 static char *next_line(char *to, int capacity, void *stream) {
     struct file_reading *reading = stream;
     struct str line;
-    if (!take_line(&reading->left, &line)) return NULL;
+    if (!config_take_line(&reading->left, &line)) return NULL;
     reading->line++;
     if (line.len < (size_t)capacity - 1) {
         str_copy(line, to, (size_t)capacity);
@@ -151,7 +141,7 @@ static void check_repeated(struct file_reading *reading, enum option_id id) {
 static void read_value(struct file_reading *reading, enum option_id id, const char *written) {
     struct buf *warnings = &reading->complaints->warnings;
     str_copy(str_of(written), reading->value, sizeof reading->value);
-    bool comment = quoting_read(reading->value);
+    bool comment = config_unquote(reading->value);
     if (option_of(id)->type == TYPE_SECRET && comment)
         buf_printf(
             warnings,
@@ -196,19 +186,35 @@ static int take_pair(void *user, const char *section, const char *key, const cha
 
 static void set_up_inih(void) {
     ini_allow_multiline = false;       // an indented key is a key, not the rest of the line above
-    ini_allow_inline_comments = false; // quoting_read finds them
+    ini_allow_inline_comments = false; // config_unquote finds them
     ini_allow_bom = true;
     ini_use_stack = false;
     ini_allow_realloc = false;
     ini_initial_alloc = ini_max_line = LINE_MAX_BYTES;
 }
 
+// The container image sets these four variables, which the author of a mounted file does not see.
+static void warn_of_overridden_lines(const struct file_reading *reading) {
+    static const enum option_id preset[] = {OPTION_data, OPTION_listen, OPTION_http, OPTION_tls};
+    char variable[OPTION_KEY_SIZE];
+    for (size_t i = 0; i < sizeof preset / sizeof *preset; i++) {
+        enum option_id id = preset[i];
+        if (reading->seen[id] == 0 || reading->config->origin[id].kind != ORIGIN_ENVIRONMENT ||
+            option_same(reading->config, &reading->ignored, id))
+            continue;
+        option_variable(id, variable);
+        buf_printf(&reading->complaints->warnings,
+                   "%s:%u: %s overrides this line; change the variable, or remove the line\n", reading->path,
+                   reading->seen[id], variable);
+    }
+}
+
 void file_parse(struct config *config, const char *path, struct complaints *complaints) {
     struct buf bytes = {0};
     struct file_reading reading = {.config = config, .complaints = complaints, .path = path};
     struct err err = {0};
-    mode_t mode;
-    if (file_read(path, FILE_MAX, &bytes, &mode, &err) != 0) {
+    bool is_exposed = false;
+    if (file_read(path, FILE_MAX, &bytes, &is_exposed, &err) != 0) {
         complain(complaints, path, "%s", err.text);
         goto out;
     }
@@ -219,7 +225,8 @@ void file_parse(struct config *config, const char *path, struct complaints *comp
     if (wrong > 0)
         complain_here(&reading, (unsigned)wrong, "is neither `key = value` nor `[section]` nor a comment");
     if (wrong < 0) complain(complaints, path, "out of memory");
-    if (reading.seen[OPTION_secret] != 0 && mode & 077)
+    warn_of_overridden_lines(&reading);
+    if (reading.seen[OPTION_secret] != 0 && is_exposed)
         buf_printf(&complaints->warnings,
                    "%s:%u: this file contains a secret but other users can read it: chmod 600 %s\n", path,
                    reading.seen[OPTION_secret], path);
@@ -231,17 +238,17 @@ out:
 
 // --- whole files --------------------------------------------------------------------------------------------
 
-int file_read(const char *path, size_t max, struct buf *bytes, mode_t *mode, struct err *err) {
+int file_read(const char *path, size_t max, struct buf *bytes, bool *is_exposed, struct err *err) {
     struct stat status;
     int rc = -1;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); // a FIFO must not make us wait
-    if (fd < 0) return err_system(err, errno, "cannot open %s", path);
+    if (fd < 0) return secret_file_open_failed(path, errno, err);
     if (fstat(fd, &status) != 0) {
         err_system(err, errno, "cannot read %s", path);
     } else if (!S_ISREG(status.st_mode)) {
         err_set(err, ERR_INVALID, "%s is not a regular file", path);
     } else {
-        *mode = status.st_mode;
+        *is_exposed = (status.st_mode & 077) != 0 && !secret_file_is_managed(path, &status);
         ssize_t got = 1;
         while (got > 0 && bytes->len <= max && buf_reserve(bytes, 4096) == 0) {
             got = read(fd, bytes->data + bytes->len, 4096);
@@ -261,9 +268,9 @@ int file_read(const char *path, size_t max, struct buf *bytes, mode_t *mode, str
 // Reads a file with one secret of at most `most` bytes, without its byte order mark and line ending. The caller
 // wipes `bytes`.
 static int read_secret_line(const char *path, size_t most, struct buf *bytes, struct err *err) {
-    mode_t mode;
-    if (file_read(path, BYTE_ORDER_MARK_SIZE + most + 2, bytes, &mode, err) != 0) return -1;
-    if (mode & 077)
+    bool is_exposed = false;
+    if (file_read(path, BYTE_ORDER_MARK_SIZE + most + 2, bytes, &is_exposed, err) != 0) return -1;
+    if (is_exposed)
         return err_set(err, ERR_INVALID, "other users can read the secret in %s: chmod 600 %s", path, path);
     if (byte_order_mark_strip(bytes, path, err) != 0) return -1;
     size_t len = bytes->len;
@@ -296,65 +303,4 @@ int smtp_password_file_read(struct config *config, struct err *err) {
                      most);
     buf_wipe(&bytes);
     return rc;
-}
-
-// --- quoting ------------------------------------------------------------------------------------------------
-//
-// A value as it stands in a herald.conf, and as it is meant:
-//
-//   data = "/srv/roll # 1"   # ours          /srv/roll # 1
-//          └─ quoted ─────┘  └ a comment
-
-static bool blank(char c) {
-    return c == ' ' || c == '\t';
-}
-
-// Behind white space; where no value is before it, what follows has to look like a comment, too: `#1` is a name.
-static bool comment_at(const char *text, size_t at) {
-    if (text[at] != '#' && text[at] != ';') return false;
-    return at > 0 ? blank(text[at - 1]) : text[1] == '\0' || blank(text[1]);
-}
-
-// Takes quotes away. False: `text` is not a quoted value, and as it was.
-static bool unquote(char *text) {
-    char quote = text[0];
-    size_t from = 1, to = 0, end = 1;
-    if (quote != '"' && quote != '\'') return false;
-    while (text[end] && text[end] != quote) end += quote == '"' && text[end] == '\\' && text[end + 1] ? 2 : 1;
-    if (text[end] != quote) return false;
-    size_t rest = end + 1;
-    while (blank(text[rest])) rest++;
-    if (text[rest] && !comment_at(text, rest)) return false;
-    for (; from < end; from++) {
-        bool escape = quote == '"' && text[from] == '\\' && (text[from + 1] == '"' || text[from + 1] == '\\');
-        text[to++] = text[from += escape];
-    }
-    text[to] = '\0';
-    return true;
-}
-
-bool quoting_read(char *text) {
-    if (unquote(text)) return false;
-    for (size_t at = 0; text[at]; at++) {
-        if (!comment_at(text, at)) continue;
-        while (at > 0 && blank(text[at - 1])) at--;
-        text[at] = '\0';
-        return true;
-    }
-    return false;
-}
-
-int quoting_write(struct buf *out, struct str value) {
-    struct buf bare = {0};
-    int rc = buf_append_str(&bare, value) | buf_append(&bare, "", 1);
-    if (rc == 0) (void)quoting_read(bare.data);
-    bool same = rc == 0 && str_equal_text(value, bare.data);
-    buf_free(&bare);
-    if (same || rc != 0) return rc | buf_append_str(out, value);
-    rc = buf_append_text(out, "\"");
-    for (size_t i = 0; i < value.len; i++) {
-        if (value.ptr[i] == '"' || value.ptr[i] == '\\') rc |= buf_append_text(out, "\\");
-        rc |= buf_append(out, &value.ptr[i], 1);
-    }
-    return rc | buf_append_text(out, "\"");
 }

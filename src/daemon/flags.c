@@ -1,4 +1,5 @@
 // The command line: `--key VALUE`, `--key=VALUE`, and the few flags that are no options.
+#include "base/boolean.h"
 #include "base/secret.h"
 #include "daemon/parts.h"
 
@@ -72,7 +73,7 @@ static char *take_switch(struct walk *walk, char *equals) {
     static char yes[] = "yes";
     if (equals) return equals + 1;
     char *next = walk->at < walk->end ? *walk->at : NULL;
-    if (!next || (strcmp(next, "no") != 0 && strcmp(next, "yes") != 0)) return yes;
+    if (!next || boolean_parse(str_of(next)) == BOOLEAN_INVALID) return yes;
     walk->at++;
     return next;
 }

@@ -2,6 +2,8 @@
 
 #include "daemon/parts.h"
 
+#include "base/config_syntax.h"
+
 #include <string.h>
 
 #define COLUMN            34 // where the second column of --help begins
@@ -146,7 +148,7 @@ void config_print(const struct config *config, struct buf *out) {
             struct buf value = {0};
             option_print(config, id, &value);
             if (value.len > 0) buf_append_text(out, " ");
-            quoting_write(out, buf_str(&value));
+            config_quote(out, buf_str(&value));
             buf_append_text(out, "\n");
             buf_free(&value);
         }

@@ -3,8 +3,6 @@
 
 #include "daemon/option.h"
 
-#include <sys/types.h>
-
 // flags.c: sets options (ORIGIN_FLAG), config->file, ->wish and ->course. Wipes secrets out of argv.
 void flags_parse(struct config *config, int argc, char **argv, struct complaints *complaints);
 
@@ -15,13 +13,8 @@ void environment_parse(struct config *config, struct complaints *complaints);
 // given nearer.
 void file_parse(struct config *config, const char *path, struct complaints *complaints);
 
-// file.c: takes quotes, or a comment behind it, off the value of a line of herald.conf. True: there was a comment.
-bool quoting_read(char *text);
-// file.c: appends `value` so that quoting_read gives it back: in quotes where it needs them. -1: memory is out.
-int quoting_write(struct buf *out, struct str value);
-
-// file.c: all of a regular file of at most `max` bytes, appended to `bytes`, and its mode.
-int file_read(const char *path, size_t max, struct buf *bytes, mode_t *mode, struct err *err);
+// file.c: appends a regular file of at most `max` bytes. *is_exposed says whether its mode is too open for a secret.
+int file_read(const char *path, size_t max, struct buf *bytes, bool *is_exposed, struct err *err);
 
 // file.c: takes the server secret from config->secret_file; refuses a file that others may read.
 int secret_file_read(struct config *config, struct err *err);

@@ -4,6 +4,7 @@
 
 #include "daemon/option.h"
 
+#include "base/boolean.h"
 #include "base/glyph.h"
 
 #include <assert.h>
@@ -97,6 +98,8 @@ static struct str choice_at(const char *words, unsigned index) {
 }
 
 static int choice_set(struct config *config, enum option_id id, struct str text) {
+    enum boolean meaning = strstr(option_of(id)->least, "yes") ? boolean_parse(text) : BOOLEAN_INVALID;
+    if (meaning != BOOLEAN_INVALID) text = str_of(meaning == BOOLEAN_YES ? "yes" : "no");
     for (unsigned i = 0; choice_at(option_of(id)->least, i).len > 0; i++) {
         if (!str_equal(choice_at(option_of(id)->least, i), text)) continue;
         number_store(config, id, i);

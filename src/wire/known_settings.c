@@ -1,6 +1,7 @@
 // The table of herald.* settings and their accepted spellings. See known_settings.h.
 #include "wire/known_settings.h"
 
+#include "base/boolean.h"
 #include "base/nearest.h"
 #include "base/problem_list.h"
 #include "wire/file_change.h"
@@ -230,7 +231,7 @@ static const char *spell(enum known_type type, uint64_t number, char spelling[KN
 
 // Returns NULL if `text` has no translation.
 static const char *translate(enum known_type type, struct str text, char spelling[KNOWN_SPELLING_SIZE]) {
-    bool on = is_one_of("on yes true 1 enabled", text), off = is_one_of("off no false 0 disabled", text);
+    bool on = boolean_parse(text) == BOOLEAN_YES, off = boolean_parse(text) == BOOLEAN_NO;
     uint64_t number;
     switch (type) {
     case KNOWN_SWITCH:

@@ -37,10 +37,10 @@ def command_environment(home, **changes):
     return env
 
 
-def herald_run(home, *words, input=None, seconds=None, **changes):
+def herald_run(home, *words, input=None, seconds=None, under=(), **changes):
     """Runs herald to its end: a CompletedProcess with text stdout and stderr. Without a terminal."""
     data = input.encode() if isinstance(input, str) else input
-    done = subprocess.run([str(herald()), *map(str, words)], capture_output=True, env=command_environment(home, **changes),
+    done = subprocess.run([*under, str(herald()), *map(str, words)], capture_output=True, env=command_environment(home, **changes),
                           timeout=Deadline(seconds).seconds, check=False, start_new_session=True,
                           **({"stdin": subprocess.DEVNULL} if data is None else {"input": data}))
     done.stdout = done.stdout.decode("utf-8", "backslashreplace")

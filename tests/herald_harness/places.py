@@ -57,6 +57,14 @@ class Volume(Tmpfs):
     def inside(self, _server=None):
         return Path(f"/proc/{self._keeper.pid}/root{self.directory}")
 
+    def run(self, *words):
+        subprocess.run([*self.under, *words], check=True)
+
+    def cover(self, directory):
+        """Mounts an empty file system over a directory, only in this namespace. Returns the path by which we reach it."""
+        self.run("mount", "--no-mtab", "-t", "tmpfs", "-o", "mode=755", "tmpfs", directory)
+        return Path(f"/proc/{self._keeper.pid}/root{directory}")
+
     def close(self):
         self._keeper.communicate()
 

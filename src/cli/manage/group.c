@@ -5,6 +5,7 @@
 // The requests need no idempotency key, because a group is created only if its name does not exist.
 #include "cli/args.h"
 
+#include "base/boolean.h"
 #include "base/uuid.h"
 #include "cli/confirm.h"
 #include "cli/manage/exchange.h"
@@ -250,7 +251,7 @@ static enum exits options(struct api *api) {
     const struct value *group;
     struct buf body = {0};
     char path[128];
-    if (history != NULL && strcmp(history, "yes") != 0 && strcmp(history, "no") != 0) {
+    if (history != NULL && boolean_parse(str_of(history)) == BOOLEAN_INVALID) {
         say("--history: must be yes or no");
         return EXIT_USAGE;
     }
@@ -259,7 +260,7 @@ static enum exits options(struct api *api) {
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk.uuid);
     if (age != NULL && !retention_confirm_room(api, args->words[0], path, age)) return EXIT_REFUSED;
     struct json_writer json = json_begin(&body);
-    if (history != NULL) json_put_bool(&json, "history", strcmp(history, "yes") == 0);
+    if (history != NULL) json_put_bool(&json, "history", boolean_parse(str_of(history)) == BOOLEAN_YES);
     if (past != NULL) json_put_text(&json, "past", past);
     if (age != NULL) json_put_text(&json, "max_age", strcmp(age, "default") == 0 ? NULL : age);
     outcome = args->listed_count > 0 ? exchange_write_json(api, "PATCH", path, &json, &group)

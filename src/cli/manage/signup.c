@@ -1,6 +1,7 @@
 // `herald signup`: manages sign-up links, and the requests that await approval.
 #include "cli/args.h"
 
+#include "base/boolean.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/server_features.h"
@@ -28,7 +29,7 @@ static bool check_options(const struct args *args) {
         say("--uses must be a number from 1 to %u", SIGNUP_USES_MAX);
     else if (expires != NULL && !signup_parse_lifetime(str_of(expires), &(uint64_t){0}))
         say("--" SIGNUP_LIFETIME_RULE);
-    else if (approve != NULL && strcmp(approve, "yes") != 0 && strcmp(approve, "no") != 0)
+    else if (approve != NULL && boolean_parse(str_of(approve)) == BOOLEAN_INVALID)
         say("--approve must be yes or no");
     else
         return true;
@@ -59,7 +60,7 @@ static enum exits add(struct api *api) {
     struct json_writer json = json_begin(&body);
     json_put_int(&json, "uses", (int64_t)uses_of(args));
     if (expires != NULL) json_put_text(&json, "expires", expires);
-    if (approve != NULL) json_put_bool(&json, "approve", strcmp(approve, "yes") == 0);
+    if (approve != NULL) json_put_bool(&json, "approve", boolean_parse(str_of(approve)) == BOOLEAN_YES);
     json_begin_array(&json, "groups");
     for (size_t i = 0; i < args->listed_count && outcome == EXIT_DONE; i++)
         if (args->listed[i].option == CLI_OPTION_signup_group)

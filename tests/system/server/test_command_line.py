@@ -24,6 +24,13 @@ def config_text(path, **changes):
 # --- asking and checking ----------------------------------------------------------------------------------------
 
 
+def test_a_line_that_a_variable_of_the_image_overrides_causes_a_warning(tmp_path):
+    file = tmp_path / "herald.conf"
+    file.write_text("http = off\ntls = off\n")
+    done = run("--check", "-c", file, under=["env", "HERALD_HTTP=off", "HERALD_TLS=auto"])
+    assert done.returncode == 0 and f"{file}:2: HERALD_TLS overrides this line" in done.stderr and "HERALD_HTTP" not in done.stderr
+
+
 def test_help_names_every_option():
     """--help: exit status 0, on standard output."""
     done = run("--help")

@@ -32,7 +32,7 @@ static const struct {
     {"register_timeout", "10s", "100ms", "10m", "99ms", "601s", "10 s",
      "100ms to 10m, such as 250ms, 5s or 2m"},
     {"lock_window", "1m", "1s", "1h", "999ms", "3601s", "", "1s to 1h, such as 250ms, 5s or 2m"},
-    {"lock_allowed_server", "auto", "yes", "no", "maybe", "YES", "", "auto, yes or no"},
+    {"lock_allowed_server", "auto", "yes", "no", "maybe", "AUTO", "", "auto, yes or no"},
     {"drain_timeout", "5s", "0", "10m", "-1", "601s", "5 minutes", "0 to 10m, such as 250ms, 5s or 2m"},
     {"heartbeat", "25s", "0", "10m", "-1", "601s", "x", "0 to 10m, such as 250ms, 5s or 2m"},
     {"shards", "0", "1", "256", "-1", "257", "all", "a whole number, 1 to 256, or 0"},
