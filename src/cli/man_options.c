@@ -50,8 +50,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                               "`~/.config/herald/token`. A password takes precedence over a token. `post` "
                               "and `follow` need an access token, and `post --as` needs an admin token.",
     [CLI_OPTION_data] =
-        "The default is the same as for heraldd(8). For `restore`, it is the directory to create.",
-    [CLI_OPTION_node_data] = "The default is the same as for heraldd(8).",
+        "The default is the same as for heraldd(8), but `data` in the installed herald.conf(5) replaces "
+        "root's `/var/lib/herald`. For `restore`, it is the directory to create.",
+    [CLI_OPTION_node_data] = "The default is the same as for `admin`.",
     [CLI_OPTION_yes] = "`group delete` and `message purge` erase a message history, so they ask first if "
                        "standard input and standard error are terminals. So do `file purge`, and `group "
                        "options --max-age`, `settings set` and `settings delete` when they lower a retention "

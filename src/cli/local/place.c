@@ -1,6 +1,9 @@
 // Files of the user's own.
 #include "cli/local/place.h"
 
+#include "base/config_syntax.h"
+#include "base/secret_file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
@@ -12,6 +15,8 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+
+#define LOCAL_UNIT "/usr/local/lib/systemd/system/herald.service" // systemd prefers it to the package's unit.
 
 static const char *home(void) {
     const char *home = getenv("HOME");
@@ -51,30 +56,61 @@ int place_state(const char *name, int make, char path[PLACE_MAX], struct err *er
     return path_of("XDG_STATE_HOME", ".local/state", name, make, path, err);
 }
 
+// Reads a path as the service does: relative to /, and literally if a file has the quotes or comment in its name.
+static bool read_path(struct str written, char path[PLACE_MAX]) {
+    path[0] = '/';
+    if (!str_copy(written, path + 1, PLACE_MAX - 1)) return false;
+    if (access(path, F_OK) != 0) (void)config_unquote(path + 1);
+    if (path[1] == '/') memmove(path, path + 1, strlen(path));
+    return path[1] != '\0';
+}
+
+// Other errors in the file do not matter here, because `herald status` must be able to report them.
+static int service_data(char path[PLACE_MAX], struct err *err) {
+    const char *file =
+        access(LOCAL_UNIT, F_OK) == 0 ? "/usr/local/etc/herald/herald.conf" : "/etc/herald/herald.conf";
+    char named[PLACE_MAX];
+    struct buf bytes = {0};
+    struct err why = {0};
+    int rc = 0;
+    (void)str_copy(STR(PLACE_SERVICE), path, PLACE_MAX);
+    if (atomic_file_read(file, false, &bytes, &why) != 0 && why.code != ERR_ABSENT)
+        rc = err_set(err, why.code, "%s; name the data directory with --data DIR", why.text);
+    struct str text = buf_str(&bytes), written;
+    for (bool is_first = true; rc == 0 && config_take_option(&text, "data", &written); is_first = false) {
+        if (read_path(written, named) && (is_first || strcmp(named, path) == 0))
+            (void)str_copy(str_of(named), path, PLACE_MAX);
+        else
+            rc = err_set(err, ERR_INVALID, "%s: data must name one directory; correct it, or use --data DIR",
+                         file);
+    }
+    buf_wipe(&bytes);
+    return rc;
+}
+
 int place_data(int make, char path[PLACE_MAX], struct err *err) {
     const char *given = getenv("HERALD_DATA");
     if (given && given[0])
         return str_copy(str_of(given), path, PLACE_MAX)
                    ? 0
                    : err_set(err, ERR_INVALID, "HERALD_DATA: the path is too long");
-    if (getuid() == 0) return str_copy(STR(PLACE_SERVICE), path, PLACE_MAX) ? 0 : -1;
+    if (getuid() == 0) return service_data(path, err);
     if (place_state("", make, path, err) != 0) return -1;
     path[strlen(path) - 1] = '\0'; // "herald/"
     return 0;
 }
 
 bool place_has_service(void) {
-    return access("/usr/lib/systemd/system/herald.service", F_OK) == 0 ||
-           access("/usr/local/lib/systemd/system/herald.service", F_OK) == 0 ||
+    return access("/usr/lib/systemd/system/herald.service", F_OK) == 0 || access(LOCAL_UNIT, F_OK) == 0 ||
            access("/etc/systemd/system/herald.service", F_OK) == 0;
 }
 
 bool place_is_of_service(const char *directory) {
     struct stat given, service;
-    if (!place_has_service()) return false;
-    return strcmp(directory, PLACE_SERVICE) == 0 ||
-           (stat(directory, &given) == 0 && stat(PLACE_SERVICE, &service) == 0 &&
-            given.st_dev == service.st_dev && given.st_ino == service.st_ino);
+    char data[PLACE_MAX];
+    if (!place_has_service() || service_data(data, NULL) != 0) return false;
+    return strcmp(directory, data) == 0 || (stat(directory, &given) == 0 && stat(data, &service) == 0 &&
+                                            given.st_dev == service.st_dev && given.st_ino == service.st_ino);
 }
 
 const char *place_start_advice(void) {
@@ -82,10 +118,16 @@ const char *place_start_advice(void) {
                                : "start a server with heraldd";
 }
 
+void place_say_failure(const char *directory, const struct err *err) {
+    say("%s", err->text);
+    if (err->code == ERR_BUSY && place_is_of_service(directory))
+        say("to stop the service, run: systemctl stop herald.socket herald");
+}
+
 static int check_mode(int fd, const char *path, struct err *err) {
     struct stat stat;
     if (fstat(fd, &stat) != 0) return err_system(err, errno, "cannot access %s", path);
-    if (!S_ISREG(stat.st_mode) || !(stat.st_mode & 077))
+    if (!S_ISREG(stat.st_mode) || !(stat.st_mode & 077) || secret_file_is_managed(path, &stat))
         return 0; // a pipe is as private as its maker makes it
     return err_set(err, ERR_INVALID, "other users can read %s; run: chmod 600 %s", path, path);
 }

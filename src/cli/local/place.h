@@ -14,15 +14,18 @@
 int place_config(const char *name, int make, char path[PLACE_MAX], struct err *err);
 int place_state(const char *name, int make, char path[PLACE_MAX], struct err *err);
 
-#define PLACE_SERVICE "/var/lib/herald" // the data directory of the installed service, and of root's heraldd
-// Finds the data directory that heraldd uses in this environment without --data: HERALD_DATA, or the default.
+#define PLACE_SERVICE "/var/lib/herald" // the default data directory of the service and of root
+// Finds the data directory without --data: HERALD_DATA, then for root the option `data` of the installed herald.conf, and
+// then heraldd's default.
 int place_data(int make, char path[PLACE_MAX], struct err *err);
 // Returns true if the systemd service is installed. Starting heraldd by hand would then skip its configuration.
 bool place_has_service(void);
-// Returns true if the service is installed, and `directory` is its default data directory under any name.
+// Returns true if the service is installed, and `directory` is its data directory under any name.
 bool place_is_of_service(const char *directory);
 // Returns the advice for a server that cannot be reached, as the start of a sentence.
 const char *place_start_advice(void);
+// Prints the error of a command that needs a stopped server, and how to stop the service if it is in the way.
+void place_say_failure(const char *directory, const struct err *err);
 
 // Appends the file; `most` bytes at the most. As `secret`, only if nobody but its owner may read or write it.
 // -1: ERR_ABSENT if there is none, else ERR_SYSTEM or ERR_INVALID; `out` is then as before.

@@ -316,7 +316,7 @@ static enum exits restore(int from, const char *path, const char *directory, boo
     if (rc == 0)
         report(directory, &restored);
     else
-        say("%s", err.text);
+        place_say_failure(directory, &err);
     return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 

@@ -68,7 +68,7 @@ static enum exits cannot_connect(const struct args *args, const char *path, int 
         say_sudo(args, "only the server's user and root have access");
     else if (!args->data && is_service_here())
         say_sudo(args, "the installed service needs root");
-    else if (place_is_of_service(args->data ? args->data : PLACE_SERVICE))
+    else if (args->data ? place_is_of_service(args->data) : place_has_service())
         say("%s, or name another server's data directory with --data DIR", place_start_advice());
     else
         say("run this command on the machine of a running server, and name its data directory with --data "

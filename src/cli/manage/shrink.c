@@ -45,7 +45,7 @@ static enum exits shrink_run(struct args *args) {
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) (void)sigaction(signals[i], &action, NULL);
     if ((args->data == NULL && place_data(0, usual, &err) != 0) || become_owner(directory, &err) != 0 ||
         store_shrink(directory, &stop, &shrunk, &err) != 0) {
-        say("%s", err.text);
+        place_say_failure(directory, &err);
         return EXIT_REFUSED;
     }
     say("%s: the database had %s and now has %s", directory, size_text(shrunk.before, before),

@@ -147,10 +147,15 @@ static bool names_server(const struct args *args) {
 // a good health check is no success then.
 static enum exits advise(const struct args *args, enum exits outcome) {
     char directory[PLACE_MAX];
-    if (getuid() != 0 || names_server(args) || place_data(0, directory, NULL) != 0) {
+    struct err err;
+    if (getuid() != 0 || names_server(args)) {
         say("this is only the public health check; for all problems and their remedies, run sudo herald "
             "status on the server's machine, or give an admin's --user or an admin token");
         return outcome;
+    }
+    if (place_data(0, directory, &err) != 0) {
+        say("this is only the public health check: %s", err.text);
+        return outcome == EXIT_DONE ? EXIT_UNREACHABLE : outcome;
     }
     say("this is only the public health check, because no server has a control socket in %s", directory);
     say("unless the server is still starting, name its data directory with --data DIR; if it was deleted, "
