@@ -9,6 +9,7 @@
 #include "net/loop.h"
 #include "net/thread.h"
 #include "store/backup/backup_files.h"
+#include "store/backup/backup_volume.h"
 #include "store/store.h"
 #include "stream/links/server_id.h"
 
@@ -185,6 +186,7 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
 static void run_round(struct backup_schedule *schedule, struct round *round) {
     const char *remedy =
         backup_files_check(round->options.directory, schedule->data, round->text, &round->err);
+    if (!remedy) remedy = backup_volume_check(round->options.directory, schedule->data, &round->err);
     round->failed = round->empty = false;
     if (remedy) {
         round->failed = round->remedy == NULL;

@@ -41,8 +41,8 @@ def lose_the_backup_directory(machine):
         return json.loads(machine.run("herald", "status", "--json", check=False).stdout)
     machine.run("rm", "-r", "/var/backups/herald")
     (problem,) = eventually(lambda: [one for one in status()["problems"] if one["name"] == "backup"], "the problem appears")
-    machine.run("sh", "-ec", "\n".join(re.findall(r"(?:install -d|systemctl) [^;]+", problem["remedy"])))
-    eventually(lambda: status()["backup"]["last"], status)
+    machine.run("sh", "-ec", re.search(r"install -d [^;]+", problem["remedy"])[0])
+    eventually(lambda: not status()["problems"], status)
     (backup,) = machine.path("/var/backups/herald").glob("*.backup")
     return backup.name
 

@@ -234,7 +234,7 @@ static const char *const volume_remedies[] = {
                       "herald settings set herald.files.size 0" LISTED_AS_ADMIN,
     [VOLUME_FULL] = "free or add space on its disk, and check the disk's inodes and quotas",
     [VOLUME_UNWRITABLE] = CHECK_FOLDER "; the folder needs mode 700 on a writable volume, and a symbolic "
-                                       "link needs an existing target in systemd's ReadWritePaths",
+                                       "link needs an existing target",
     [VOLUME_UNMOUNTED] =
         "mount the volume, which has the entry " FILE_VOLUME_MARK
         "; if you have replaced it on purpose, delete " FILE_VOLUME_RECORD " in the data directory",

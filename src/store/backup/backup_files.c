@@ -49,18 +49,15 @@ int backup_files_node(const char *data, const char *place, char node[BACKUP_NODE
     return known ? 0 : atomic_file_write(path, 0600, str_of(line), err);
 }
 
-// The server's user owns the data directory, also when root runs --check. The systemd service can write only to
-// directories that existed at its start.
+// The server's user owns the data directory, also when root runs --check.
 static const char *advise_creation(const char *directory, const char *data, char text[BACKUP_REMEDY_SIZE]) {
     struct stat found;
     char user[USER_NAME_SIZE] = "USER";
     if (stat(data, &found) == 0) (void)user_name(found.st_uid, user);
-    (void)snprintf(
-        text, BACKUP_REMEDY_SIZE,
-        "mount the volume that holds the directory, or create the directory with install -d -o %s "
-        "-m 700 '%.255s'; under systemd, then run systemctl restart herald; any other server notices the "
-        "directory within seconds, without a reload",
-        user, strlen(directory) > 255 || strchr(directory, '\'') ? "DIRECTORY" : directory);
+    (void)snprintf(text, BACKUP_REMEDY_SIZE,
+                   "mount the volume that holds the directory, or create the directory with install -d -o %s "
+                   "-m 700 '%.255s'; the server notices the directory within seconds, without a reload",
+                   user, strlen(directory) > 255 || strchr(directory, '\'') ? "DIRECTORY" : directory);
     return text;
 }
 
@@ -77,13 +74,15 @@ const char *backup_files_check(const char *directory, const char *data, char tex
     case ENOENT: return advise_creation(directory, data, text);
     case ENOTDIR: return "set backup_dir to a directory, and reload the server";
     case EROFS:
-        return "mount the disk for writing; under systemd, run systemctl restart herald, and for a directory "
-               "other than /var/backups/herald first add ReadWritePaths=DIRECTORY under [Service] with "
-               "systemctl edit herald";
+        return "mount the disk for writing, or choose another directory; the systemd service cannot write "
+               "below /etc and /usr";
     case EACCES:
     case EPERM:
-        return "give the directory to the user that runs heraldd (chown), and check that its volume is "
-               "mounted; the systemd service cannot reach home directories";
+        (void)snprintf(text, BACKUP_REMEDY_SIZE,
+                       "check that the directory's volume is mounted, and run chown %u on the directory; the "
+                       "systemd service cannot reach home directories",
+                       (unsigned)geteuid());
+        return text;
     default: return "check the disk or the network mount that holds the directory";
     }
 }

@@ -155,6 +155,7 @@ def test_heraldd_8_has_every_signal():
 
 def test_heraldd_8_has_every_variable_of_the_environment():
     source = "".join(path.read_text() for path in (ROOT / "src" / "daemon").glob("*.c"))
+    source += (ROOT / "src/base/secret_file.c").read_text()
     written = [name for tag, _ in items(parts("heraldd.8")["ENVIRONMENT"], "[A-Z_]+(, |  |$)") for name in tag.split(", ")]
     assert sorted(written) == sorted(set(re.findall(r'getenv\("(\w+)"\)', source)))
 
@@ -175,6 +176,7 @@ def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
         eventually((server.directory / "problems").exists, "the server has checked for problems")
     written = [name for tag, _ in items(parts("heraldd.8")["FILES"], r"\w+[.\w]*(, |$|  )") for name in tag.split(", ")]
     there = {path.name for path in server.directory.iterdir()} | {"damaged", "damaged_files"}  # Only damage creates these.
+    there.add("backup_volume")  # It needs a second disk, which test_scheduled_backups.py mounts.
     server.stop()
     assert sorted(written) == sorted(there | {path.name for path in server.directory.iterdir()})
 

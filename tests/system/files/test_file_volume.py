@@ -172,7 +172,7 @@ def test_a_link_without_a_target_and_a_replaced_volume(start, tmp_path):
     server, target = start(), tmp_path / "target"
     ann = Files(server, School(server, {"team": ["ann"]})["ann"])
     (server.directory / "files").symlink_to(target)
-    assert "ReadWritePaths" in await_problem(server, "uploads", "No such file")["remedy"] and ann.create(1).status == 507
+    assert "an existing target" in await_problem(server, "uploads", "No such file")["remedy"] and ann.create(1).status == 507
     target.mkdir()
     lost = ann.upload(DATA)
     target.rename(tmp_path / "old")

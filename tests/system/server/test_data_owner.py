@@ -6,6 +6,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
+from herald_harness import make_certificate
 from herald_harness.machine import need_root
 from herald_harness.server import run
 
@@ -61,3 +62,18 @@ def test_a_join_token_that_only_root_can_read_is_refused_with_the_remedy(data):
     done = run(data=data, listen="127.0.0.1:0", join_file=token, under=AS_NOBODY)
     assert done.returncode == 1 and "Permission denied" in done.stderr and "chown nobody" in done.stderr, done.stderr
     assert "only root can read" not in done.stderr
+
+
+def test_a_directory_of_root_is_refused_with_the_user_id_and_chown(data):
+    for directory, remedy in (data, "chown -R 65534"), (data.parent, "chown -R 65534"), (data.parent / "new", "chown 65534"):
+        done = run(data=directory, listen="127.0.0.1:0", under=AS_NOBODY)
+        assert done.returncode == 1 and f"{directory}: Permission denied" in done.stderr and remedy in done.stderr, done.stderr
+    assert "chown 65534" in run("--check", backup_dir=data.parent, under=AS_NOBODY).stderr
+
+
+def test_a_secret_of_root_is_refused_with_the_user_id_and_chown(data):
+    certificate, key = make_certificate(data.parent)
+    certificate.chmod(0o644)
+    for options in {"secret_file": key}, {"tls": "file", "tls_certificate": certificate, "tls_key": key}:
+        done = run("--check", under=AS_NOBODY, **options)
+        assert done.returncode == 2 and f"{key}: Permission denied; run chown 65534" in done.stderr, done.stderr

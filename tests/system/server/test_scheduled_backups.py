@@ -16,7 +16,7 @@ from herald_harness.backups import age
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run
 from herald_harness.files import Files, bytes_on_disk
-from herald_harness.places import Tmpfs, WallClock, need_root
+from herald_harness.places import Tmpfs, Volume, WallClock, need_root
 from herald_harness.room_requests import publish, texts
 from herald_harness.rooms import School
 from herald_harness.server import run
@@ -340,7 +340,7 @@ def test_a_missing_directory_is_reported_until_it_is_there(start, tmp_path):
     found = await_problem(server)
     assert str(folder) in found["cause"] and "mount the volume" in found["remedy"]
     assert "within seconds, without a reload" in found["remedy"]
-    assert f"install -d -o {getpass.getuser()} -m 700 '{folder}'" in found["remedy"] and "systemctl restart" in found["remedy"]
+    assert f"install -d -o {getpass.getuser()} -m 700 '{folder}'" in found["remedy"] and "restart" not in found["remedy"]
     assert status(server)["backup"]["last"] is None and metrics(server)["herald_backup_failures_total"] == "1"
     folder.mkdir(parents=True)
     settled(server)
@@ -348,10 +348,40 @@ def test_a_missing_directory_is_reported_until_it_is_there(start, tmp_path):
     assert run("--check", backup_dir=folder).stderr == ""
 
 
+def test_an_empty_mount_point_gets_no_backup(start, folder, tmp_path):
+    def restart(server, directory):
+        return start.restart(server, backup_dir=directory, under=namespace.under)
+    with contextlib.closing(Volume(tmp_path / "volume", "1m")) as namespace:
+        namespace.cover(folder)
+        server = inhabited(start(backup_dir=folder, under=namespace.under))
+        settled(server)
+        namespace.run("umount", "--lazy", folder)
+        assert f"not mounted at {folder}" in await_problem(server)["cause"]
+        other_disk = namespace.cover(folder)
+        eventually(lambda: numbers(other_disk) and not problem(server), "another disk gets a backup")
+        namespace.run("umount", "--lazy", folder)
+        server.stop()
+        (folder / "below").mkdir()
+        server = restart(server, folder / "below")
+        assert "delete backup_volume" in await_problem(server)["remedy"]
+        assert list(folder.rglob("*")) == [folder / "below"]
+        record = server.directory / "backup_volume"
+        record.unlink()
+        settled(server)
+        record.mkdir()
+        assert "check the file backup_volume" in await_problem(server)["remedy"]
+        server.stop()
+        record.rmdir()
+        record.write_text(str(folder))
+        (tmp_path / "backups2").mkdir()
+        settled(restart(server, tmp_path / "backups2"))
+        assert not record.exists()
+
+
 def test_check_names_a_sandbox_and_a_wrong_owner(folder, tmp_path):
     need_root()
     disk = Tmpfs(tmp_path / "sandbox", options="ro")
-    assert "ReadWritePaths=" in run("--check", backup_dir=disk.directory, under=disk.under).stderr
+    assert "mount the disk for writing" in run("--check", backup_dir=disk.directory, under=disk.under).stderr
     (tmp_path / "data").mkdir()
     os.chown(tmp_path / "data", 4711, 4711)
     folder.chmod(0o755)
