@@ -41,6 +41,7 @@ fuzzers = [
   ['token', cluster],
   ['webauthn', auth],
   ['webhook', http],
+  ['workbook', lists],
 ]
 
 fuzz_args = ['-fsanitize=fuzzer']

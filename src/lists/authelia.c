@@ -25,6 +25,7 @@ struct authelia {
 // The values of one user, in the order of file->names. A missing field is NULL.
 struct fields {
     const struct tree_node *of[AUTHELIA_FIELDS_MAX];
+    unsigned depth; // the merge keys that are being followed
 };
 
 static const struct tree_node *next_key(const struct authelia *file, const struct tree_node *key) {
@@ -87,7 +88,15 @@ static int collect(struct authelia *file, const struct tree_node *mapping, struc
         else if (!fields->of[at])
             fields->of[at] = value;
     }
-    return merged ? merge(file, merged, fields, err) : 0;
+    if (!merged) return 0;
+    // Aliases can nest merge keys far deeper than the text does, and each level takes stack space.
+    if (++fields->depth > YAML_ANCHORS_MAX)
+        return err_set(err, ERR_LIMIT,
+                       "the merge keys are nested more than %u levels deep; write the fields out",
+                       YAML_ANCHORS_MAX);
+    int status = merge(file, merged, fields, err);
+    fields->depth--;
+    return status;
 }
 
 // The value of a merge key is a mapping, or a sequence of mappings in which the earlier ones take precedence.

@@ -126,6 +126,8 @@ static enum document_kind guess(struct document *document, struct str text, size
         bool members_follow = document->depth <= DOCUMENT_DEPTH && !document->open[document->depth].array;
         if (document->quoted || (members_follow && is_broken(text, at))) return DOCUMENT_LINES;
         spans = true;
+        // The result is the same for each further line break in this whitespace.
+        while (at + 1 < text.len && is_space(text.ptr[at + 1])) at++;
     }
     if (at > most) return spans || at == text.len ? DOCUMENT_INSIDE : DOCUMENT_LINES; // too long for one user
     if (at < text.len) return spans ? DOCUMENT_VALUES : DOCUMENT_LINES;

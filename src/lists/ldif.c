@@ -123,7 +123,7 @@ void ldif_take_groups(struct list *reader, struct list *first) {
         qsort(members->data, members->len / sizeof(struct in_group), sizeof(struct in_group), compare);
 }
 
-static int add_groups_of(const struct list *reader, struct str who, struct list_record *record) {
+static int add_groups_of(struct list *reader, struct str who, struct list_record *record) {
     const struct in_group *all = (const void *)reader->groups.members.data;
     size_t count = reader->groups.gathered && who.len > 0 ? reader->groups.members.len / sizeof *all : 0,
            at = 0;
@@ -135,8 +135,11 @@ static int add_groups_of(const struct list *reader, struct str who, struct list_
         else
             end = middle;
     }
-    for (; at < count && all[at].who == digest; at++)
-        if (record_add_group(record, str_of(reader->groups.names.data + all[at].name))) return -1;
+    for (; at < count && all[at].who == digest; at++) {
+        struct str name = str_of(reader->groups.names.data + all[at].name);
+        if (record_charge(reader, name.len + 1, RECORD_MANY_GROUPS)) break;
+        if (record_add_group(record, name)) return -1;
+    }
     return 0;
 }
 

@@ -48,6 +48,7 @@ static int begin(struct list *reader, const struct list_source *source, struct p
                             .chosen = &source->chosen,
                             .makes_passwords = source->makes_passwords,
                             .verifies = source->verifies,
+                            .skips_chain = source->skips_chain,
                             .undetected = source->name,
                             .form = {.quote = '"', .spaced = true},
                             .parser = parser};
@@ -76,7 +77,7 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
     struct str text = {0};
     struct err fault = {0};
     int status = begin(&first, source, reader->parser, err);
-    first.groups.gathers = true;
+    first.groups.gathers = first.skips_chain = true;
     while (!status && fault.code != ERR_MEMORY && take_record(&first, &text, &fault) > 0) {
         record_clear(&record);
         (void)ldif_read(&first, text, &members, &record, &fault);
@@ -109,7 +110,7 @@ static void check_first_records(struct list *reader, struct list *first) {
         if (first->digest_password.count > 0 && digests.names.len == 0) take_columns(&digests, first);
     }
     reader->ordinary_passwords = first->ordinary_passwords;
-    if (first->failure.code && first->columns.ambiguous) {
+    if (first->failure.code == ERR_LIMIT || (first->failure.code && first->columns.ambiguous)) {
         reader->failure = first->failure;
         take_columns(reader, first);
     } else if (first->digest_password.count > first->ordinary_passwords) {
@@ -135,21 +136,39 @@ static void find_sparse_columns(struct list *reader, struct list *first) {
     list_record_fini(&record);
 }
 
+// Starts a second reader on the CSV that `reader` has not begun to read, so that the file is converted only once.
+static int begin_converted(struct list *first, const struct list *reader, struct err *err) {
+    *first = (struct list){.format = LIST_CSV,
+                           .chosen = reader->chosen,
+                           .makes_passwords = reader->makes_passwords,
+                           .verifies = reader->verifies,
+                           .converted = true,
+                           .source = {.fd = -1, .ended = true, .in = reader->source.in},
+                           .form = reader->form,
+                           .parser = reader->parser};
+    seen_init(&first->seen);
+    return buf_append_str(&first->held, buf_str(&reader->held)) ? err_set(err, ERR_MEMORY, "out of memory")
+                                                                : 0;
+}
+
 // Checks the first records in advance, so that the import stops before it creates any account. It stops if the login
 // column is ambiguous, if users already exist with a login from a different column, or if most passwords look like digests.
 static int look_ahead(struct list *reader, const struct list_source *source, off_t start, struct err *err) {
     bool checks_logins =
         source->accounts.exists && !source->chosen.given[COLUMN_LOGIN] && reader->format != LIST_LDIF;
-    off_t resume = source->fd < 0 ? 0 : lseek(source->fd, 0, SEEK_CUR);
     // A pipe cannot be read twice, so its rows are checked during the import. The import stops at the first
     // row whose login would have to be looked up on the server.
     reader->checks_logins = checks_logins && start < 0;
     if (start < 0) return 0;
+    detect_once(reader);
+    if (reader->failure.code) return 0;
+    off_t resume = source->fd < 0 ? 0 : lseek(source->fd, 0, SEEK_CUR);
     if (source->fd >= 0 && lseek(source->fd, start, SEEK_SET) < 0)
         return err_system(err, errno, "cannot read %s again", source->name);
     struct list first;
-    int status = begin(&first, source, reader->parser, err);
-    first.looks_ahead = true;
+    int status =
+        reader->converted ? begin_converted(&first, reader, err) : begin(&first, source, reader->parser, err);
+    first.looks_ahead = first.skips_chain = true;
     first.checks_logins = checks_logins;
     first.accounts = source->accounts;
     if (!status) check_first_records(reader, &first);
@@ -272,7 +291,7 @@ static void count_lines(struct list *reader, struct str record, bool passed) {
 // of the digest, because their boundaries depend on the size of each read.
 static void take(struct list *reader, struct str record, bool passed) {
     count_lines(reader, record, passed);
-    if (!passed)
+    if (!passed && !reader->skips_chain)
         secret_digest2(&(struct secret_key){.bytes = "herald import chain"},
                        (struct str){(const char *)reader->chain.bytes, sizeof reader->chain.bytes}, record,
                        &reader->chain);

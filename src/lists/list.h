@@ -17,6 +17,10 @@
 #define LIST_ENTRY_MAX   (4u * 1024 * 1024) // for an LDIF entry, which may contain photos
 #define LIST_CHECKED_MAX 1000u              // list_open checks this many records in advance.
 #define LIST_SETTING_MAX (512u * 1024)      // for a setting: 64 KiB, at up to six bytes per escaped byte
+#define LIST_GROUPS_MAX  1000u              // of one record; an account cannot be in more groups
+// The budget for work that the length of a record does not bound (record_charge). Its unit is one byte of a group name.
+#define LIST_WORK_FREE     (4u * 1024 * 1024)
+#define LIST_WORK_PER_BYTE 32u // Each byte of the file adds this much to the budget.
 
 enum list_format { LIST_ANY, LIST_CSV, LIST_JSON, LIST_LDIF, LIST_HTPASSWD, LIST_YAML };
 // Returns `format` if it is set, or else the format of the file extension, ignoring case.
@@ -38,6 +42,7 @@ struct list_source {
         *columns;                 // as typed, or NULL; an import resumes only with the same values
     bool makes_passwords;         // --passwords is set, so "changeme" counts as no password
     bool verifies;                // Addresses count as verified unless their line says otherwise.
+    bool skips_chain;             // The caller does not use `chain`, which costs a digest for each line.
     struct columns_choice chosen; // the parsed form of `columns`
     // If set, list_open rejects a file whose users already exist on the server with logins taken from a
     // different column.
@@ -52,7 +57,7 @@ struct list_doubt {
 struct list {
     enum list_format format;
     const struct columns_choice *chosen;
-    bool makes_passwords, verifies;
+    bool makes_passwords, verifies, skips_chain;
     bool converted;          // The file was converted to CSV, and each record counts as one line.
     bool fell_back;          // A login from a fallback column has been reported in `words`.
     bool checks_logins;      // Each row is checked for an existing account under another login.
@@ -66,6 +71,7 @@ struct list {
     uint64_t line;   // 1-based line on which the last record starts
     uint64_t lines;  // lines consumed
     uint64_t offset; // bytes of UTF-8 consumed
+    uint64_t work;   // the sum of record_charge
     struct secret_digest chain;
     struct csv_form form;
     struct csv_row row;

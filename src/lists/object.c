@@ -9,6 +9,11 @@
 
 #include <string.h>
 
+// The cost of a search for the columns, in the units of record_charge. Only a failed search counts, because a record of
+// two bytes can cause it.
+#define SEARCH_WORK          2048u
+#define SEARCH_WORK_PER_BYTE 8u // for each byte of the field names
+
 // --- fields -----------------------------------------------------------------------------------------------
 
 int members_add(struct members *members, struct str name, const struct value *value, struct str text,
@@ -109,6 +114,10 @@ int record_find_members(struct list *reader, const struct members *members, stru
     bool known = reader->headed && names.len > 0 && str_equal(buf_str(&names), buf_str(&reader->names));
     if (!status && !known) {
         status = find_columns(reader, members, err);
+        if (status)
+            (void)record_charge(reader, SEARCH_WORK + SEARCH_WORK_PER_BYTE * names.len,
+                                "too many records lack a usable login or another chosen field; remove them, "
+                                "or choose the fields with --columns");
         for (enum column i = 0; i < COLUMN_COUNT; i++)
             if (reader->columns.at[i] != COLUMN_ABSENT) reader->found_columns |= 1u << i;
         if (!status && !reader->headed) status = tell_columns(reader, members);

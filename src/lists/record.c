@@ -52,6 +52,12 @@ enum list_result record_no_memory(struct err *err) {
     return LIST_FAILED;
 }
 
+int record_charge(struct list *reader, size_t work, const char *why) {
+    reader->work += work;
+    if (reader->work <= LIST_WORK_FREE + LIST_WORK_PER_BYTE * reader->source.in) return 0;
+    return err_set(&reader->failure, ERR_LIMIT, "line %llu: %s", (unsigned long long)reader->line, why);
+}
+
 // --- field values -----------------------------------------------------------------------------------------
 
 const char *record_thing(enum column column) {
@@ -204,13 +210,32 @@ static int add_first_part(struct buf *out, struct str name) {
     return status;
 }
 
-// Finishes the group name that begins at `start`, or drops it if it is empty or a duplicate.
+// Finishes the group name that begins at `start`, or drops it if it is empty.
 static int end_group(struct buf *groups, size_t start) {
     if (buf_append(groups, "", 1)) return -1;
-    bool known = !groups->data[start];
-    for (size_t at = 0; at < start && !known; at += strlen(groups->data + at) + 1)
-        known = strcmp(groups->data + at, groups->data + start) == 0;
-    buf_truncate(groups, known ? start : start + strlen(groups->data + start) + 1);
+    size_t len = strlen(groups->data + start);
+    buf_truncate(groups, len > 0 ? start + len + 1 : start);
+    return 0;
+}
+
+// Keeps the first of equal group names. Returns -1 and sets `err` if too many remain.
+static int drop_duplicate_groups(const struct list *reader, struct buf *groups, struct err *err) {
+    enum { SLOTS = 2 * LIST_GROUPS_MAX };
+    if (groups->len == 0) return 0;
+    const char *table[SLOTS] = {0};
+    size_t kept = 0, count = 0;
+    for (size_t at = 0; at < groups->len;) {
+        struct str name = str_of(groups->data + at);
+        size_t slot = secret_table_hash(&reader->seen.key, name) % SLOTS;
+        at += name.len + 1;
+        while (table[slot] && strcmp(table[slot], name.ptr) != 0) slot = (slot + 1) % SLOTS;
+        if (table[slot]) continue;
+        if (++count > LIST_GROUPS_MAX)
+            return err_set(err, ERR_LIMIT, "the user has more than %u groups; remove some", LIST_GROUPS_MAX);
+        table[slot] = memmove(groups->data + kept, name.ptr, name.len + 1);
+        kept += name.len + 1;
+    }
+    buf_truncate(groups, kept);
     return 0;
 }
 
@@ -280,12 +305,13 @@ static bool is_break(char byte) {
 // Appends a part of a name. Tabs and line breaks between words become one space. text.ptr is NULL if the column is
 // missing.
 static int add_text(struct buf *out, struct str text) {
+    struct str words = record_trim(text);
+    size_t end = words.len > 0 ? (size_t)(words.ptr - text.ptr) + words.len : 0;
     int status = 0;
     for (size_t i = 0; text.ptr && i < text.len && !status; i++) {
         if (!is_break(text.ptr[i]))
             status = buf_append(out, text.ptr + i, 1);
-        else if (out->len > 0 && out->data[out->len - 1] != ' ' &&
-                 record_trim((struct str){text.ptr + i, text.len - i}).len > 0)
+        else if (out->len > 0 && out->data[out->len - 1] != ' ' && i < end)
             status = buf_append_text(out, " ");
     }
     return status;
@@ -439,11 +465,13 @@ static bool has_outdated_email(const struct texts *texts) {
 enum list_result record_take(struct list *reader, struct texts *texts, struct list_record *record,
                              struct err *err) {
     enum account_status standing;
+    if (record_charge(reader, record->groups.len, RECORD_MANY_GROUPS)) return LIST_FAILED;
     if (settle(reader, texts, &standing, err)) return LIST_WRONG;
     if (standing == ACCOUNT_STATUS_DELETED) {
         record_note(&reader->deleted, reader->line);
         return LIST_DELETED;
     }
+    if (drop_duplicate_groups(reader, &record->groups, err)) return LIST_WRONG;
     record->locked = texts->locked;
     record->digest = texts->digest;
     record->drops_uuid = texts->drops_uuid;

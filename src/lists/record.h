@@ -27,7 +27,12 @@ void record_add(struct texts *texts, enum column column, struct str text, bool l
 
 void record_note(struct list_doubt *doubt, uint64_t line);
 void record_clear(struct list_record *record);
-// Adds a group to the user's record, unless it is already there. Returns -1 if out of memory.
+// Counts work against the file's budget (LIST_WORK_FREE). If that is used up, it refuses the whole file with the cause
+// and the remedy in `why`, and returns -1.
+int record_charge(struct list *reader, size_t work, const char *why);
+#define RECORD_MANY_GROUPS                                                                                   \
+    "the file repeats too many group names for its size; remove duplicate users, or convert it to CSV"
+// Adds a group to the user's record. record_take removes duplicates. Returns -1 if out of memory.
 int record_add_group(struct list_record *record, struct str name);
 // Like record_add_group, but uses the group name exactly as given.
 int record_add_own_group(struct list_record *record, struct str name);

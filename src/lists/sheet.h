@@ -5,14 +5,16 @@
 
 struct workbook {
     void *archive;
-    size_t unpacked; // The bytes of XML that were read so far.
-    struct err err;  // Once this is set, parsing stops and all functions below do nothing.
-    unsigned sheets; // The visible sheets that were seen so far.
-    struct buf cell; // The text of the current cell.
-    bool collects;   // While this is true, character data is appended to `cell`.
-    struct buf row;  // The current row, as CSV.
-    uint64_t commas; // The separators that `row` has so far.
-    uint64_t rows;   // The rows that `csv` has so far.
+    size_t unpacked;                    // The bytes of XML that were read so far.
+    struct err err;                     // Once this is set, parsing stops and all functions below do nothing.
+    unsigned sheets;                    // The visible sheets that were seen so far.
+    struct buf cell;                    // The text of the current cell.
+    bool collects;                      // While this is true, character data is appended to `cell`.
+    struct buf row;                     // The current row, as CSV.
+    uint64_t commas;                    // The separators that `row` has so far.
+    uint64_t rows;                      // The rows that `csv` has so far.
+    bool has_text;                      // The current row has more than spaces.
+    uint64_t elements, repeats, copied; // These count toward the limits in workbook.h.
     struct buf *csv;
 };
 
@@ -26,12 +28,16 @@ bool workbook_has(struct workbook *book, const char *path);
 // Parses one XML file of the archive. A missing file is an error.
 void workbook_parse(struct workbook *book, const char *path, const struct sheet_handlers *handlers,
                     void *context);
-// Returns the value of an attribute, whatever its namespace prefix is, or "".
+// Returns the first pair of name and value that has this name, whatever its namespace prefix is, or NULL.
+const char **workbook_find(const char **attributes, const char *name);
+// Returns the value of an attribute, or "".
 const char *workbook_attribute(const char **attributes, const char *name);
 // Returns the value of a numeric attribute, or `otherwise`.
 uint64_t workbook_number(const char **attributes, const char *name, uint64_t otherwise);
 // Appends to a buffer that may hold at most WORKBOOK_TEXT_MAX bytes.
 void workbook_append(struct workbook *book, struct buf *out, struct str text);
+// Like workbook_append, but appends one byte `count` times.
+void workbook_fill(struct workbook *book, struct buf *out, char byte, uint64_t count);
 void workbook_damaged(struct workbook *book);
 
 // Replaces the text of `cell`.

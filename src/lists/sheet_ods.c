@@ -35,14 +35,8 @@ static void start_sheet(struct ods *ods, const char **attributes) {
 
 // LibreOffice writes two attributes named value-type, and only the second one says "error".
 static bool has_type(const char **attributes, const char *type) {
-    for (; *attributes; attributes += 2)
-        if (is(workbook_attribute(attributes, "value-type"), type)) return true;
-    return false;
-}
-
-static bool has_attribute(const char **attributes, const char *name) {
-    for (; *attributes; attributes += 2)
-        if (workbook_attribute(attributes, name) == attributes[1]) return true;
+    for (; (attributes = workbook_find(attributes, "value-type")); attributes += 2)
+        if (is(attributes[1], type)) return true;
     return false;
 }
 
@@ -52,7 +46,7 @@ static void start_cell(struct ods *ods, const char **attributes) {
     if (!*value) value = workbook_attribute(attributes, "date-value");
     if (!*value) value = workbook_attribute(attributes, "string-value");
     ods->in_cell = true;
-    ods->lacks_result = has_attribute(attributes, "formula") && !has_attribute(attributes, "string-value");
+    ods->lacks_result = workbook_find(attributes, "formula") && !workbook_find(attributes, "string-value");
     ods->has_value = *value;
     ods->is_error = has_type(attributes, "error");
     ods->may_be_error = *workbook_attribute(attributes, "formula") && !has_type(attributes, "string");
@@ -107,8 +101,7 @@ static void start_in_cell(struct ods *ods, const char *name, const char **attrib
     } else if (!book->collects) {
         ods->skipped = 1;
     } else if (is(name, "s")) {
-        for (uint64_t left = workbook_number(attributes, "c", 1); left > 0 && !book->err.code; left--)
-            workbook_append(book, &book->cell, STR(" "));
+        workbook_fill(book, &book->cell, ' ', workbook_number(attributes, "c", 1));
     } else if (is(name, "tab") || is(name, "line-break")) {
         workbook_append(book, &book->cell, is(name, "tab") ? STR("\t") : STR("\n"));
     }

@@ -26,9 +26,27 @@ static void too_large(struct workbook *book, const char *what, unsigned limit) {
 
 // --- writing CSV --------------------------------------------------------------------------------------------
 
+// Makes `out` longer by `len` bytes, and returns the first of them. Returns NULL after an error, or if `len` is 0.
+static char *extend(struct workbook *book, struct buf *out, uint64_t len) {
+    if (book->err.code || len == 0) return NULL;
+    book->copied += len;
+    if (out->len + len > WORKBOOK_TEXT_MAX || book->copied > WORKBOOK_COPIED_MAX)
+        too_large(book, "MiB of text", WORKBOOK_TEXT_MAX >> 20);
+    else if (buf_reserve(out, len))
+        err_set(&book->err, ERR_MEMORY, "out of memory");
+    if (book->err.code) return NULL;
+    out->len += len;
+    return out->data + out->len - len;
+}
+
 void workbook_append(struct workbook *book, struct buf *out, struct str text) {
-    if (out->len + text.len > WORKBOOK_TEXT_MAX) too_large(book, "MiB of text", WORKBOOK_TEXT_MAX >> 20);
-    if (!book->err.code && buf_append_str(out, text)) err_set(&book->err, ERR_MEMORY, "out of memory");
+    char *to = extend(book, out, text.len);
+    if (to) memcpy(to, text.ptr, text.len);
+}
+
+void workbook_fill(struct workbook *book, struct buf *out, char byte, uint64_t count) {
+    char *to = extend(book, out, count);
+    if (to) memset(to, byte, count);
 }
 
 void workbook_set_cell(struct workbook *book, const char *text) {
@@ -61,33 +79,61 @@ void workbook_set_number(struct workbook *book, struct str stored, unsigned widt
     secret_wipe(text, sizeof text);
 }
 
+static void put_quoted(struct workbook *book, struct str text) {
+    workbook_append(book, &book->row, STR("\""));
+    while (text.len > 0 && !book->err.code) {
+        const char *quote = memchr(text.ptr, '"', text.len);
+        size_t len = quote ? (size_t)(quote - text.ptr) + 1 : text.len;
+        workbook_append(book, &book->row, (struct str){text.ptr, len});
+        if (quote) workbook_append(book, &book->row, STR("\""));
+        text = (struct str){text.ptr + len, text.len - len};
+    }
+    workbook_append(book, &book->row, STR("\""));
+}
+
+static bool has_only_spaces(struct str text) {
+    return text.ptr[0] == ' ' && memcmp(text.ptr, text.ptr + 1, text.len - 1) == 0;
+}
+
 void workbook_put_cell(struct workbook *book, uint64_t column, uint64_t count) {
     struct str text = buf_str(&book->cell);
     // Skip empty cells, because a formatted sheet can have empty cells up to its last column.
     for (uint64_t i = 0; i < count && text.len > 0 && !book->err.code; i++) {
         if (column + i >= CSV_FIELDS) too_large(book, "columns", CSV_FIELDS);
         if (book->row.len > 0 && column + i <= book->commas) workbook_damaged(book);
-        for (; book->commas < column + i && !book->err.code; book->commas++)
-            workbook_append(book, &book->row, STR(","));
-        workbook_append(book, &book->row, STR("\""));
-        for (size_t at = 0; at < text.len; at++)
-            workbook_append(book, &book->row,
-                            text.ptr[at] == '"' ? STR("\"\"") : (struct str){text.ptr + at, 1});
-        workbook_append(book, &book->row, STR("\""));
+        workbook_fill(book, &book->row, ',', column + i - book->commas);
+        book->commas = column + i;
+        book->has_text |= !has_only_spaces(text);
+        put_quoted(book, text);
     }
     buf_truncate(&book->cell, 0);
 }
 
+static void check_rows(struct workbook *book, uint64_t row, uint64_t count) {
+    if (row < book->rows || count == 0) workbook_damaged(book);
+    if (count * book->row.len > WORKBOOK_TEXT_MAX) too_large(book, "MiB of text", WORKBOOK_TEXT_MAX >> 20);
+    if (row >= WORKBOOK_ROWS_MAX || row + count > WORKBOOK_ROWS_MAX)
+        too_large(book, "rows", WORKBOOK_ROWS_MAX);
+    if (book->has_text) book->repeats += count - 1;
+    if (!book->err.code && book->repeats > WORKBOOK_REPEATS_MAX)
+        err_set(
+            &book->err, ERR_LIMIT,
+            "line %llu: the spreadsheet has more than %u rows that repeat the row above; delete those rows",
+            (unsigned long long)row + 1, WORKBOOK_REPEATS_MAX);
+}
+
 void workbook_put_row(struct workbook *book, uint64_t row, uint64_t count) {
     if (book->row.len == 0) return;
-    if (row < book->rows) workbook_damaged(book);
-    for (; book->rows < row && !book->err.code; book->rows++) workbook_append(book, book->csv, STR("\n"));
+    check_rows(book, row, count);
+    workbook_fill(book, book->csv, '\n', row - book->rows);
+    book->rows = row;
     for (uint64_t i = 0; i < count && !book->err.code; i++, book->rows++) {
         workbook_append(book, book->csv, buf_str(&book->row));
         workbook_append(book, book->csv, STR("\n"));
     }
     buf_truncate(&book->row, 0);
     book->commas = 0;
+    book->has_text = false;
 }
 
 // --- XML ----------------------------------------------------------------------------------------------------
@@ -97,10 +143,15 @@ static const char *local_name(const char *name) {
     return colon ? colon + 1 : name;
 }
 
-const char *workbook_attribute(const char **attributes, const char *name) {
+const char **workbook_find(const char **attributes, const char *name) {
     for (; *attributes; attributes += 2)
-        if (strcmp(local_name(attributes[0]), name) == 0) return attributes[1];
-    return "";
+        if (strcmp(local_name(attributes[0]), name) == 0) return attributes;
+    return NULL;
+}
+
+const char *workbook_attribute(const char **attributes, const char *name) {
+    const char **found = workbook_find(attributes, name);
+    return found ? found[1] : "";
 }
 
 uint64_t workbook_number(const char **attributes, const char *name, uint64_t otherwise) {
@@ -131,6 +182,8 @@ struct parsing {
 
 static void on_start(void *data, const char *name, const char **attributes) {
     const struct parsing *parsing = data;
+    if (++parsing->book->elements > WORKBOOK_ELEMENTS_MAX)
+        too_large(parsing->book, "XML elements", WORKBOOK_ELEMENTS_MAX);
     if (!parsing->book->err.code) parsing->handlers->start(parsing->context, local_name(name), attributes);
 }
 
