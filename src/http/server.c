@@ -5,6 +5,7 @@
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "cluster/members/member.h"
+#include "http/directory/import_reader.h"
 #include "http/files/avatar_routes.h"
 #include "http/files/download.h"
 #include "http/internal/control.h"
@@ -123,6 +124,8 @@ static int start(struct http_server *server, struct err *err) {
     if (server->mailer == NULL || start_sender(server, err) != 0) return -1;
     if (backups_init(&server->backups, on->directory, err) != 0) return -1;
     if (history_pool_open(&server->history, on->directory, err) != 0) return -1;
+    server->imports = import_thread_open(on->directory, err);
+    if (server->imports == NULL) return -1;
     server->downloads = downloads_open(on->directory, err);
     if (server->downloads == NULL) return -1;
     for (unsigned i = 0; i < METRICS_ROUTES && route_at(i) != NULL; i++)
@@ -270,6 +273,7 @@ void http_server_stop(struct http_server *server) {
     server->monitor = NULL;
     invitations_stop(server->invitations);
     history_pool_close(&server->history);
+    import_thread_stop(server->imports);
     downloads_stop(server->downloads);
     load_close(server->load);
     server->load = NULL;
@@ -278,6 +282,7 @@ void http_server_stop(struct http_server *server) {
 void http_server_close(struct http_server *server) {
     if (server == NULL) return;
     for (unsigned i = 0; i < server->workers_open; i++) worker_close(&server->workers[i]);
+    import_thread_close(server->imports);
     downloads_close(server->downloads);
     control_close(server->control);
     signed_in_close(server->signed_in);

@@ -34,6 +34,7 @@ struct http_server {
     struct problem_monitor *monitor;
     struct backups backups;
     struct history_pool history;
+    struct import_thread *imports;
     struct downloads *downloads;
     struct mailer *mailer;
     struct sender *sender;

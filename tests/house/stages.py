@@ -58,7 +58,7 @@ THREADED = ["tests/conformance/test_activities.py", "tests/system/rooms/test_roo
             "tests/system/rooms/test_push.py", "tests/system/rooms/test_reactions.py", "tests/system/files/test_downloads.py",
             "tests/system/files/test_missing_files.py", "tests/system/files/test_uploads.py",
             "tests/system/files/test_file_volume.py", "tests/system/accounts/test_erase_user.py",
-            "tests/system/accounts/test_signup_links.py"]
+            "tests/system/accounts/test_signup_links.py", "tests/system/accounts/test_import_thread.py"]
 # Unit tests of floors with threads that start none, and take long.
 UNTHREADED = ["cluster batch", "etcd wal", "stream listen", "stream reader", "stream reel", "stream reel_keep"]
 # What a single server does, once more by a member of a cluster (herald_harness/server.py).

@@ -13,27 +13,28 @@
 #include "http/directory/edit.h"
 #include "http/directory/import_columns.h"
 #include "http/directory/import_guard.h"
+#include "http/directory/import_reader.h"
 #include "http/directory/import_reassign.h"
 #include "http/directory/import_update.h"
 #include "http/handlers.h"
+#include "http/step_refusals.h"
 #include "store/directory/directory.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define PIECE_MS   1000u
-#define TURN_MOST  200u // records that are read in one turn of the loop
+#define SLICE_MS   5u // After this time, the event loop serves its other clients.
 #define FIRST_MOST 5u
 #define LINES_MOST 1000u
 
 struct import {
     char file[IMPORT_TEXT_SIZE], columns[IMPORT_TEXT_SIZE], encoding[IMPORT_TEXT_SIZE];
     bool preview, codes;
-    uint64_t after; // bytes of the list, as UTF-8, that were done before
-    uint64_t until_ms;
-    struct list_source source;
-    struct list reader;
+    uint64_t until_ms; // 0 before the first record
+    struct import_reader reader;
     struct list_record record;
     struct err trouble; // why nothing more can be read
     uint64_t made, present, refused, no_password, shown;
@@ -46,10 +47,8 @@ struct import {
     size_t group_at;
     struct uuid who;
     struct import_options options;
-    struct import_scan scan;
     struct import_reassignment reassignment;
-    bool scanning;    // An update reads the whole file once before it changes anything.
-    uint64_t updated; // existing accounts that change or leave a group
+    uint64_t updated;                            // existing accounts that change or leave a group
     uint64_t new_uuids, new_subs, new_usernames; // Only the first of these accounts get a note.
     bool noted_attributes;       // LIST_ATTRIBUTES_DROPPED is in `notes`, where it appears once.
     struct line_plan plan;       // for the current line
@@ -60,14 +59,13 @@ struct import {
 
 static void forget(void *kept) {
     struct import *import = kept;
-    list_close(&import->reader);
+    import_reader_fini(&import->reader);
     list_record_fini(&import->record);
     buf_free(&import->first);
     buf_free(&import->lines);
     buf_free(&import->notes);
     line_forecast_fini(&import->forecast);
     buf_free(&import->why);
-    import_scan_fini(&import->scan);
     buf_free(&import->leaving);
     buf_free(&import->summary);
     buf_free(&import->without_password);
@@ -82,7 +80,7 @@ static bool take_place(struct call *call, struct import *import) {
     if (!call_switch(call, "preview", &import->preview) || !call_switch(call, "codes", &import->codes))
         return false;
     if (!call_parameter(call, "after", &found, &value)) return false;
-    if (!found || cursor_parse(value, &import->after)) return true;
+    if (!found || cursor_parse(value, &import->reader.after)) return true;
     call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous response",
                  "after");
     return false;
@@ -102,20 +100,14 @@ static bool begin(struct call *call) {
         !import_read_text(call, "encoding", import->encoding) || !take_place(call, import) ||
         !import_read_options(call, &import->options))
         return false;
-    import->scanning = import->options.rules.update;
-    struct list_source *source = &import->source;
+    import->reader.scanning = import->options.rules.update;
+    struct list_source *source = &import->reader.source;
     *source = import_source(import->file, import->encoding, call->request->body);
     source->verifies = import->options.verified;
-    if (import->after == 0) source->accounts = (struct list_accounts){import_has_account, call->worker};
     if (import->columns[0] && columns_choose(import->columns, &source->chosen, &err) != 0) {
         call_problem(call, PROBLEM_PARAMETER, err.text, "columns");
         return false;
     }
-    if (list_open(&import->reader, source, call->worker->parser, &err) != 0) {
-        call_problem(call, PROBLEM_PARAMETER, err.text, "encoding");
-        return false;
-    }
-    import->until_ms = clock_monotonic_ms() + PIECE_MS;
     return true;
 }
 
@@ -127,12 +119,13 @@ static void answer(struct call *call, bool more) {
     struct buf *out = &call->worker->body;
     call_fresh(call);
     int rc = buf_append_text(out, "{");
-    if (import->reader.format == LIST_CSV && import->reader.headed && !import->reader.converted)
+    if (import->reader.list.format == LIST_CSV && import->reader.list.headed &&
+        !import->reader.list.converted)
         rc |= buf_append_text(out, "\"separator\":") |
-              value_write_text(out, (struct str){&import->reader.form.separator, 1}) |
+              value_write_text(out, (struct str){&import->reader.list.form.separator, 1}) |
               buf_append_text(out, ",");
     rc |=
-        import_put_columns(out, &import->reader) | buf_append_text(out, ",\"first\":[") |
+        import_put_columns(out, &import->reader.list) | buf_append_text(out, ",\"first\":[") |
         buf_append_str(out, buf_str(&import->first)) |
         buf_printf(out, "],\"made\":%llu,\"present\":%llu,\"refused\":%llu,\"no_password\":%llu,\"lines\":[",
                    (unsigned long long)import->made, (unsigned long long)import->present,
@@ -145,7 +138,7 @@ static void answer(struct call *call, bool more) {
         buf_append_str(out, buf_str(&import->without_password)) | buf_append_text(out, "],\"next\":") |
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
     if (import->trouble.text[0])
-        rc |= import_put_trouble(out, &import->reader, &import->trouble, import->codes);
+        rc |= import_put_trouble(out, &import->reader.list, &import->trouble, import->codes);
     if ((rc | buf_append_text(out, "}")) != 0) call->conn->doomed = true;
     call_json(call, 200);
 }
@@ -301,10 +294,10 @@ static void plan_departures(struct call *call, const struct account *account) {
     struct import *import = call->kept;
     struct buf names = {0};
     struct buf *summary = &import->summary;
-    if (import_groups_to_leave(worker_store(call->worker), &import->options, &import->scan, &import->record,
-                               account, &import->leaving, &names, &import->trouble) != 0) {
+    if (import_groups_to_leave(worker_store(call->worker), &import->options, &import->reader.scan,
+                               &import->record, account, &import->leaving, &names, &import->trouble) != 0) {
         buf_truncate(&import->leaving, 0);
-    } else if (names.len > 0 && import->scan.incomplete) {
+    } else if (names.len > 0 && import->reader.scan.incomplete) {
         buf_truncate(&import->leaving, 0);
         note(import, "stays in its old groups, because an unreadable line could be about this user");
     } else if (names.len > 0 && buf_printf(summary, "%sleaves %.*s", summary->len > 0 ? "; " : "",
@@ -368,7 +361,7 @@ static bool take_new(struct call *call, const struct account *owner) {
     if (record->drops_uuid && import->new_uuids++ == 0) note(import, LIST_UUID_DROPPED);
     if (record->drops_sub && import->new_subs++ == 0 && import->noted++ < LINES_MOST)
         add_line(import, &import->notes, STR(LIST_SUB_DROPPED), "sub_dropped");
-    if (line_changes_username(&import->reader, record, NULL) && import->new_usernames++ < FIRST_MOST)
+    if (line_changes_username(&import->reader.list, record, NULL) && import->new_usernames++ < FIRST_MOST)
         note(import, "applications get this login, like all others, in lower case; " LINE_USERNAME_REMEDY);
     import->reassignment.renamed |= owner != NULL;
     if (preview) count_new(import);
@@ -477,9 +470,10 @@ static bool take_person(struct call *call) {
     return take_account(call);
 }
 
-// Each answer has got further than the one before.
-static bool is_late(const struct import *import) {
-    return !import->preview && import->reader.offset > import->after &&
+// The time starts at the first new record, so each response gets further than the one before.
+static bool is_late(struct import *import) {
+    if (import->until_ms == 0) import->until_ms = clock_monotonic_ms() + PIECE_MS;
+    return !import->preview && import->reader.offset > import->reader.after &&
            clock_monotonic_ms() >= import->until_ms;
 }
 
@@ -490,51 +484,54 @@ static bool read_one(struct call *call, enum list_result *result, struct err *er
         answer(call, true);
         return false;
     }
-    *result = import->trouble.text[0] ? LIST_FAILED : list_next(&import->reader, &import->record, err);
+    *result =
+        import->trouble.text[0] ? LIST_FAILED : import_reader_take(&import->reader, &import->record, err);
     if (*result != LIST_END && *result != LIST_FAILED) return true;
     if (*result == LIST_FAILED && import->trouble.text[0] == '\0') import->trouble = *err;
     char *quoted = strstr(import->trouble.text, "; found: "); // The message ends with the line itself.
-    if (quoted != NULL && import_may_be_data(&import->reader)) *quoted = '\0';
+    if (quoted != NULL && import_may_be_data(&import->reader.list)) *quoted = '\0';
     answer(call, false);
     return false;
 }
 
-// Reads one more line for the scan. After the last line, the import starts again at the top of the file.
-static void scan_one(struct call *call) {
+// A client that has only closed its sending side still expects the response, so only a reset counts.
+static bool has_lost_client(const struct call *call) {
+    struct pollfd socket = {.fd = sock_fd(call->conn->transport.sock)};
+    return call->conn->doomed || poll(&socket, 1, 0) > 0;
+}
+
+// Returns to the event loop between two records. import_next runs again unless this sends an error response.
+static void suspend(struct call *call) {
     struct import *import = call->kept;
-    struct err err;
-    enum list_result result = list_next(&import->reader, &import->record, &err);
-    import_scan_add(&import->scan, result, &import->record);
-    if (result != LIST_END && result != LIST_FAILED) return;
-    import->scanning = false;
-    list_close(&import->reader);
-    (void)list_open(&import->reader, &import->source, call->worker->parser, &import->trouble);
-    import->until_ms = clock_monotonic_ms() + PIECE_MS;
+    if (call->worker->draining || has_lost_client(call))
+        call_problem(call, PROBLEM_STOPPING, REFUSAL_STOPPING, NULL);
+    else if (import->reader.open_error.code)
+        call_problem(call, PROBLEM_PARAMETER, import->reader.open_error.text, "encoding");
+    else if (import_reader_is_empty(&import->reader))
+        import_reader_fetch(&import->reader, call);
+    else
+        call_again(call);
 }
 
 bool import_next(struct call *call) {
     if (call->kept == NULL && !begin(call)) return false;
     struct import *import = call->kept;
+    uint64_t until_ms = clock_monotonic_ms() + SLICE_MS;
     drop_edit(call);
-    for (unsigned i = 0; i < TURN_MOST; i++) {
+    for (;;) {
         enum list_result result;
         struct err err = {0};
-        if (import->scanning) {
-            scan_one(call);
-            continue;
-        }
         if (import->reassignment.repeats && take_account(call)) return true;
         if (next_group(call) || next_departure(call)) return true;
+        if (import_reader_is_empty(&import->reader) || clock_monotonic_ms() >= until_ms ||
+            (!import->preview && has_lost_client(call)))
+            break;
         if (!read_one(call, &result, &err)) return false;
-        if (import->reader.offset <= import->after) { // Skipping finished lines does not count as work.
-            import->until_ms = clock_monotonic_ms() + PIECE_MS;
-            continue;
-        }
         if (result == LIST_WRONG) refuse(import, str_of(err.text));
         import->present += result == LIST_AGAIN;
         if (result == LIST_RECORD && take_person(call)) return true;
     }
-    call_again(call);
+    suspend(call);
     return false;
 }
 

@@ -1,8 +1,6 @@
 // Describes the columns of an uploaded file. See import_columns.h.
 #include "http/directory/import_columns.h"
 
-#include "http/worker.h"
-
 #include <string.h>
 
 bool import_may_be_data(const struct list *reader) {
@@ -48,10 +46,13 @@ int import_put_record(struct buf *out, const struct list_record *record) {
 
 int import_put_line(struct buf *out, uint64_t line, const struct list_record *record, struct str why,
                     const char *code) {
+    // A thousand invalid logins of 16 KiB each would make a huge response.
+    struct str login = buf_str(&record->login);
+    if (login.len > LOGIN_MAX_BYTES) login.len = LOGIN_MAX_BYTES;
+    while (!text_is_utf8(login)) login.len--;
     int rc =
         buf_printf(out, "%s{\"line\":%llu,\"login\":", out->len > 0 ? "," : "", (unsigned long long)line) |
-        value_write_text(out, buf_str(&record->login)) | buf_append_text(out, ",\"why\":") |
-        value_write_text(out, why);
+        value_write_text(out, login) | buf_append_text(out, ",\"why\":") | value_write_text(out, why);
     if (code != NULL) rc |= buf_printf(out, ",\"code\":\"%s\"", code);
     return rc | buf_append_text(out, "}");
 }
@@ -62,13 +63,4 @@ int import_put_trouble(struct buf *out, const struct list *reader, const struct 
                                                    : NULL;
     int rc = buf_append_text(out, ",\"trouble\":") | value_write_text(out, str_of(trouble->text));
     return codes && code != NULL ? rc | buf_printf(out, ",\"trouble_code\":\"%s\"", code) : rc;
-}
-
-int import_has_account(void *context, struct str text) {
-    struct account account;
-    struct login login;
-    struct err err;
-    return login_parse(text, &login, &err) == 0
-               ? store_find(worker_store(context), login.fold, &account, NULL, &err)
-               : 0;
 }

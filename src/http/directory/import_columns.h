@@ -6,9 +6,6 @@
 // A line in which no column name is recognized may be a user's data, including the password. Only its first field is shown.
 bool import_may_be_data(const struct list *reader);
 
-// The callback of struct list_accounts, which helps to choose the login column. `context` is the HTTP worker.
-int import_has_account(void *context, struct str text);
-
 // Appends the JSON field "columns". Returns nonzero if out of memory.
 int import_put_columns(struct buf *out, const struct list *reader);
 

@@ -36,6 +36,7 @@ struct list_source import_source(const char *file, const char *encoding, struct 
                                 .text = text,
                                 .format = format == LIST_ANY ? LIST_CSV : format,
                                 .encoding = encoding[0] ? encoding : NULL,
+                                .skips_chain = true,
                                 .chosen.moves = true};
 }
 
@@ -66,19 +67,10 @@ static bool lacks_group(struct store *store, const struct list_record *record,
     return false;
 }
 
-static bool lists_group(const struct list_record *record, const char *fold) {
-    const struct buf *names = &record->groups;
-    struct login name;
-    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1)
-        if (group_name_parse(str_of(names->data + at), &name, NULL) == 0 && strcmp(name.fold, fold) == 0)
-            return true;
-    return false;
-}
-
 struct departures {
     const struct import_options *options;
     const struct import_scan *scan;
-    const struct list_record *record;
+    struct seen listed; // the groups of the record
     struct buf *leaving, *names;
     int status;
 };
@@ -87,7 +79,8 @@ static bool add_departure(const struct group *group, const struct membership *me
     struct departures *found = context;
     struct login name;
     (void)membership;
-    if (group_name_parse(str_of(group->name), &name, NULL) != 0 || lists_group(found->record, name.fold))
+    if (group_name_parse(str_of(group->name), &name, NULL) != 0 ||
+        seen_has(&found->listed, str_of(name.fold)))
         return true;
     if (!line_leaves_group(str_of(name.fold), &found->scan->groups, &found->options->rules)) return true;
     found->status = buf_append(found->leaving, &group->uuid, sizeof group->uuid) |
@@ -99,10 +92,14 @@ int import_groups_to_leave(struct store *store, const struct import_options *opt
                            const struct import_scan *scan, const struct list_record *record,
                            const struct account *account, struct buf *leaving, struct buf *names,
                            struct err *err) {
-    struct departures found = {options, scan, record, leaving, names, 0};
+    struct departures found = {options, scan, {0}, leaving, names, 0};
     if (scan->groups.count == 0) return 0;
-    if (store_groups_of(store, &account->uuid, 0, ACCOUNT_GROUPS_MOST, add_departure, &found, err) < 0)
-        return -1;
+    found.status = line_mention_groups(record, &found.listed);
+    int count = found.status == 0 ? store_groups_of(store, &account->uuid, 0, ACCOUNT_GROUPS_MOST,
+                                                    add_departure, &found, err)
+                                  : 0;
+    seen_fini(&found.listed);
+    if (count < 0) return -1;
     return found.status == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
