@@ -6,12 +6,22 @@
 #include <stdio.h>
 #include <string.h>
 
+// Returns the greatest length up to `len` that does not end within a UTF-8 character.
+static size_t whole_characters(const char *text, size_t len) {
+    while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80) len--;
+    return len;
+}
+
 static void fill(struct err *err, enum err_code code, const char *format, va_list args)
     __attribute__((format(printf, 3, 0)));
 
 static void fill(struct err *err, enum err_code code, const char *format, va_list args) {
     err->code = code;
-    if (vsnprintf(err->text, sizeof err->text, format, args) < 0) err->text[0] = '\0';
+    char text[sizeof err->text + 1]; // The extra byte shows whether the last character is complete.
+    if (vsnprintf(text, sizeof text, format, args) < 0) text[0] = '\0';
+    size_t len = whole_characters(text, strnlen(text, sizeof err->text - 1));
+    memcpy(err->text, text, len);
+    err->text[len] = '\0';
 }
 
 int err_set(struct err *err, enum err_code code, const char *format, ...) {
@@ -36,6 +46,7 @@ int err_system(struct err *err, int errnum, const char *format, ...) {
         const char *words = strerror_r(errnum, room, sizeof room);
         size_t need = strlen(words) + 2;
         if (len + need >= sizeof err->text) len = need < sizeof err->text ? sizeof err->text - 1 - need : 0;
+        len = whole_characters(err->text, len);
         (void)snprintf(err->text + len, sizeof err->text - len, ": %s", words);
     }
     return -1;

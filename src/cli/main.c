@@ -18,9 +18,24 @@ static enum exits print(struct buf *text, int status) {
     return EXIT_REFUSED;
 }
 
+// A JSON request would replace the invalid bytes, and the server would store a damaged name. The arguments of other
+// commands can be paths, which may have any encoding.
+static bool names_are_utf8(const struct args *args, const struct cli_row *row) {
+    enum cli_command command = args->command;
+    bool has_names =
+        (CLI_IN(create) | CLI_IN(modify) | CLI_IN(group) | CLI_IN(admin) | CLI_IN(webhook) | CLI_IN(mail)) ||
+        (command == CLI_user && str_equal_text(STR("add"), row->name));
+    bool valid = text_is_utf8(str_of(args->login)) && text_is_utf8(str_of(args->name)) &&
+                 text_is_utf8(str_of(args->email));
+    for (size_t i = 0; has_names && i < args->word_count; i++) valid &= text_is_utf8(str_of(args->words[i]));
+    if (!valid) say("an argument is not UTF-8; set the terminal to UTF-8, or convert the text with iconv");
+    return valid;
+}
+
 static enum exits dispatch(struct args *args) {
     const struct cli_row *noun = cli_command(args->noun), *row = args->subcommand ? args->subcommand : noun;
     if (row->check && !row->check(args)) return EXIT_USAGE;
+    if (!names_are_utf8(args, row)) return EXIT_REFUSED;
     if (row->one_node) args->named_only = true;
     return row->run ? row->run(args) : noun->run(args);
 }

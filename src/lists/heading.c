@@ -111,6 +111,7 @@ static void remember_fault(struct list *reader, struct str text, const struct er
     static const char rule[] =
         "the first line must be a header with a login column, such as login,name,password";
     size_t len = text.len < 80 ? text.len : 80;
+    while (!text_is_utf8((struct str){text.ptr, len})) len--;
     while (len > 0 && strchr("\r\n", text.ptr[len - 1])) len--;
     if (!text_is_utf8(text))
         err_set(&reader->headless, ERR_INVALID,

@@ -71,6 +71,11 @@ static int check_groups(const struct buf *groups, struct err *err) {
     unsigned count = 0;
     for (size_t at = 0; at < groups->len; at += strlen(groups->data + at) + 1) {
         count++;
+        if (!text_is_utf8(str_of(groups->data + at)))
+            return err_set(err, ERR_INVALID,
+                           "the name of group %u on this line is not UTF-8; for a Windows file, try "
+                           "--encoding windows-1252",
+                           count);
         if (group_name_parse(str_of(groups->data + at), &parsed, &why) != 0)
             return err_set(err, ERR_INVALID, "the name of group %u on this line is invalid: %s", count,
                            why.text);

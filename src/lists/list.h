@@ -134,8 +134,8 @@ bool list_record_drop_attributes(struct list_record *record);
     "first and last names are not stored separately, because a server runs an older Herald; upgrade it, "    \
     "then update the users from this file"
 #define LIST_ATTRIBUTE_INVALID                                                                               \
-    "the first or last name is invalid and is left out; use at most 256 bytes of text without control "      \
-    "characters"
+    "the first or last name is invalid and is left out; use at most 256 bytes of UTF-8 without control "     \
+    "characters; for a Windows file, try --encoding windows-1252"
 #define LIST_ATTRIBUTES_KEPT                                                                                 \
     "the first and last name are not updated, because you may not change this account; import as an "        \
     "admin user"

@@ -5,6 +5,8 @@
 // yyjson neither recurses nor guesses: the depth is bounded for the sake of those we pass activities to.
 #include "wire/json.h"
 
+#include "base/glyph.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -194,8 +196,12 @@ int json_write_text(struct buf *out, struct str text) {
     int status = buf_append(out, "\"", 1);
     for (size_t i = 0; i < text.len && !status; i++) {
         unsigned char c = (unsigned char)text.ptr[i];
-        if (c >= 0x20 && c != '"' && c != '\\') continue;
-        status = buf_append(out, text.ptr + plain, i - plain) || buf_append(out, escaped, escape(c, escaped));
+        if (c >= 0x20 && c < 0x80 && c != '"' && c != '\\') continue;
+        size_t len = c >= 0x80 ? glyph_next((struct str){text.ptr + i, text.len - i}).len : 1;
+        i += len - 1;
+        if (len > 1) continue;
+        struct str instead = c >= 0x80 ? STR("\ufffd") : (struct str){escaped, escape(c, escaped)};
+        status = buf_append(out, text.ptr + plain, i - plain) || buf_append_str(out, instead);
         plain = i + 1;
     }
     if (!status && plain < text.len) status = buf_append(out, text.ptr + plain, text.len - plain);

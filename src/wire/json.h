@@ -31,7 +31,8 @@ struct str json_text(yyjson_val *text); // of a string or number value
 int json_write_value(struct parser *parser, const yyjson_val *value, struct buf *out);
 // Appends an activity without its closing brace, and without who is said to have sent it. -1: memory is out.
 int json_write_unsigned(struct parser *parser, yyjson_val *activity, struct buf *out);
-// Appends a string with its quotes. -1: memory is out.
+// Appends a string with its quotes. Returns -1 if out of memory. Each byte that is not UTF-8 becomes U+FFFD, so
+// validate a text first if its receiver will store it.
 int json_write_text(struct buf *out, struct str text);
 
 // --- lines: one object of texts and numbers; a failure sticks until the end, which then undoes it all ----

@@ -136,6 +136,13 @@ static struct str password_text(const struct args_password *password) {
     return str_of(password->given ? password->text.data : "");
 }
 
+// A JSON request would replace the invalid bytes, and so set another password.
+static bool password_is_utf8(const struct args_password *password) {
+    if (text_is_utf8(password_text(password))) return true;
+    say("the new password is not UTF-8; set the terminal to UTF-8, or save the password file as UTF-8");
+    return false;
+}
+
 static void say_default_name(const struct value *identity) {
     struct str name = value_member_text(identity, "name");
     if (name.len == 0 || say_unread()) return;
@@ -189,6 +196,7 @@ static enum exits create(struct api *api, const struct args_password *password, 
     struct buf name = {0};
     struct intent intent;
     struct ask ask;
+    if (!password_is_utf8(password)) return EXIT_REFUSED;
     int status = write_name(args, &name) || buf_append_text(body, "{") ||
                  add_member(body, "login", str_of(args->words[0])) ||
                  add_member(body, "name", buf_str(&name)) || add_attributes(body, args) ||
@@ -356,8 +364,10 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
     struct intent intent;
     struct buf what = {0};
     enum exits outcome;
-    if (buf_printf(&what, "%s %s ", method, args->words[0]) || buf_append_str(&what, buf_str(body)) ||
-        (body->len > 0 && add_password(body, &args->new_password))) {
+    if (!password_is_utf8(&args->new_password)) {
+        outcome = EXIT_REFUSED;
+    } else if (buf_printf(&what, "%s %s ", method, args->words[0]) || buf_append_str(&what, buf_str(body)) ||
+               (body->len > 0 && add_password(body, &args->new_password))) {
         outcome = output_out_of_memory();
     } else {
         const struct change change = {.method = method,

@@ -5,15 +5,14 @@ tests/unit/lists covers the rules for single values. These tests cover what need
 
 import base64
 import hashlib
-import io
 import json
 import uuid
-import zipfile
 
 import pytest
 from herald_harness import Http, new_name
-from herald_harness.command import DONE, herald_run, url
+from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.importer import Importer
+from herald_harness.workbooks import archive, inline, ods, paragraphs, xlsx
 
 
 @pytest.fixture(params=["command", "http"])
@@ -311,42 +310,6 @@ def test_unsupported_formats_are_named_with_a_way_out(importer):
         assert not accepted and expected in report
 
 
-def archive(files):
-    content = io.BytesIO()
-    with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as output:
-        for name, text in files.items():
-            output.writestr(name, text)
-    return content.getvalue()
-
-
-def xlsx(rows, strings="", more=""):
-    """The rows are on the second of three sheets. The first sheet is hidden."""
-    return archive({
-        "xl/workbook.xml": '<workbook xmlns:r="r"><sheets><sheet state="hidden" r:id="a"/><sheet r:id="b"/><sheet r:id="c"/>'
-                           f"</sheets>{more}</workbook>",
-        "xl/_rels/workbook.xml.rels": '<Relationships><Relationship Id="a" Target="worksheets/sheet1.xml"/>'
-                                      '<Relationship Id="b" Target="worksheets/users.xml"/></Relationships>',
-        "xl/styles.xml": '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts>'
-                         '<cellStyleXfs><xf numFmtId="0"/></cellStyleXfs>'
-                         '<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="164"/></cellXfs></styleSheet>',
-        "xl/sharedStrings.xml": f"<sst>{strings}</sst>",
-        "xl/worksheets/users.xml": f"<worksheet><sheetData>{rows}</sheetData></worksheet>",
-    })
-
-
-def inline(*texts):
-    return "".join(f'<c t="inlineStr"><is><t>{text}</t></is></c>' for text in texts)
-
-
-def ods(rows, prolog=""):
-    return archive({"content.xml": f'{prolog}<o:document-content xmlns:o="o" xmlns:t="t" xmlns:x="x"><o:body><o:spreadsheet>'
-                                   f"<t:table>{rows}</t:table></o:spreadsheet></o:body></o:document-content>"})
-
-
-def paragraphs(*texts):
-    return "".join(f"<t:table-cell><x:p>{text}</x:p></t:table-cell>" for text in texts)
-
-
 def test_an_xlsx_workbook_is_imported(importer):
     ida, jon, kay = new_name(), new_name(), new_name()
     accepted, report = importer("class.xlsx", xlsx(
@@ -496,3 +459,29 @@ def test_a_damaged_or_oversized_workbook_creates_no_account(shared, home, tmp_pa
         accepted, report = importer("class.ods", content)
         assert not accepted and expected in report
     assert importer.user(login) is None
+
+
+def test_text_in_windows_1252_is_understood_or_refused_with_its_cause(importer):
+    ida, jon, kay = new_name(), new_name(), new_name()
+    text = f"login;Prénom;Nom;groupe\n{ida};Ida;Moss;\n{jon};Jon;Ray;Schüler\n{kay};Zoé;Lund;\n"
+    accepted, report = importer("users.csv", text.encode("cp1252"))
+    assert not accepted and report.count("is not UTF-8; for a Windows file, try --encoding windows-1252") == 2, report
+    assert importer.user(ida)["name"] == "Ida Moss" and importer.user(jon) is None and importer.user(kay) is None
+
+
+def test_a_long_heading_is_cut_between_two_characters(importer):
+    for padding in "", " ", "  ":
+        heading = f"[login]{padding}{'名' * 200}"
+        for text in f"x{padding}{'名' * 200},name\n", f"sep=,\n{heading},{heading}\n":
+            accepted, report = importer("users.csv", text)
+            assert not accepted and "名名" in report and "\ufffd" not in report and "\\x" not in report, report
+
+
+def test_the_command_stores_no_argument_that_is_not_utf8(shared, home, tmp_path):
+    importer, login, text = Importer("http", shared, home, tmp_path), new_name(), "Gr\udcfcnspecht-4471"
+    assert importer("users.csv", f"login\n{login}\n")[0]
+    for words in (["user", "add", text], ["create", new_name(), text], ["user", "add", new_name(), "--new-password", text],
+                  ["user", "modify", login, "--name", text], ["user", "modify", login, "--new-password", text],
+                  ["group", "add", text], ["admin", "token", "add", text, "--data", shared.directory]):
+        done = herald_run(home, *words, HERALD_SERVERS=url(shared), HERALD_TOKEN=importer.token)
+        assert done.returncode == REFUSED and "is not UTF-8" in done.stderr, (words, done.stderr)

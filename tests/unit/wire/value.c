@@ -96,6 +96,25 @@ static void what_is_written_is_what_was_read(void **state) {
     buf_free(&out);
 }
 
+static void invalid_utf8_is_replaced(void **state) {
+    (void)state;
+    static const char *const cases[][2] = {
+        {"\u00fc\u540d\U0001f600\x7f", "\"\u00fc\u540d\U0001f600\x7f\""},
+        {"Sch\xfcler", "\"Sch\ufffdler\""},
+        {"\u540d\xe5\x90", "\"\u540d\ufffd\ufffd\""}, // truncated
+        {"\xc3\"", "\"\ufffd\\\"\""},                 // The quote is not taken for a part of the character.
+        {"\xc0\xa2", "\"\ufffd\ufffd\""},             // overlong
+        {"\xed\xa0\x80", "\"\ufffd\ufffd\ufffd\""},   // a surrogate
+        {"\xf4\x90\x80\x80", "\"\ufffd\ufffd\ufffd\ufffd\""}, // above U+10FFFF
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct buf out = {0};
+        assert_int_equal(value_write_text(&out, str_of(cases[i][0])), 0);
+        assert_true(str_equal_text(buf_str(&out), cases[i][1]));
+        buf_free(&out);
+    }
+}
+
 static void what_is_no_json_is_refused(void **state) {
     (void)state;
     static const char *const texts[] = {"",         "{",   "{\"a\":1,}",         "[1] 2",
@@ -123,7 +142,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_is_told_from_the_others), cmocka_unit_test(none_is_an_answer),
         cmocka_unit_test(the_first_member_of_a_name_counts),  cmocka_unit_test(a_walk_gives_all_in_order),
-        cmocka_unit_test(what_is_written_is_what_was_read),   cmocka_unit_test(what_is_no_json_is_refused),
+        cmocka_unit_test(what_is_written_is_what_was_read),   cmocka_unit_test(invalid_utf8_is_replaced),
+        cmocka_unit_test(what_is_no_json_is_refused),
     };
     return cmocka_run_group_tests(tests, open_parser, close_parser);
 }
