@@ -194,6 +194,10 @@ void wake_close(struct wake *wake) {
 //
 // The batch is kept in the mailbox and not on the stack of the one who delivers it, so that a mail which
 // drains or closes its own mailbox neither loses nor overtakes the mails behind it.
+//
+// Pushing and taking must both be acq_rel. One direction publishes the mail, and the other prevents a lost
+// wake-up: uv_async_send does nothing if a relaxed load finds its flag still set, and libuv clears that flag
+// before the loop takes the list. A thread that finds the list empty must therefore also see the cleared flag.
 
 struct mailbox {
     uv_async_t async;
@@ -236,7 +240,7 @@ void mailbox_post(struct mailbox *mailbox, struct mail *mail) {
     struct mail *newest = atomic_load_explicit(&mailbox->inbound, memory_order_relaxed);
     do {
         mail->next = newest;
-    } while (!atomic_compare_exchange_weak_explicit(&mailbox->inbound, &newest, mail, memory_order_release,
+    } while (!atomic_compare_exchange_weak_explicit(&mailbox->inbound, &newest, mail, memory_order_acq_rel,
                                                     memory_order_relaxed));
     // From here on `mail` is not ours to look at. Who finds the list empty wakes for all who follow.
     if (newest == NULL) uv_async_send(&mailbox->async);
@@ -244,7 +248,7 @@ void mailbox_post(struct mailbox *mailbox, struct mail *mail) {
 }
 
 static void take_inbound(struct mailbox *mailbox) {
-    struct mail *mail = atomic_exchange_explicit(&mailbox->inbound, NULL, memory_order_acquire);
+    struct mail *mail = atomic_exchange_explicit(&mailbox->inbound, NULL, memory_order_acq_rel);
     if (mail == NULL) return;
     struct mail *newest = mail;
     struct mail *oldest_first = NULL;

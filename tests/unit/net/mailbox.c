@@ -198,6 +198,40 @@ static void closing_waits_for_a_sender_that_is_still_knocking(void **state) {
     atomic_store(&knock_late, false);
 }
 
+struct late_sender {
+    struct mailbox *mailbox;
+    struct letter letter;
+    atomic_bool may_post; // Its accesses are relaxed, so that only the mailbox orders the two threads.
+    uint64_t written, seen;
+};
+
+static void *post_after_drain(void *context) {
+    struct late_sender *sender = context;
+    while (!atomic_load_explicit(&sender->may_post, memory_order_relaxed)) sched_yield();
+    mailbox_post(sender->mailbox, &sender->letter.mail);
+    sender->seen = sender->written;
+    return NULL;
+}
+
+// `written` stands for the flag that libuv clears before a drain. On x86, only ThreadSanitizer can fail this test.
+static void a_sender_sees_what_the_loop_wrote_before_it_emptied_the_mailbox(void **state) {
+    (void)state;
+    struct loop *loop = open_loop();
+    struct reader reader = {0};
+    static struct late_sender sender; // clang does not instrument this function's writes to its own stack.
+    sender =
+        (struct late_sender){.mailbox = mailbox_open(loop, &reader, NULL), .letter.mail.deliver = on_letter};
+    pthread_t thread;
+    assert_int_equal(pthread_create(&thread, NULL, post_after_drain, &sender), 0);
+    sender.written = 1;
+    mailbox_drain(sender.mailbox);
+    atomic_store_explicit(&sender.may_post, true, memory_order_relaxed);
+    pthread_join(thread, NULL);
+    assert_int_equal(sender.seen, 1);
+    mailbox_close(sender.mailbox);
+    loop_close(loop);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_order_of_each_sender_is_kept),
@@ -206,6 +240,7 @@ int main(void) {
         cmocka_unit_test(what_a_delivery_posts_waits_for_the_next_drain),
         cmocka_unit_test(a_letter_may_close_its_mailbox_and_those_behind_it_still_arrive),
         cmocka_unit_test(closing_waits_for_a_sender_that_is_still_knocking),
+        cmocka_unit_test(a_sender_sees_what_the_loop_wrote_before_it_emptied_the_mailbox),
     };
     return cmocka_run_group_tests_name("net mailbox", tests, NULL, NULL);
 }
