@@ -6,18 +6,25 @@
 
 #include <string.h>
 
+// A publisher stores the head and then reads this count, while a new reader raises the count and then loads the
+// head. With loads alone, C11 lets both miss the other's write. So a zero is confirmed by adding 0, which
+// either sees the new reader, or releases the head to the reader's increment.
+static bool has_readers(atomic_uint *count) {
+    return atomic_load(count) > 0 || atomic_fetch_add(count, 0) > 0;
+}
+
 void hub_wake_readers(struct hub *hub, unsigned participant) {
     uint64_t now_us = timing_now_us();
     (void)reel_head(hub->reel); // Saves the batch, so that the readers do not compete to save it.
     for (unsigned i = 0; i < hub->shard_count; i++) {
         struct hub_shard *shard = hub->shards[i];
         uint_fast64_t nothing = 0;
-        if (atomic_load(&shard->listeners) == 0) continue;
+        if (!has_readers(&shard->listeners)) continue;
         atomic_compare_exchange_strong_explicit(&shard->owes_us, &nothing, now_us, memory_order_relaxed,
                                                 memory_order_relaxed);
         if (shard->participant != participant) wake_send(shard->wake);
     }
-    if (participant != REEL_CORE && atomic_load(&hub->links) > 0) wake_send(hub->core_wake);
+    if (participant != REEL_CORE && has_readers(&hub->links)) wake_send(hub->core_wake);
 }
 
 unsigned hub_audience(const struct hub *hub) {

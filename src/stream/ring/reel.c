@@ -16,6 +16,14 @@
 // 3. After the pass. Leaving stores the pin with release and the appender loads it with acquire (seq_cst is
 //    both), so whatever a pass read was read before it is overwritten. A pin of a later pass says the same of
 //    all passes before it.
+//
+// The remaining accesses:
+//
+// - A search of the index may pass the head that its reader loaded. A segment's count (release, acquire)
+//   publishes those entries and their bytes.
+// - A pin comes from a relaxed load of the tail. A stale value is lower, so it only protects more.
+// - The file writer takes its pin under the lock, and then only advances or clears it, as in 3.
+// - ENTRY_GONE is relaxed because it publishes no data: a deleted message keeps its bytes in memory.
 #include "stream/ring/reel_private.h"
 
 #include <assert.h>
