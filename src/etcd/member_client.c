@@ -74,13 +74,10 @@ static bool find_name(void *context, int number, const char *line) {
     return !search->any;
 }
 
-bool member_client_finds(struct member_client *client, const char *name) {
+static bool has_foreign_name(struct member_client *client, const char *name) {
+    if (client->request.fault != HTTP_STRANGER && client->request.fault != HTTP_MISNAMED) return false;
     struct search search = {.wanted = name};
     return look(client, find_name, &search) == 0 && search.any;
-}
-
-bool member_client_is_foreign(const struct member_client *client) {
-    return client->request.fault == HTTP_STRANGER || client->request.fault == HTTP_MISNAMED;
 }
 
 // Looks for the CA certificate with this fingerprint in the server's chain, and trusts it. Every later
@@ -152,6 +149,17 @@ int member_client_ask(struct member_client *client, const char *method, const ch
     return 0;
 }
 
-int member_client_here(struct member_client *client, char host[64]) {
-    return client->request.here[0] != '\0' && str_copy(str_of(client->request.here), host, 64) ? 0 : -1;
+int member_client_get(const char *address, const struct member_papers *papers, struct member_get *get,
+                      struct err *err) {
+    struct buf discarded = {0};
+    struct member_client *client = member_client_open(address, papers, err);
+    if (client == NULL) return -1;
+    if (get->patience_ms != 0) member_client_patience(client, get->patience_ms);
+    int rc = member_client_ask(client, "GET", get->path, (struct str){0}, get->most,
+                               get->response ? get->response : &discarded, &get->status, NULL, err);
+    if (rc == 0) (void)str_copy(str_of(client->request.here), get->here, sizeof get->here);
+    get->has_foreign_name = get->foreign_name != NULL && has_foreign_name(client, get->foreign_name);
+    buf_free(&discarded);
+    member_client_close(client);
+    return rc;
 }

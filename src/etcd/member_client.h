@@ -46,11 +46,19 @@ int member_client_ask(struct member_client *ask, const char *method, const char 
                       size_t most, struct buf *answer, unsigned *status, struct member_whole *whole,
                       struct err *err);
 
-// Returns whether the last request failed because the node belongs to another cluster.
-bool member_client_is_foreign(const struct member_client *ask);
-// Returns whether the server's certificate contains `name`. The certificate is not verified.
-bool member_client_finds(struct member_client *ask, const char *name);
+struct member_get {
+    const char *path;
+    size_t most;              // the limit of the response body, in bytes
+    uint32_t patience_ms;     // See member_client_patience; 0 keeps the default.
+    struct buf *response;     // The body is appended here; NULL discards it.
+    const char *foreign_name; // may be NULL; see `has_foreign_name`
 
-// Gets the local address of the last request, at which the other node can reach this machine. Returns -1 if
-// no request has been sent.
-int member_client_here(struct member_client *ask, char host[64]);
+    // The remaining fields are results.
+    unsigned status;
+    char here[64]; // the local address, at which the other node can reach this machine; empty if unknown
+    // The request failed because the node is in another cluster, and its unverified certificate has `foreign_name`.
+    bool has_foreign_name;
+};
+// Sends one GET request to the node at `address`, on a connection of its own.
+int member_client_get(const char *address, const struct member_papers *papers, struct member_get *get,
+                      struct err *err);

@@ -72,19 +72,18 @@ static bool ask_standing(struct member *member, const char *address, struct stan
                          char host[64]) {
     struct member_papers papers = member_papers(member);
     struct buf answer = {0}, path = {0};
-    struct err err;
-    unsigned status = 0;
-    struct member_client *ask = member_client_open(address, &papers, &err);
-    *standing = (struct standing){0};
-    if (!ask) return false;
-    member_client_patience(ask, ASK_MS);
-    bool told =
-        write_path(member, &path) == 0 &&
-        member_client_ask(ask, "GET", path.data, (struct str){0}, 4096, &answer, &status, NULL, &err) == 0 &&
-        status == 200 && read_standing(member, address, buf_str(&answer), standing) &&
-        (!host || member_client_here(ask, host) == 0);
-    if (!told) *standing = (struct standing){.anew = member_is_anew(member, ask)};
-    member_client_close(ask);
+    char successor[MEMBER_AFTER_SIZE];
+    member_name_after(member->state.journal, successor);
+    int rc = write_path(member, &path);
+    struct member_get get = {.path = path.data,
+                             .most = 4096,
+                             .patience_ms = ASK_MS,
+                             .response = &answer,
+                             .foreign_name = successor};
+    bool told = rc == 0 && member_client_get(address, &papers, &get, NULL) == 0 && get.status == 200 &&
+                read_standing(member, address, buf_str(&answer), standing) &&
+                (!host || (get.here[0] != '\0' && str_copy(str_of(get.here), host, 64)));
+    if (!told) *standing = (struct standing){.anew = get.has_foreign_name};
     buf_free(&answer);
     buf_free(&path);
     return told;

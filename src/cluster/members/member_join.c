@@ -101,19 +101,12 @@ static int ask_one(struct member *member, const char *address, const struct memb
 // matters, so the request may be refused.
 static int detect_address(struct member *member, const char *address, const struct member_papers *papers,
                           struct err *err) {
-    struct member_client *client = member_client_open(address, papers, err);
-    struct buf response = {0};
-    char host[64];
-    unsigned status;
-    int rc = client
-                 ? member_client_ask(client, "GET", "/", (struct str){0}, 4096, &response, &status, NULL, err)
-                 : -1;
-    if (rc == 0 && member_client_here(client, host) == 0)
+    struct member_get get = {.path = "/", .most = 4096};
+    if (member_client_get(address, papers, &get, err) != 0) return -1;
+    if (get.here[0] != '\0')
         member->state.detected =
-            address_join(str_of(host), MEMBER_PORT, member->address, sizeof member->address);
-    buf_free(&response);
-    member_client_close(client);
-    return rc;
+            address_join(str_of(get.here), MEMBER_PORT, member->address, sizeof member->address);
+    return 0;
 }
 
 static int ask_with_token(struct member *member, const char *address, const struct token *token,

@@ -68,17 +68,8 @@ static void check_voters(struct member *member, uint64_t now_ms) {
 
 static bool etcd_responds(const struct member *member, const char *address) {
     struct member_papers papers = member_papers(member);
-    struct buf response = {0};
-    struct err err;
-    unsigned status;
-    struct member_client *client = member_client_open(address, &papers, &err);
-    if (client == NULL) return false;
-    member_client_patience(client, PROBE_MS);
-    int rc =
-        member_client_ask(client, "GET", "/version", (struct str){0}, 4096, &response, &status, NULL, &err);
-    buf_free(&response);
-    member_client_close(client);
-    return rc == 0;
+    struct member_get get = {.path = "/version", .most = 4096, .patience_ms = PROBE_MS};
+    return member_client_get(address, &papers, &get, NULL) == 0;
 }
 
 // A port counts as blocked only while the node's cluster port responds, which rules out a dead or overloaded machine.

@@ -7,7 +7,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct member_client;
 struct member;
 struct proposer;
 struct token;
@@ -47,9 +46,7 @@ bool member_has_twin(struct member *member);
 // each log that the database followed before.
 #define MEMBER_AFTER_SIZE 40
 size_t member_names_before(const struct member *member, char names[STORE_JOURNALS_BEFORE][MEMBER_AFTER_SIZE]);
-// Returns true if the server that `ask` failed to query belongs to a new cluster that was bootstrapped from
-// this cluster's database.
-bool member_is_anew(const struct member *member, struct member_client *ask);
+void member_name_after(const char *journal, char name[MEMBER_AFTER_SIZE]); // the name for one log
 int member_check_cluster(const struct member *member, const struct token *token,
                          struct err *err); // fails if the token belongs to another cluster
 // Logs how to join the new cluster at `address`, and returns -1.

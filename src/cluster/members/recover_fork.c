@@ -77,19 +77,15 @@ bool member_is_covered_by(struct member *member, const char *address, const char
     struct member_papers papers = member_papers(member);
     struct buf response = {0};
     struct err err;
-    unsigned status = 0;
-    struct member_client *client = member_client_open(address, &papers, &err);
-    if (client == NULL) return false;
-    member_client_patience(client, FORK_MS);
-    int rc = member_client_ask(client, "GET", MEMBER_FORK_ROUTE, (struct str){0}, ATOMIC_FILE_MAX, &response,
-                               &status, NULL, &err);
+    struct member_get get = {
+        .path = MEMBER_FORK_ROUTE, .most = ATOMIC_FILE_MAX, .patience_ms = FORK_MS, .response = &response};
+    int rc = member_client_get(address, &papers, &get, &err);
     const struct value *fork =
-        rc == 0 && status == 200 ? value_read(member->parser, buf_str(&response), &err) : NULL;
+        rc == 0 && get.status == 200 ? value_read(member->parser, buf_str(&response), &err) : NULL;
     bool covered = str_equal_text(value_member_text(fork, "from"), member->state.journal) &&
                    str_equal_text(value_member_text(fork, "to"), journal) &&
                    ends_at(member, value_member(fork, "slots"));
     parser_forget(member->parser);
     buf_free(&response);
-    member_client_close(client);
     return covered;
 }

@@ -207,7 +207,7 @@ int member_check_cluster(const struct member *member, const struct token *token,
     return same || !authority ? same - 1 : member_refuse_old(member, token->addresses[0], err);
 }
 
-static void name_after(const char *journal, char name[MEMBER_AFTER_SIZE]) {
+void member_name_after(const char *journal, char name[MEMBER_AFTER_SIZE]) {
     const struct secret_key none = {0};
     struct secret_digest digest;
     secret_digest(&none, str_of(journal), &digest);
@@ -222,12 +222,6 @@ size_t member_names_before(const struct member *member,
     struct store *store = store_open_reader(member->data, NULL);
     if (store && store_journals_before(store, journals, &count, NULL) != 0) count = 0;
     store_close(store);
-    for (size_t i = 0; i < count; i++) name_after(journals[i], names[i]);
+    for (size_t i = 0; i < count; i++) member_name_after(journals[i], names[i]);
     return count;
-}
-
-bool member_is_anew(const struct member *member, struct member_client *ask) {
-    char name[MEMBER_AFTER_SIZE];
-    name_after(member->state.journal, name);
-    return member_client_is_foreign(ask) && member_client_finds(ask, name);
 }

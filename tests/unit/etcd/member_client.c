@@ -125,24 +125,38 @@ static void assert_fails(struct member_client *ask, const char *path, enum err_c
 
 static void a_member_is_answered(void **state) {
     struct world *world = *state;
-    char own[64];
     unsigned status;
     struct buf answer = {0};
     be_member(world, SECRET);
     struct member_client *ask = open_ask(world);
-    assert_int_equal(member_client_here(ask, own), -1);
     assert_says(ask, "GET", "/say/oyez", (struct str){0}, "oyez");
     assert_says(ask, "POST", "/echo", STR("{\"hear\":\"ye\"}"), "{\"hear\":\"ye\"}");
     assert_says(ask, "POST", "/echo", (struct str){0}, "");
     assert_says(ask, "GET", "/say/again", (struct str){0}, "again");
-    assert_int_equal(member_client_here(ask, own), 0);
-    assert_string_equal(own, "127.0.0.1");
     assert_int_equal(member_client_ask(ask, "GET", "/busy", (struct str){0}, 8, &answer, &status, NULL, NULL),
                      0);
     assert_int_equal(status, 503);
     assert_string_equal(world->port.last.member, THERE);
     assert_true(trusted_directories == 0 && others > 0);
     member_client_close(ask);
+}
+
+static void a_single_get_returns_the_response_and_the_local_address(void **state) {
+    struct world *world = *state;
+    struct buf response = {0};
+    struct member_get get = {.path = "/say/hello", .most = 8, .response = &response};
+    be_member(world, SECRET);
+    assert_int_equal(member_client_get(world->port.address, &world->papers, &get, NULL), 0);
+    assert_int_equal(get.status, 200);
+    assert_true(str_equal_text(buf_str(&response), "hello"));
+    assert_string_equal(get.here, "127.0.0.1");
+    buf_free(&response);
+
+    get = (struct member_get){.path = "/say/hello", .most = 8, .foreign_name = "not in the certificate"};
+    be_member(world, STR("the secret of another cluster"));
+    assert_int_equal(member_client_get(world->port.address, &world->papers, &get, NULL), -1);
+    assert_string_equal(get.here, "");
+    assert_false(get.has_foreign_name);
 }
 
 static void a_machine_with_a_token_knows_the_cluster_by_its_fingerprint(void **state) {
@@ -284,6 +298,8 @@ static void no_proxy_of_the_environment_is_asked(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_member_is_answered, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_single_get_returns_the_response_and_the_local_address, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_machine_with_a_token_knows_the_cluster_by_its_fingerprint, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(one_of_another_cluster_is_told_nothing, set_up, tear_down),
