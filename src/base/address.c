@@ -197,6 +197,15 @@ bool address_text_is_loopback(struct str text) {
            address_is_loopback(&address);
 }
 
+bool address_host_is_loopback(struct str host) {
+    char text[ADDRESS_TEXT_SIZE];
+    struct in_addr number;
+    if (host.len == 0 || !str_copy(host, text, sizeof text)) return false;
+    if (strncmp(text, "127.", 4) == 0) return is_host(host) && inet_aton(text, &number) != 0;
+    return str_equal_caseless(host, STR("localhost")) ||
+           (address_join(host, 1, text, sizeof text) && address_text_is_loopback(str_of(text)));
+}
+
 struct address_key address_key(const struct address *address) {
     struct address_key key = {0};
     const uint8_t *bytes = ipv4_bytes(address);

@@ -47,6 +47,8 @@ bool address_is_loopback(const struct address *address);
 // These two take "host:port" and resolve no name. The name localhost counts as loopback.
 bool address_text_is_wildcard(struct str text);
 bool address_text_is_loopback(struct str text);
+// Takes the host of a URL, and also accepts the spellings that libcurl resolves without DNS: "LOCALHOST" and "127.1".
+bool address_host_is_loopback(struct str host);
 // The key that per-address limits count by: a whole IPv4 address (even if IPv4-mapped), or an IPv6 /64
 // prefix.
 struct address_key {

@@ -45,10 +45,6 @@ static void cut_path(char url[MOST], char path[MOST]) {
     url[at] = '\0';
 }
 
-static bool is_here(const char *host) {
-    return strcasecmp(host, "localhost") == 0 || strncmp(host, "127.", 4) == 0 || strcmp(host, "[::1]") == 0;
-}
-
 // Turns a server address into a URL, in place. The default scheme is http for this machine, and https for
 // other hosts or if `sealed` requires TLS.
 static int make_url(char server[MOST], const char *default_port, bool sealed, struct err *err) {
@@ -69,7 +65,7 @@ static int make_url(char server[MOST], const char *default_port, bool sealed, st
     if (!*port && (scheme == 0 || default_port)) port = default_port ? default_port : HTTP_PORT;
     for (size_t i = 0; i < scheme; i++)
         if (from[i] >= 'A' && from[i] <= 'Z') from[i] = (char)(from[i] - 'A' + 'a');
-    const bool plain = !sealed && is_here(host);
+    const bool plain = !sealed && address_host_is_loopback(str_of(host));
     if (sealed && scheme == 7)
         return wrong(err, server, "does not use TLS, which --tls-fingerprint needs; use https://");
     int len = snprintf(url, sizeof url, "%.*s%s%s%s%s",
@@ -137,7 +133,7 @@ static int add_course(struct args *args, const char *host, const char *port, str
 // Returns true if the value may be a misplaced password: `-s` means --server for HTTP commands but --password
 // for messaging commands.
 static bool is_unsure(const char *server, const char *port) {
-    return !port && !strpbrk(server, ".:/[") && !is_here(server);
+    return !port && !strpbrk(server, ".:/[") && !address_host_is_loopback(str_of(server));
 }
 
 // Normalizes, in place, a server address that was given to a messaging command.

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -77,13 +76,6 @@ int smtp_check_url(const char *text, bool *has_user, struct err *err) {
     *has_user = url.user != NULL;
     url_fini(&url);
     return rc;
-}
-
-// libcurl resolves "localhost" itself, so DNS cannot point that name at another machine.
-static bool is_loopback(const char *host) {
-    struct address address;
-    return strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
-           (address_parse(host, 1, &address) && address_is_loopback(&address));
 }
 
 // EHLO needs a fully qualified name or an address literal (RFC 5321, 4.1.4). The local address is not known before
@@ -245,7 +237,7 @@ static bool set_login(const struct smtp *smtp, const struct smtp_settings *setti
 }
 
 static bool set_server(CURL *handle, const struct smtp_settings *settings, const struct url *url) {
-    bool strict = settings->ca[0] != '\0' || !is_loopback(url->host);
+    bool strict = settings->ca[0] != '\0' || !address_host_is_loopback(str_of(url->host));
     char from[SMTP_ADDRESS_SIZE];
     smtp_ascii_address(settings->from, from);
     return set_url(handle, settings) && set_cas(handle, settings->ca) &&

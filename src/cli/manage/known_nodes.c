@@ -16,11 +16,6 @@
 
 // --- node addresses ---------------------------------------------------------------------------------------
 
-static bool is_loopback(struct str host) {
-    return str_equal_text(host, "localhost") || str_equal_text(host, "[::1]") ||
-           (host.len > 4 && memcmp(host.ptr, "127.", 4) == 0);
-}
-
 static struct str host_and_port(const char *url) {
     const char *scheme_end = strstr(url, "://"), *host = scheme_end ? scheme_end + 3 : url;
     return (struct str){host, (size_t)(address_url_path(url) - host)};
@@ -29,14 +24,14 @@ static struct str host_and_port(const char *url) {
 bool known_nodes_is_here(const char *url) {
     struct str host, port;
     address_cut(host_and_port(url), &host, &port);
-    return is_loopback(host);
+    return address_host_is_loopback(host);
 }
 
 bool known_nodes_may_float(const struct api *api) {
     struct str host, port;
     if (api->args->server_count != 1) return false;
     address_cut(host_and_port(api->urls[0]), &host, &port);
-    return !is_loopback(host) && (port.len == 0 || str_equal_text(port, "443"));
+    return !address_host_is_loopback(host) && (port.len == 0 || str_equal_text(port, "443"));
 }
 
 bool known_nodes_url(const char *teller, struct str http, struct str address,
@@ -49,8 +44,9 @@ bool known_nodes_url(const char *teller, struct str http, struct str address,
     if (str_equal_text(host, "0.0.0.0") || str_equal_text(host, "[::]")) host = machine;
     for (size_t i = 0; i < host.len; i++)
         if (!strchr("0123456789abcdefABCDEF.:[]", host.ptr[i])) return false;
-    if (is_loopback(host) && !(is_near && is_loopback(machine))) return false; // loopback of another machine
-    if (!sealed && is_loopback(host) != is_near) return false;
+    if (address_host_is_loopback(host) && !(is_near && address_host_is_loopback(machine)))
+        return false; // loopback of another machine
+    if (!sealed && address_host_is_loopback(host) != is_near) return false;
     int len = snprintf(url, KNOWN_NODES_URL_SIZE, "%s%.*s:%.*s", sealed ? "https://" : "http://",
                        (int)host.len, host.ptr, (int)port.len, port.ptr);
     return len > 0 && len < KNOWN_NODES_URL_SIZE;

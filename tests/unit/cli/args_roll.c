@@ -99,6 +99,8 @@ static void a_server_becomes_a_url(void **state) {
     assert_server("[::1]:99", "http://[::1]:99");
     assert_server("herald.example", "https://herald.example:3781"); // others: encrypted
     assert_server("10.1.2.3:99", "https://10.1.2.3:99");
+    assert_server("127.example.org", "https://127.example.org:3781");
+    assert_server("127.1", "http://127.1:3781");
     assert_server("http://10.1.2.3:99/", "http://10.1.2.3:99"); // as it is said
     assert_server("HTTPS://herald.example", "https://herald.example");
     assert_server("https://example.org/Apps/herald/", "https://example.org/Apps/herald");

@@ -41,7 +41,23 @@ static void members_are_asked_as_the_one_that_told_of_them(void **state) {
     }
 }
 
+static void a_host_name_that_starts_like_a_loopback_address_is_remote(void **state) {
+    (void)state;
+    assert_false(known_nodes_is_here("http://127.example.org:3781"));
+    assert_false(known_nodes_is_here("http://127.0.0.1.example.org"));
+    assert_false(known_nodes_is_here("http://127.0.0.256"));
+    assert_false(known_nodes_is_here("http://localhost.example.org"));
+    assert_false(known_nodes_is_here("http://:3781"));
+    assert_true(known_nodes_is_here("http://127.8.9.10/herald"));
+    assert_true(known_nodes_is_here("http://127.1:3781"));
+    assert_true(known_nodes_is_here("http://LocalHost"));
+    assert_true(known_nodes_is_here("http://[::1]"));
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(members_are_asked_as_the_one_that_told_of_them)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(members_are_asked_as_the_one_that_told_of_them),
+        cmocka_unit_test(a_host_name_that_starts_like_a_loopback_address_is_remote),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
