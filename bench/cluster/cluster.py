@@ -55,15 +55,19 @@ def measure_large(accounts: int, rate: int) -> None:
 
 def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="scripts/bench cluster", description="measures failover in a three-node cluster")
-    parser.add_argument("--kills", type=int, default=20, help="number of times to kill a node (default 20)")
-    parser.add_argument("--accounts", type=int, default=1_000_000,
-                        help="accounts for the replication test (default 1000000); 0 skips it")
-    parser.add_argument("--rate", type=int, default=1000, help="accounts created per second during that test (default 1000)")
+    parser.add_argument("--kills", type=int, help="number of times to kill a node (default 20)")
+    parser.add_argument("--accounts", type=int, help="accounts for the replication test (default 1000000); 0 skips it")
+    parser.add_argument("--rate", type=int, help="accounts created per second during that test (default 1000)")
     parser.add_argument("--power-losses", type=int, default=9,
                         help="number of times that the holder of the floating address loses power (default 9); needs root")
     parser.add_argument("--programs", metavar="FOLDER",
                         help="measure only the power losses, with the heraldd in this folder, and build nothing")
     arguments = parser.parse_args(words)
+    for name, default in {"kills": 20, "accounts": 1_000_000, "rate": 1000}.items():
+        if arguments.programs and getattr(arguments, name):
+            parser.error(f"--programs measures only the power losses; leave out either --{name} or --programs")
+        if getattr(arguments, name) is None:
+            setattr(arguments, name, 0 if arguments.programs else default)
     if min(arguments.kills, arguments.accounts, arguments.power_losses) < 0:
         parser.error("--kills, --accounts and --power-losses must not be negative; 0 skips that part")
     try:
@@ -71,9 +75,9 @@ def main(words: list[str]) -> int:
             if not arguments.programs:
                 build("heraldd", "herald", "bench/inquire")
             describe(arguments.programs)
-            if arguments.kills and not arguments.programs:
+            if arguments.kills:
                 measure(arguments.kills)
-            if arguments.accounts and not arguments.programs:
+            if arguments.accounts:
                 measure_large(arguments.accounts, arguments.rate)
             if arguments.power_losses:
                 report(measure_power_losses(arguments.programs or BUILD, arguments.power_losses))
