@@ -1,10 +1,10 @@
 """Runs Herald's tests in stages (scripts/test).
 
-    stages.py [--quick | --all] [STAGE | PATH]...
+    stages.py [--quick | --all | --coverage] [STAGE | PATH]...
 
 Without arguments it lints and tests every feature once. --all adds the stages that repeat tests with other builds, transports
 and sanitizers, the long scenarios, and packaging. --quick uses a build without sanitizers, and tests each main feature once.
-A PATH runs the tests of one folder or file (selection.py).
+A PATH runs the tests of one folder or file (selection.py). --coverage reports what the tests execute (coverage_report.py).
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
@@ -32,6 +32,7 @@ import time
 import xml.etree.ElementTree as ElementTree
 
 import closed_pipe
+import coverage_report
 import etcd
 import progress
 import selection
@@ -86,6 +87,7 @@ NO_PIE = ["-Db_pie=false", "-Dc_link_args=-no-pie -Qunused-arguments"]  # Shared
 # folder: compiler, meson options. Warnings are errors in each.
 BUILDS = {
     "build-quick": ("clang", ["-Dtests=true", "-Doptimization=0", "-Ddebug=false"]),
+    coverage_report.FOLDER: ("clang", ["-Dtests=true", *coverage_report.meson_options(ROOT / coverage_report.FOLDER)]),
     "build-gcc": ("gcc", ["-Dtests=true", "-Doptimization=1", "-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
     "build-asan": ("clang", [*SANITIZED, *NO_PIE, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
@@ -101,10 +103,11 @@ class Outcome:
     skipped: list = dataclasses.field(default_factory=list)  # "NAME: reason"
     times: list = dataclasses.field(default_factory=list)    # (seconds, NAME)
     output: str = ""                                         # shown when something failed
+    report: str = ""                                         # always shown
 
     def add(self, other):
         return Outcome(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped,
-                       self.times + other.times, self.output + other.output)
+                       self.times + other.times, self.output + other.output, self.report + other.report)
 
 
 def run(command, log, timeout, **environment):
@@ -363,6 +366,27 @@ def quick_lint():
     return lint("--uncommitted")
 
 
+def cover_build():
+    if failed := build(coverage_report.FOLDER, [*coverage_report.PROGRAMS, coverage_report.PRELOADED]):
+        return failed
+    coverage_report.reset(ROOT / coverage_report.FOLDER)
+    return Outcome(passed=1)
+
+
+def cover_unit():
+    return unit_path(selection.TESTS, coverage_report.FOLDER, with_long=False)
+
+
+def cover_system():
+    etcd.provide()
+    return build(coverage_report.FOLDER) or pytest(
+        ["tests/conformance", "tests/system"], coverage_report.FOLDER, "system", marks="not long")
+
+
+def cover_report():
+    return Outcome(passed=1, report=coverage_report.report(ROOT / coverage_report.FOLDER))
+
+
 def unit_path(path, folder, with_long):
     etcd.provide()
     if failed := configure(folder):
@@ -416,7 +440,7 @@ def show(stage, outcome, seconds):
     counts += f", {len(outcome.skipped)} skipped" if outcome.skipped else ""
     if outcome.failed:
         print(outcome.output.rstrip())
-    print(f"{stage.__name__:<12} {counts:<32} {seconds:6.1f} s", flush=True)
+    print(f"{outcome.report}{stage.__name__:<12} {counts:<32} {seconds:6.1f} s", flush=True)
 
 
 def choose_stages(words):
@@ -430,14 +454,21 @@ def choose_stages(words):
     scope.add_argument("--all", action="store_true",
                        help=f"also run the stages {', '.join(stage.__name__ for stage in STAGES if stage not in DEFAULT)}; "
                             "with a PATH, include its long tests")
+    scope.add_argument("--coverage", action="store_true",
+                       help="run the default tests, or those of each PATH, without sanitizers, and report the lines and "
+                            "branches that they execute in each folder of src")
     parser.add_argument("words", nargs="*", metavar="STAGE|PATH",
                         help="a folder or file of tests, FILE.py::TEST, or one of these stages: " + ", ".join(names))
     arguments = parser.parse_intermixed_args(words)
-    folder = "build-quick" if arguments.quick else "build-asan"
+    folder = "build-quick" if arguments.quick else coverage_report.FOLDER if arguments.coverage else "build-asan"
+    if arguments.coverage and names.keys() & arguments.words:
+        parser.error("--coverage cannot measure a stage, which has its own build; name a path, such as tests/unit")
     try:
         chosen = [names.get(word) or path_stage(word, folder, arguments.all) for word in arguments.words]
     except ValueError as error:
         parser.error(str(error))
+    if arguments.coverage:
+        return [cover_build, *(chosen or [cover_unit, cover_system]), cover_report]
     return chosen or (QUICK if arguments.quick else STAGES if arguments.all else DEFAULT)
 
 
