@@ -1,0 +1,200 @@
+// Builds a page of stored room messages, on a thread of the history pool. See history_page.h.
+#include "http/messaging/history_page.h"
+
+#include "base/clock.h"
+#include "http/messaging/mention_filter.h"
+#include "store/directory/directory.h"
+#include "store/messages/message_json.h"
+
+#include <limits.h>
+#include <string.h>
+
+#define PAGE_BYTES     ((size_t)1024 * 1024) // of the messages in a page, unless it has only one
+#define MESSAGE_FIELDS 1024 // an upper bound on a message's bytes besides activity and reactions
+#define PAGE_TIME_MS   100  // A page ends after this time, even if it is empty.
+#define INDEX_TIME_MS  400  // the same for a search that can use an index, which then needs only one page
+#define SCAN_ROWS      1000 // rows between two checks of the time, if none of them is returned
+
+struct page {
+    struct page_request *request;
+    struct store *store;
+    struct json_writer json;
+    struct message_search search;
+    struct mention_filter mentions;
+    const struct probe *probe; // NULL if the search index cannot help
+    struct room_view view;     // the room of the last message
+    struct buf authors;        // struct author
+    uint64_t deadline_ms;
+    uint64_t last; // the ID of the last message in the page
+    unsigned count;
+    enum { PAGE_OPEN, PAGE_FULL, PAGE_LATE, PAGE_AT_END, PAGE_FAILED } state;
+};
+
+struct author {
+    struct uuid uuid;
+    bool visible; // The reader may see the account's current login and name.
+};
+
+static bool fail(struct page *page) {
+    page->state = PAGE_FAILED;
+    return false;
+}
+
+static bool out_of_memory(struct page *page) {
+    (void)err_set(&page->request->job.err, ERR_MEMORY, "out of memory");
+    return fail(page);
+}
+
+// Without access to the directory, users still see their own name, their correspondents' and those of the
+// members of their groups.
+static int may_see_author(const struct page *page, const struct uuid *author) {
+    const struct room_name *name = &page->request->name;
+    struct membership membership;
+    if (name->sees_directory || page->view.ref.direct || memcmp(author, &name->reader, sizeof *author) == 0)
+        return 1;
+    return store_membership(page->store, &page->view.ref.uuid, author, &membership, &page->request->job.err);
+}
+
+static bool note_author(struct page *page, const struct uuid *uuid) {
+    void *list = page->authors.data;
+    struct author *authors = list;
+    size_t count = page->authors.len / sizeof *authors, i = 0;
+    while (i < count && memcmp(&authors[i].uuid, uuid, sizeof *uuid) != 0) i++;
+    if (i < count && authors[i].visible) return true;
+    int visible = may_see_author(page, uuid);
+    if (visible < 0) return fail(page);
+    struct author author = {*uuid, visible == 1};
+    if (i == count) return buf_append(&page->authors, &author, sizeof author) == 0 || out_of_memory(page);
+    authors[i] = author;
+    return true;
+}
+
+static int write_authors(struct page *page) {
+    const struct author *authors = (const void *)page->authors.data;
+    struct account account;
+    char uuid[UUID_TEXT_SIZE];
+    json_begin_object(&page->json, "authors");
+    for (size_t i = 0; i < page->authors.len / sizeof *authors; i++) {
+        int found = authors[i].visible ? store_find_uuid(page->store, &authors[i].uuid, &account, NULL,
+                                                         &page->request->job.err)
+                                       : 0;
+        if (found < 0) return -1;
+        if (found == 0) continue;
+        uuid_format(&account.uuid, uuid);
+        json_begin_object(&page->json, uuid);
+        json_put_text(&page->json, "login", account.login);
+        json_put_text(&page->json, "name", account.name);
+        if (account.bot) json_put_bool(&page->json, "bot", true);
+        if (account.avatar != 0) json_put_int(&page->json, "avatar", (int64_t)account.avatar);
+        json_end_object(&page->json);
+    }
+    json_end_object(&page->json);
+    return 0;
+}
+
+static bool write_message(struct page *page, const struct stored_message *message) {
+    const struct uuid *reader = &page->request->name.reader;
+    struct json_writer *json = &page->json;
+    if (page->view.number != message->room) {
+        struct room_ref room = stored_message_room(message, reader);
+        // The query has found the room in the same snapshot, so only an error can hide it.
+        if (store_room_view(page->store, reader, &room, &page->view, &page->request->job.err) != 1)
+            return fail(page);
+    }
+    json_begin_object(json, NULL);
+    if (message_write_fields(page->store, json, message, &page->view, reader, &page->request->job.err) != 0)
+        return fail(page);
+    json_end_object(json);
+    page->last = message->id;
+    page->count++;
+    return note_author(page, &message->author);
+}
+
+static bool take_message(const struct stored_message *message, void *context) {
+    struct page *page = context;
+    const struct page_request *request = page->request;
+    if (message->id >= request->before) {
+        page->state = PAGE_AT_END;
+        return false;
+    }
+    int matches = request->searches ? message_search_matches(&page->search, message->body) : 1;
+    if (matches < 0) return out_of_memory(page);
+    if (matches == 1 && request->mentions) matches = mention_filter_matches(&page->mentions, message);
+    if (matches < 0) return fail(page);
+    size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
+    if (matches == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES))
+        page->state = PAGE_FULL;
+    else if (matches == 1 && !write_message(page, message))
+        return false;
+    return page->state == PAGE_OPEN;
+}
+
+static bool is_late(void *context) {
+    const struct page *page = context;
+    return clock_monotonic_ms() >= page->deadline_ms;
+}
+
+// Writes the messages, and sets *next to the ID at which the following page starts, or to 0 at the end. A page
+// counts as full only when a further message is found, so the last page of a room has no `next`.
+static int write_messages(struct page *page, uint64_t *next) {
+    const struct page_request *request = page->request;
+    const struct room_name *name = &request->name;
+    struct err *err = &page->request->job.err;
+    struct message_query query = {.position = request->forward ? request->after : request->before,
+                                  .backward = !request->forward,
+                                  .pinned = request->pinned,
+                                  .kinds = MESSAGES_HISTORY,
+                                  .scan_max = SCAN_ROWS,
+                                  .probe = page->probe,
+                                  .author = request->has_author ? &request->author.uuid : NULL};
+    if (request->job.lane == HISTORY_SEARCHES) {
+        query.is_late = is_late;
+        query.scan_max = UINT_MAX;
+    }
+    json_begin_array(&page->json, "messages");
+    while (page->state == PAGE_OPEN) {
+        int count =
+            name->given
+                ? store_messages_in(page->store, &page->view, 1, &query, take_message, page, err)
+                : store_messages_of(page->store, &name->reader, name->scope, &query, take_message, page, err);
+        if (count < 0 || page->state == PAGE_FAILED) return -1;
+        bool ended = query.finished || (request->forward && query.position >= request->before);
+        if (ended && page->state != PAGE_FULL) page->state = PAGE_AT_END;
+        if (page->state == PAGE_OPEN && is_late(page)) page->state = PAGE_LATE;
+    }
+    json_end_array(&page->json);
+    *next = page->state == PAGE_FULL ? page->last : page->state == PAGE_LATE ? query.position : 0;
+    return 0;
+}
+
+static int write_page(struct page *page) {
+    struct page_request *request = page->request;
+    uint64_t next;
+    if (request->searches && message_search_init(&page->search, str_of(request->query)) != 0)
+        return err_set(&request->job.err, ERR_MEMORY, "out of memory");
+    if (request->mentions && mention_filter_init(&page->mentions, page->store, &request->name.reader,
+                                                 request->login, &request->job.err) != 0)
+        return -1;
+    if (page->mentions.probes[0].count > 0) page->probe = page->mentions.probes;
+    if (page->search.probe.count > 0) page->probe = &page->search.probe;
+    page->deadline_ms =
+        clock_monotonic_ms() + (page->probe || request->has_author ? INDEX_TIME_MS : PAGE_TIME_MS);
+    page->json = json_begin(&request->job.body);
+    if (write_messages(page, &next) != 0 || write_authors(page) != 0) return -1;
+    if (next != 0)
+        json_put_int(&page->json, "next", (int64_t)next);
+    else
+        json_put_text(&page->json, "next", NULL);
+    return json_end(&page->json) == 0 ? 1 : err_set(&request->job.err, ERR_MEMORY, "out of memory");
+}
+
+int history_page_query(struct history_job *job, struct store *store) {
+    struct page_request *request = (struct page_request *)job;
+    struct page page = {.request = request, .store = store, .view.number = ROOM_UNUSED};
+    int found = request->name.given ? room_name_find(&request->name, store, &page.view, &job->err) : 1;
+    if (found == 1) found = write_page(&page);
+    message_search_fini(&page.search);
+    mention_filter_fini(&page.mentions);
+    buf_free(&page.authors);
+    return found;
+}

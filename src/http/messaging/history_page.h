@@ -1,0 +1,20 @@
+// Builds one page of GET /v1/messages from the database.
+#pragma once
+
+#include "http/messaging/history_pool.h"
+#include "http/messaging/room_name.h"
+#include "store/messages/message_search.h"
+
+struct page_request {
+    struct history_job job;
+    struct room_name name;
+    uint64_t before, after;
+    bool forward, searches, pinned, mentions, has_author;
+    struct room_ref author;
+    char login[LOGIN_MAX_BYTES + 1]; // the reader's login
+    unsigned limit;
+    char query[MESSAGE_SEARCH_MAX + 1];
+};
+
+// This is the `query` of a job that is the first field of a struct page_request.
+int history_page_query(struct history_job *job, struct store *store);
