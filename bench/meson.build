@@ -1,7 +1,7 @@
 # Measurements, not tests: scripts/bench runs them. Here and not in their folders, so that they are build-bench/bench/NAME.
 executable('bench_hash', 'parts/hash.c', dependencies: base)
 executable('bench_reel', 'parts/reel.c', objects: stream_lib.extract_objects('ring/reel.c', 'ring/reel_file.c', 'ring/reel_save.c'),
-  dependencies: [base, threads])
+  dependencies: net)
 executable('bench_tls', 'parts/tls.c', dependencies: [net_tls])
 executable('limit', 'stream/limit.c', 'shared/door.c')
 executable('limit_lookup', 'identity/limit_lookup.c', 'identity/record.c', 'shared/door.c', dependencies: base)

@@ -3,9 +3,9 @@
 //   write, follow ──► pending requests ──► wake ──► thread: http2 ──► feed ──► ready ──► next
 #include "base/clock.h"
 #include "etcd/journal_private.h"
+#include "net/thread.h"
 
 #include <assert.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -187,7 +187,6 @@ static void journal_close(struct journal *base) {
 }
 
 static int begin(struct etcd_journal *journal, struct err *err) {
-    sigset_t all, before;
     journal->exchanges = http2_open();
     if (!journal->exchanges) return err_set(err, ERR_MEMORY, "out of memory");
     following_init(journal);
@@ -196,12 +195,8 @@ static int begin(struct etcd_journal *journal, struct err *err) {
         journal->slots[i].number = i;
         rpc_init(&journal->slots[i].rpc, JOURNAL_BATCH_MAX * 2);
     }
-    sigfillset(&all); // the new thread blocks all signals, which other threads handle
-    pthread_sigmask(SIG_BLOCK, &all, &before);
-    int errnum = pthread_create(&journal->thread, NULL, journal_thread, journal);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    int errnum = thread_start(&journal->thread, "journal", journal_thread, journal);
     if (errnum != 0) return err_system(err, errnum, "cannot start the thread for the replicated log");
-    (void)pthread_setname_np(journal->thread, "journal");
     return 0;
 }
 

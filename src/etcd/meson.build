@@ -18,5 +18,5 @@ etcd_lib = static_library('herald-etcd',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [base, wire, net_http, threads])
-etcd = declare_dependency(link_with: etcd_lib, include_directories: src, dependencies: [base, wire, net_http, threads])
+  dependencies: [base, wire, net, net_http, threads])
+etcd = declare_dependency(link_with: etcd_lib, include_directories: src, dependencies: [base, wire, net, net_http, threads])

@@ -6,9 +6,10 @@
 //                                (when nothing waits; one at a time)
 #include "net/pool.h"
 
+#include "net/thread.h"
+
 #include <assert.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
@@ -94,21 +95,15 @@ static void *worker(void *context) {
     return NULL;
 }
 
-// Signals are for the threads that watch for them: workers start with all blocked.
 static int start_threads(struct pool *pool, unsigned threads) {
     pthread_attr_t attributes;
-    sigset_t all, before;
     int errnum = pthread_attr_init(&attributes);
     if (errnum != 0) return errnum;
     errnum = pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, &before);
     while (errnum == 0 && pool->thread_count < threads) {
-        errnum = pthread_create(&pool->threads[pool->thread_count], &attributes, worker, pool);
-        if (errnum != 0) break;
-        (void)pthread_setname_np(pool->threads[pool->thread_count++], "worker");
+        errnum = thread_start_with(&pool->threads[pool->thread_count], &attributes, "worker", worker, pool);
+        if (errnum == 0) pool->thread_count++;
     }
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
     return errnum;
 }

@@ -1,19 +1,59 @@
 // Starts background threads, and lets them wait. See thread.h.
 #include "net/thread.h"
 
+#include <errno.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <time.h>
 
 #define JOIN_POLLS_PER_SECOND 500
 
-int thread_start(pthread_t *thread, const char *name, void *(*run)(void *context), void *context) {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int errnum = pthread_create(thread, NULL, run, context);
+// This is mapped, so the signal stack uses no memory before a crash.
+struct start {
+    void *(*run)(void *context);
+    void *context;
+    char signal_stack[THREAD_SIGNAL_STACK_BYTES];
+};
+
+bool thread_use_signal_stack(void *stack) {
+    stack_t before;
+    return sigaltstack(NULL, &before) == 0 && (before.ss_flags & SS_DISABLE) != 0 &&
+           sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = THREAD_SIGNAL_STACK_BYTES}, NULL) == 0;
+}
+
+static void *run_thread(void *context) {
+    struct start *start = context;
+    bool uses_stack = thread_use_signal_stack(start->signal_stack);
+    void *result = start->run(start->context);
+    if (uses_stack) (void)sigaltstack(&(stack_t){.ss_flags = SS_DISABLE}, NULL);
+    (void)munmap(start, sizeof *start);
+    return result;
+}
+
+int thread_start_with(pthread_t *thread, const pthread_attr_t *attributes, const char *name,
+                      void *(*run)(void *context), void *context) {
+    sigset_t blocked, before;
+    struct start *start =
+        mmap(NULL, sizeof *start, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+    if (start == MAP_FAILED) return EAGAIN; // as from pthread_create without memory for a stack
+    start->run = run;
+    start->context = context;
+    sigfillset(&blocked);
+#define UNBLOCK(number) sigdelset(&blocked, number);
+    THREAD_FAULT_SIGNALS(UNBLOCK)
+#undef UNBLOCK
+    pthread_sigmask(SIG_SETMASK, &blocked, &before);
+    int errnum = pthread_create(thread, attributes, run_thread, start);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (errnum == 0) (void)pthread_setname_np(*thread, name);
+    if (errnum == 0)
+        (void)pthread_setname_np(*thread, name);
+    else
+        (void)munmap(start, sizeof *start);
     return errnum;
+}
+
+int thread_start(pthread_t *thread, const char *name, void *(*run)(void *context), void *context) {
+    return thread_start_with(thread, NULL, name, run, context);
 }
 
 // This polls because pthread_timedjoin_np depends on the wall clock, and ThreadSanitizer does not know

@@ -1,9 +1,10 @@
 // The threads that serve connections. See workers.h.
 #include "serve/workers.h"
 
+#include "net/thread.h"
+
 #include <assert.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -79,21 +80,14 @@ static void *work(void *context) {
 }
 
 int workers_start(struct workers *workers, struct err *err) {
-    sigset_t all, old;
     int failed = 0;
-    sigfillset(&all);
-    // Workers block all signals, so that the calling thread gets them.
-    pthread_sigmask(SIG_SETMASK, &all, &old);
     for (unsigned i = 0; i < workers->count && failed == 0; i++) {
         struct worker *worker = &workers->all[i];
         char name[16]; // Linux limits a thread name to 16 bytes
-        failed = pthread_create(&worker->thread, NULL, work, worker);
-        if (failed != 0) break;
-        worker->running = true;
         (void)snprintf(name, sizeof name, "shard %u", (i + 1) % 10000);
-        (void)pthread_setname_np(worker->thread, name);
+        failed = thread_start(&worker->thread, name, work, worker);
+        worker->running = failed == 0;
     }
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (failed == 0) return 0;
     workers_stop(workers);
     return err_system(err, failed, "cannot start a thread");

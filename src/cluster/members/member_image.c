@@ -10,6 +10,7 @@
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge_messages.h"
 #include "etcd/member_client.h"
+#include "net/thread.h"
 #include "store/backup/image.h"
 #include "store/files/file_unlink.h"
 
@@ -270,7 +271,7 @@ static int fetch_while_online(struct member *member, struct proposer *proposer, 
     pthread_t thread;
     fetch->replacement = plan_replacement(member, proposer);
     fetch->replacement.continues = fetch->proposer != NULL && !member_has_diverged(member);
-    int errnum = pthread_create(&thread, NULL, download_and_install, fetch);
+    int errnum = thread_start(&thread, "fetch snapshot", download_and_install, fetch);
     if (errnum != 0) return err_system(err, errnum, "cannot start a thread");
     // Reports are a second apart, so a report during a short first download would only delay the node's readiness.
     uint64_t delay_ms = fetch->proposer != NULL ? MEMBER_TURN_MS : UINT64_C(2) * MEMBER_REPORT_MS;

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cluster/members/member_token.h"
+#include "net/thread.h"
 #include "store/backup/image.h"
 #include "wire/value.h"
 
@@ -390,7 +391,7 @@ static int begin_image(struct member *member, struct image_minimum minimum, uint
     member->image.state = IMAGE_MAKING;
     member->image.id = secret_random_u64() | 1;
     member->image.asked_ms = now_ms;
-    int errnum = pthread_create(&thread, NULL, make_image, member);
+    int errnum = thread_start(&thread, "make snapshot", make_image, member);
     if (errnum == 0) (void)pthread_detach(thread);
     if (errnum != 0) member->image.state = IMAGE_NONE;
     return errnum == 0 ? 0 : err_system(err, errnum, "cannot create a database snapshot");

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cluster/members/member_private.h"
 #include "cluster/merge/conflicts.h"
+#include "net/thread.h"
 #include "store/backup/image.h"
 #include "store/damage.h"
 
@@ -142,7 +143,7 @@ static void begin(struct member *member, struct proposer *proposer) {
     comparer->found = (struct roster_roll){.moment = journal.revision, .schema = store_moment_schema()};
     comparer->log_before = log_size(member);
     atomic_store(&comparer->done, false);
-    comparer->runs = ours && pthread_create(&comparer->thread, NULL, digest_moment, comparer) == 0;
+    comparer->runs = ours && thread_start(&comparer->thread, "compare", digest_moment, comparer) == 0;
     if (!comparer->runs) store_close(comparer->moment);
 }
 

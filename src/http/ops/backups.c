@@ -9,6 +9,7 @@
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "net/thread.h"
 #include "store/files/file_unlink.h"
 #include "wire/json_writer.h"
 
@@ -68,7 +69,7 @@ struct backup *backups_begin(struct backups *backups, struct call *call, bool pa
     backup->papers = papers;
     backup->files = files;
     backup->err = (struct err){0};
-    int errnum = pthread_create(&backup->thread, NULL, make, backup);
+    int errnum = thread_start(&backup->thread, "backup copy", make, backup);
     if (errnum == 0) {
         backup->threaded = true;
         return backup;

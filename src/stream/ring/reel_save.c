@@ -14,6 +14,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "net/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -156,12 +157,8 @@ static bool is_suspended(const struct keep *keep) {
 static void *retry_thread(void *context);
 
 static void start_retry_thread(struct keep *keep) {
-    sigset_t all, before;
     if (keep->has_thread || keep->closing) return;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, &before);
-    keep->has_thread = pthread_create(&keep->thread, NULL, retry_thread, keep) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    keep->has_thread = thread_start(&keep->thread, "ring retry", retry_thread, keep) == 0;
 }
 
 // Marks the file as lacking the newest messages (reel_file.h).

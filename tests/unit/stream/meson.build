@@ -1,5 +1,5 @@
 # These tests link only the objects under test, so they fail to link if that code comes to depend on the rest of the layer.
-reel = [stream_lib.extract_objects('ring/reel.c', 'ring/reel_file.c', 'ring/reel_save.c')]
+reel = [stream_lib.extract_objects('ring/reel.c', 'ring/reel_file.c', 'ring/reel_save.c'), net_lib.extract_objects('thread.c')]
 listen = reel + stream_lib.extract_objects('ring/cursor.c', 'ring/known.c', 'clients/subscriber.c',
   'clients/subscriber_start.c', 'links/link_output.c')
 reader = listen + [stream_lib.extract_objects('ring/reader.c'), net_lib.extract_objects('send.c')]
