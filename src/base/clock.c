@@ -55,6 +55,22 @@ static void put_digits(char *text, int count, int number) {
     for (int i = count - 1; i >= 0; i--, number /= 10) text[i] = (char)('0' + number % 10);
 }
 
+static int days_before(int year) {
+    return 365 * year + (year + 3) / 4 - (year + 99) / 100 + (year + 399) / 400;
+}
+
+// `day` counts from the year 0. gmtime_r takes a lock, so the report of a crash could not use it.
+static void put_date(char *text, int day) {
+    int year = day / 365, month = 0;
+    while (days_before(year) > day) year--;
+    int february = 28 + days_before(year + 1) - days_before(year) - 365;
+    const int lengths[] = {31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30};
+    for (day -= days_before(year); month < 11 && day >= lengths[month]; month++) day -= lengths[month];
+    put_digits(text, 4, year);
+    put_digits(text + 5, 2, month + 1);
+    put_digits(text + 8, 2, day + 1);
+}
+
 void clock_rfc3339(int64_t wall_ms, char text[CLOCK_RFC3339_SIZE]) {
     if (wall_ms < YEAR_0000) wall_ms = YEAR_0000;
     if (wall_ms > YEAR_9999_END) wall_ms = YEAR_9999_END;
@@ -63,14 +79,8 @@ void clock_rfc3339(int64_t wall_ms, char text[CLOCK_RFC3339_SIZE]) {
     static _Thread_local char date[CLOCK_RFC3339_SIZE] = "0000-00-00T00:00:00.000Z";
     int ms = (int)((wall_ms - YEAR_0000) % DAY_MS);
     if ((wall_ms - YEAR_0000) / DAY_MS != day) {
-        struct tm tm;
-        time_t at = (time_t)((wall_ms - ms) / 1000);
-        struct tm *ok = gmtime_r(&at, &tm);
-        assert(ok);
-        put_digits(date, 4, tm.tm_year + 1900);
-        put_digits(date + 5, 2, tm.tm_mon + 1);
-        put_digits(date + 8, 2, tm.tm_mday);
         day = (wall_ms - YEAR_0000) / DAY_MS;
+        put_date(date, (int)day);
     }
     memcpy(text, date, CLOCK_RFC3339_SIZE);
     put_digits(text + 11, 2, ms / 3600000);

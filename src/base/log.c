@@ -353,6 +353,10 @@ void notice(enum log_level level, const char *text, const struct log_field *fiel
     }
 }
 
+void log_from_signal_handler(const struct log_field *fields) {
+    (void)write_line(LOG_ERROR, fields);
+}
+
 // --- writing to standard error without waiting -------------------------------------------------------------
 //
 // O_NONBLOCK would do it, but belongs to whoever else has the same pipe or terminal, too: a shell would be surprised.

@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "base/notice.h"
 #include "base/secret.h"
+#include "daemon/crash.h"
 #include "daemon/daemon.h"
 #include "daemon/data_owner.h"
 #include "daemon/privacy.h"
@@ -73,6 +74,7 @@ int main(int argc, char **argv) {
     signal(SIGXFSZ, SIG_IGN); // a file that may not grow is an error like a full disk
     machine_prepare(&machine);
     sink_begin();
+    crash_report_install();
 
     bool told = config_load(&config, argc, argv, &complaints) == 0 &&
                 config_settings(&config, &machine, &settings, &complaints) == 0;

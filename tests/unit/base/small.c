@@ -69,6 +69,17 @@ static void times_are_written_as_rfc_3339(void **state) {
     assert_written(-1000, "1969-12-31T23:59:59.000Z");
 }
 
+// The calendar repeats after 400 years.
+static void every_date_of_400_years_agrees_with_libc(void **state) {
+    (void)state;
+    for (time_t day = 0; day <= 146097; day++) {
+        char expected[CLOCK_RFC3339_SIZE];
+        time_t at = day * 86400;
+        assert_true(strftime(expected, sizeof expected, "%FT%T.000Z", gmtime(&at)) > 0);
+        assert_written(at * 1000, expected);
+    }
+}
+
 static void a_time_that_was_written_is_read_and_nothing_else(void **state) {
     (void)state;
     static const int64_t times[] = {0, 1769903999123, 951782400001, -1, -62167219200000, 253402300799999};
@@ -330,6 +341,7 @@ int main(void) {
         cmocka_unit_test(a_system_error_appends_the_systems_words),
         cmocka_unit_test(a_long_sentence_is_cut_but_never_the_systems_words),
         cmocka_unit_test(times_are_written_as_rfc_3339),
+        cmocka_unit_test(every_date_of_400_years_agrees_with_libc),
         cmocka_unit_test(a_time_that_was_written_is_read_and_nothing_else),
         cmocka_unit_test(times_out_of_range_stay_four_digits_wide),
         cmocka_unit_test(each_pause_is_twice_as_long_up_to_the_longest),
