@@ -2134,7 +2134,7 @@ paths:
       tags: [health]
       summary: Check liveness
       description: >-
-        Returns 200 as long as the process responds.
+        Returns 200 as long as every worker thread responds.
       security: []
       responses:
         "200":
@@ -2143,6 +2143,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Health'}
               example: {status: live}
+        "503":
+          $ref: '#/components/responses/Problem'
   /health/ready:
     get:
       operationId: ready

@@ -73,6 +73,10 @@ uint32_t problem_list_current(void) {
     return current;
 }
 
+bool problem_list_has(enum listed_id id) {
+    return (problem_list_current() & LISTED_BIT(id)) != 0;
+}
+
 const char *problem_list_name(enum listed_id id) {
     return rows[id].name;
 }

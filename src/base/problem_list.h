@@ -15,6 +15,7 @@
 #define LISTED_PROBLEMS(X)                                                                                   \
     X(QUORUM, "quorum", "the cluster has no quorum")                                                         \
     X(WRITES, "writes", "the server cannot store changes")                                                   \
+    X(WORKER, "worker", "a worker thread does not respond")                                                  \
     X(DAMAGE, "damage", "the database is damaged")                                                           \
     X(MESSAGES, "messages", "new room messages are refused for lack of space")                               \
     X(CONNECTIONS, "connections", "the server has reached its connection limit")                             \
@@ -85,6 +86,7 @@ void problem_list_clear(enum listed_id id);
 size_t problem_list_read(struct listed_problem problems[LISTED_COUNT]);
 // Returns the set of current problems.
 uint32_t problem_list_current(void);
+bool problem_list_has(enum listed_id id);
 
 const char *problem_list_name(enum listed_id id);
 const char *problem_list_summary(enum listed_id id);

@@ -14,6 +14,7 @@
 #include "base/atomic_file.h"
 #include "base/log.h"
 #include "base/notice.h"
+#include "base/problem_list.h"
 #include "base/secret.h"
 #include "cluster/files/file_repair.h"
 #include "cluster/log/propose.h"
@@ -74,7 +75,8 @@ struct daemon {
     unsigned draining;
     struct signal_watch *signals[WATCHED];
     struct timer *watchdog; // of the service manager; NULL: none
-    struct timer *tick;     // resumes a stalled log, checks the certificate, and updates the status line
+    struct timer
+        *tick; // resumes a stalled log, checks the certificate and the workers, and updates the status line
     struct startup startup;
     bool started, reload_pending, stopping;
 };
@@ -320,7 +322,7 @@ static void say_listening(const struct daemon *daemon, const struct settings *se
 
 static void say_alive(void *context) {
     (void)context;
-    systemd_alive();
+    if (!problem_list_has(LISTED_WORKER)) systemd_alive();
 }
 
 static int open_watchdog(struct daemon *daemon, struct err *err) {
@@ -331,11 +333,29 @@ static int open_watchdog(struct daemon *daemon, struct err *err) {
     return daemon->watchdog ? 0 : -1;
 }
 
+static void check_workers(struct daemon *daemon) {
+    unsigned hung = workers_find_hung(daemon->on.workers);
+    if (hung != 0) {
+        char cause[80];
+        (void)snprintf(cause, sizeof cause, "the thread shard %u has been silent for at least %u seconds",
+                       hung, WORKERS_HUNG_CHECKS);
+        problem_list_set(LISTED_WORKER, cause,
+                         "check that the disk responds; then kill the server and start it again, unless "
+                         "systemd does that");
+    } else if (problem_list_has(LISTED_WORKER)) {
+        problem_list_clear(LISTED_WORKER);
+        if (daemon->watchdog)
+            systemd_alive(); // After a skipped ping, the next regular ping would be too late.
+    }
+}
+
 static void tick(void *context) {
     struct daemon *daemon = context;
     log_catch_up();
     certificate_report(daemon->certificate);
-    if (daemon->started) systemd_show_problems();
+    if (!daemon->started) return;
+    check_workers(daemon);
+    systemd_show_problems();
 }
 
 static int open_tick(struct daemon *daemon, struct err *err) {

@@ -281,7 +281,7 @@ static const struct route routes[] = {
 
     {METHOD_GET, "/health/live", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_live,
      .operation = "live", .tag = "health", .summary = "Check liveness",
-     .about = "Returns 200 as long as the process responds.", .gives = "200 Health"},
+     .about = "Returns 200 as long as every worker thread responds.", .gives = "200 Health,503"},
     {METHOD_GET, "/health/ready", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_ready,
      .operation = "ready", .tag = "health", .summary = "Check readiness",
      .about = "Returns 200 if the server can read its database, accepts writes and is not stopping.",

@@ -5,8 +5,11 @@
 
 #include <assert.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#define PROBE_CHECKS 5u // A worker that is silent for this many checks is woken, because it may just be idle.
 
 struct protocol {
     void (*turned)(void *context);
@@ -15,7 +18,8 @@ struct protocol {
 
 struct worker {
     struct loop *loop;
-    struct wake *end;
+    struct wake *end, *probe;
+    atomic_uint silent_checks; // calls of workers_find_hung since the last event loop iteration
     struct protocol protocols[WORKERS_PROTOCOLS];
     unsigned protocol_count;
     pthread_t thread;
@@ -29,8 +33,13 @@ struct workers {
 
 static void on_turn(void *context) {
     struct worker *worker = context;
+    atomic_store_explicit(&worker->silent_checks, 0, memory_order_relaxed);
     for (unsigned i = 0; i < worker->protocol_count; i++)
         worker->protocols[i].turned(worker->protocols[i].context);
+}
+
+static void on_probe(void *context) {
+    (void)context; // on_turn follows.
 }
 
 static void on_end(void *context) {
@@ -48,10 +57,12 @@ struct workers *workers_open(unsigned count, struct err *err) {
         struct worker *worker = &workers->all[workers->count];
         worker->loop = loop_open(err);
         worker->end = worker->loop ? wake_open(worker->loop, on_end, worker, err) : NULL;
-        if (worker->end) {
+        worker->probe = worker->end ? wake_open(worker->loop, on_probe, NULL, err) : NULL;
+        if (worker->probe) {
             loop_on_turn(worker->loop, on_turn, worker);
             continue;
         }
+        wake_close(worker->end);
         if (worker->loop) loop_close(worker->loop);
         workers_close(workers);
         return NULL;
@@ -93,6 +104,17 @@ int workers_start(struct workers *workers, struct err *err) {
     return err_system(err, failed, "cannot start a thread");
 }
 
+unsigned workers_find_hung(struct workers *workers) {
+    unsigned hung = 0;
+    for (unsigned i = 0; i < workers->count; i++) {
+        struct worker *worker = &workers->all[i];
+        unsigned silent = atomic_fetch_add_explicit(&worker->silent_checks, 1, memory_order_relaxed) + 1;
+        if (silent >= PROBE_CHECKS) wake_send(worker->probe);
+        if (silent > WORKERS_HUNG_CHECKS && hung == 0) hung = i + 1;
+    }
+    return hung;
+}
+
 void workers_stop(struct workers *workers) {
     for (unsigned i = 0; workers && i < workers->count; i++) {
         struct worker *worker = &workers->all[i];
@@ -108,6 +130,7 @@ void workers_close(struct workers *workers) {
     workers_stop(workers);
     for (unsigned i = 0; i < workers->count; i++) {
         wake_close(workers->all[i].end);
+        wake_close(workers->all[i].probe);
         loop_close(workers->all[i].loop);
     }
     free(workers);

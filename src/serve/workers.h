@@ -22,3 +22,9 @@ void workers_on_turn(struct workers *workers, unsigned index, void (*turned)(voi
 int workers_start(struct workers *workers, struct err *err); // on failure, returns -1 with no thread running
 void workers_stop(struct workers *workers);                  // ends the threads; idempotent; accepts NULL
 void workers_close(struct workers *workers);                 // stops the threads first; accepts NULL
+
+#define WORKERS_HUNG_CHECKS 15u
+
+// Call this once a second. Returns the number, from 1, of a worker that has finished no event loop iteration during
+// the last WORKERS_HUNG_CHECKS calls, or 0. It counts calls instead of time, so a suspended process is not hung.
+unsigned workers_find_hung(struct workers *workers);

@@ -95,6 +95,10 @@ static enum exits show_privacy(struct parser *parser, const struct args *args, c
     return privacy_show(parser, args, value_member(answer, "privacy"));
 }
 
+static enum exits show_health(struct parser *parser, const struct args *args, const struct value *answer) {
+    return output_field(args, parser, answer, "", "status");
+}
+
 // The `request` of a subcommand's row.
 struct action {
     const char *command, *member; // the control socket's command, and its field for the argument
@@ -162,7 +166,7 @@ static enum exits admin_run(struct args *args) {
     if (!status && argument)
         status = buf_printf(&line, ",\"%s\":", action->member) || value_write_text(&line, str_of(argument));
     enum exits outcome = status ? output_out_of_memory() : control_request(args, &line, &response);
-    if (outcome == EXIT_UNKNOWN)
+    if (outcome == EXIT_UNKNOWN && action->show != show_health)
         control_hint(args, "to check the result",
                      action->show == show_privacy ? "admin private" : "admin token list");
     if (outcome == EXIT_DONE) outcome = action->show(response.parser, args, response.value);
@@ -201,6 +205,9 @@ static const struct cli_row subcommands[] = {
     {"token revoke", "ID", 1, 1, "revoke an admin token",
      .request = &(const struct action){"token_revoke", "id", show_revoked},
      .more = "herald admin token list shows the IDs.\n" RUNS_HERE},
+    {"health", "", 0, 0, "check that the server responds",
+     .request = &(const struct action){"health", NULL, show_health},
+     .more = "Unlike herald status, it fails only if the server is not running or hangs.\n" RUNS_HERE},
     {0},
 };
 

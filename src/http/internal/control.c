@@ -9,6 +9,7 @@
 //   {"command":"admin_link","login":"alice"}      ──► {"ok":true,"login":"alice","address":"https://..."}   an account is made, if
 //                                                     there is none, becomes an admin, and gets a link that sets its password
 //   {"command":"status"}                          ──► {"ok":true,"status":{...}}    as GET /v1/status
+//   {"command":"health"}                          ──► {"ok":true,"status":"live"}   as GET /health/live
 //   {"command":"cluster_..."}                     see below, clusters
 //   {"command":"app_..."}                         see control_apps.c
 //   whatever is wrong                             ──► {"ok":false,"code":"...","error":"a sentence"}
@@ -459,6 +460,7 @@ static const struct {
                 {"admin_remove", admin_remove},
                 {"admin_link", admin_link},
                 {"status", control_status},
+                {"health", control_health},
                 {"private", control_private},
                 {"cluster_losses", tell_losses},
                 {"cluster_recover", recover},

@@ -50,6 +50,7 @@ void talk_end_result(struct talk *talk, struct json_writer *json);
 bool control_unix_run(struct talk *talk, struct str command, const struct value *line);
 
 // --- control_status.c --------------------------------------------------------------------------------------
+void control_health(struct talk *talk, const struct value *line);
 void control_status(struct talk *talk, const struct value *line);
 
 // --- control_privacy.c -------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
-// The control socket's command `status`, which lets `herald status` work without credentials.
+// The control socket's commands for `herald status` and `herald admin health`, which need no credentials.
 #include "http/internal/control_private.h"
 
+#include "base/problem_list.h"
 #include "http/ops/privacy.h"
 #include "http/ops/status.h"
 #include "http/server_private.h"
@@ -11,5 +12,13 @@ void control_status(struct talk *talk, const struct value *line) {
     if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":") != 0 ||
         status_write(server, privacy_settings(server), talk->control->store, parts, &talk->out) != 0 ||
         buf_append_text(&talk->out, "}\n") != 0)
+        talk->over = true;
+}
+
+void control_health(struct talk *talk, const struct value *line) {
+    (void)line;
+    if (problem_list_has(LISTED_WORKER))
+        talk_refuse(talk, "hung", "a worker thread does not respond; herald status has the remedy");
+    else if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":\"live\"}\n") != 0)
         talk->over = true;
 }

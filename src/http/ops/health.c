@@ -92,7 +92,10 @@ static enum problem tell(char detail[DETAIL_SIZE], enum problem problem, const c
 }
 
 void health_live(struct call *call) {
-    answer_health(call, "live", "");
+    if (problem_list_has(LISTED_WORKER))
+        call_problem(call, PROBLEM_BUSY, problem_list_summary(LISTED_WORKER), NULL);
+    else
+        answer_health(call, "live", "");
 }
 
 // Returns why the server is not ready, with the text for the client in `detail` or the database's error in `err`.
@@ -105,6 +108,8 @@ static enum problem find_obstacle(struct http_worker *worker, char detail[DETAIL
     *err = (struct err){0};
     detail[0] = '\0';
     if (worker->draining) return tell(detail, PROBLEM_STOPPING, "use another server, or try again later", "");
+    if (problem_list_has(LISTED_WORKER))
+        return tell(detail, PROBLEM_BUSY, problem_list_summary(LISTED_WORKER), "");
     if (store_meta(store, &meta, err) != 0) {
         if (!store_is_damaged(store)) return PROBLEM_STORAGE;
         *err = (struct err){0};

@@ -41,10 +41,6 @@
     "its files"
 #define EARLIEST_MS INT64_C(1767225600000) // 1 January 2026, before the first release
 
-static bool is_listed(enum listed_id id) {
-    return (problem_list_current() & LISTED_BIT(id)) != 0;
-}
-
 static bool is_ignored(const struct problem_checks *checks, enum listed_id id) {
     return (checks->ignored & LISTED_BIT(id)) != 0;
 }
@@ -134,7 +130,7 @@ static bool is_expiring(struct store *store, const struct room_settings *limits)
 
 // The warning ends a little below its threshold, so that a usage that hovers there is reported once.
 static bool is_near_limit(struct store *store, const struct room_settings *limits, double percent) {
-    double usage = percent + (is_listed(LISTED_HISTORY) ? 2 : 0);
+    double usage = percent + (problem_list_has(LISTED_HISTORY) ? 2 : 0);
     return usage >= 95 || (usage >= 80 && !is_expiring(store, limits));
 }
 
@@ -184,7 +180,8 @@ static void check_history(struct problem_checks *checks) {
     double percent = 100 * (double)history.bytes / (double)limits.size;
     bool wanted = !is_ignored(checks, LISTED_HISTORY);
     bool near = wanted && is_near_limit(checks->store, &limits, percent);
-    bool still_full = is_listed(LISTED_EVICTION) && limits.size <= checks->history_limit && percent >= 90;
+    bool still_full =
+        problem_list_has(LISTED_EVICTION) && limits.size <= checks->history_limit && percent >= 90;
     // At startup, a history that is full and has lost rows before will lose more with the next message.
     bool evicts = checks->history_limit == 0 ? history.evicted > 0 && percent >= 98
                                              : history.evicted > checks->evicted || still_full;
@@ -211,7 +208,7 @@ static void check_file_space(const struct problem_checks *checks) {
         store_room_settings(checks->store, &limits, NULL) != 0)
         return;
     double percent = limits.files.size > 0 ? 100 * (double)history.file_bytes / (double)limits.files.size : 0;
-    bool near = percent >= (is_listed(LISTED_FILE_SPACE) ? 88 : 90);
+    bool near = percent >= (problem_list_has(LISTED_FILE_SPACE) ? 88 : 90);
     (void)snprintf(cause, sizeof cause, "files use %s of %s (%.0f%%), and uploads beyond that are refused",
                    size_text(history.file_bytes, used), size_text(limits.files.size, limit), percent);
     report(LISTED_FILE_SPACE, near && !is_ignored(checks, LISTED_FILE_SPACE), cause,
@@ -244,7 +241,7 @@ static const char *const volume_remedies[] = {
 // The warning begins this many bytes before writes are refused, and ends a little later.
 static uint64_t warning_margin(uint64_t base, uint64_t disk_size) {
     uint64_t margin = base + (disk_size / 10 < GIB ? disk_size / 10 : GIB);
-    return is_listed(LISTED_DISK) ? margin + margin / 8 : margin;
+    return problem_list_has(LISTED_DISK) ? margin + margin / 8 : margin;
 }
 
 // Returns true, with the figures in `cause`, if uploads still work but will soon lack disk space.
@@ -265,7 +262,7 @@ static bool check_uploads(const struct problem_checks *checks, char cause[LISTED
         return false;
     }
     int64_t spare = file_space_spare(&volume.space) - (int64_t)unwritten;
-    bool is_refusing = spare < (int64_t)FILE_CHUNK_MAX * (is_listed(LISTED_UPLOADS) ? 16 : 1);
+    bool is_refusing = spare < (int64_t)FILE_CHUNK_MAX * (problem_list_has(LISTED_UPLOADS) ? 16 : 1);
     (void)snprintf(
         cause, LISTED_TEXT_SIZE, "%s are free on the disk of %.300s%s, and uploads are refused below %s",
         size_text(volume.space.free, available), checks->server->on.directory,
@@ -343,7 +340,8 @@ static void check_writes(struct problem_checks *checks) {
     bool fails = why[0] != '\0' && failures != checks->excused_failures;
     if (checks->view != NULL) {
         bool stalls = why[0] != '\0' || !proposer_is_current(proposer) || !proposer_knows_level(proposer);
-        fails = has_lasted(checks, LISTED_WRITES, stalls && !is_listed(LISTED_QUORUM), CLUSTER_DELAY_MS);
+        fails =
+            has_lasted(checks, LISTED_WRITES, stalls && !problem_list_has(LISTED_QUORUM), CLUSTER_DELAY_MS);
     }
     if (store_find_loss(checks->store, &loss))
         report_loss(checks, &loss);
@@ -420,7 +418,7 @@ static void check_clock(const struct problem_checks *checks) {
     }
     (void)snprintf(cause, sizeof cause, "the clock says %s, but the database has a %s from %s", now,
                    meta.at_ms > message_ms ? "change" : "message ID", latest);
-    bool behind = latest_ms - now_ms > (is_listed(LISTED_CLOCK) ? CLOCK_LEAD_MS / 2 : CLOCK_LEAD_MS);
+    bool behind = latest_ms - now_ms > (problem_list_has(LISTED_CLOCK) ? CLOCK_LEAD_MS / 2 : CLOCK_LEAD_MS);
     report(
         LISTED_CLOCK, behind && !is_ignored(checks, LISTED_CLOCK), cause,
         "synchronize the clock with NTP; if it is right now and was ahead earlier, add clock to the setting "
@@ -431,7 +429,7 @@ void problem_checks_mail(struct problem_checks *checks) {
     struct mailer_status status;
     mailer_status(checks->server->mailer, &status);
     // A queue that is empty because its e-mails were given up is no sign of a repair.
-    if (!is_listed(LISTED_MAIL)) checks->failed_mails = status.failed;
+    if (!problem_list_has(LISTED_MAIL)) checks->failed_mails = status.failed;
     bool stuck = status.queued > 0 || status.failed > checks->failed_mails;
     report(LISTED_MAIL, status.trouble[0] != '\0' && stuck, status.trouble,
            "check the mail server and the option smtp, then send a test e-mail from the Health tab or run "

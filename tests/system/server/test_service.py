@@ -9,7 +9,8 @@ import socket
 import subprocess
 
 import pytest
-from herald_harness import Deadline, Http, binary, new_secret, reserve_port, run
+from herald_harness import Deadline, Http, binary, frozen, new_secret, reserve_port, run
+from herald_harness.command import herald_run
 from herald_harness.server import environment
 
 
@@ -21,9 +22,9 @@ class Manager:
         self.sock.bind(path)
         self.env = {"NOTIFY_SOCKET": path.replace("\0", "@")}
 
-    def hears(self, what):
+    def hears(self, what, seconds=None):
         """Checks the next notification. Skips those of the watchdog and of a slow startup."""
-        deadline = Deadline()
+        deadline = Deadline(seconds)
         while True:
             self.sock.settimeout(deadline.left() or 0.001)
             word = self.sock.recv(4096).decode()
@@ -115,6 +116,41 @@ def test_the_watchdog_is_fed_while_the_loop_turns(start, tmp_path):
     for _ in range(3):
         manager.hears_alive()
     server.stop()
+
+
+def health_command(server):
+    done = herald_run(server.directory.parent, "admin", "health", "--data", server.directory)
+    return done.returncode, done.stdout
+
+
+def test_the_health_command_needs_a_running_server(start):
+    server = start()
+    assert health_command(server) == (0, "live\n")
+    server.stop()
+    assert health_command(server) == (3, "")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("period_s", [1, 3600])  # With the long period, only the recovery causes a second ping.
+def test_a_hung_worker_fails_the_watchdog_and_the_health_checks(start, tmp_path, period_s):
+    manager = start.keep(Manager(str(tmp_path / "notify")))
+    server = start(env={**manager.env, "WATCHDOG_USEC": f"{period_s}000000"})
+    manager.hears("READY=1")
+    http = start.keep(Http(server))  # The first connection goes to the first worker.
+
+    def checks():
+        return http.get("/health/live").status, http.get("/health/ready").status, health_command(server)[0]
+    assert checks() == (200, 200, 0)
+    with frozen(server, "shard 2"):
+        manager.hears("STATUS=a worker thread does not respond", seconds=60)
+        assert checks() == (503, 503, 1)
+        assert "shard 2" in herald_run(tmp_path, "status", "--data", server.directory).stdout
+        manager.sock.settimeout(2)
+        with pytest.raises(TimeoutError):
+            manager.sock.recv(4096)
+    manager.hears_alive()
+    assert checks() == (200, 200, 0)
+    manager.close()
 
 
 @pytest.fixture

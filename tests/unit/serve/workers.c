@@ -74,6 +74,35 @@ static void protocols_share_a_thread_and_take_their_turns_in_order(void **state)
     workers_close(workers);
 }
 
+// Holds a worker at the end of each event loop iteration.
+struct gate {
+    sem_t reached, opened;
+};
+
+static void pass_gate(void *context) {
+    struct gate *gate = context;
+    sem_post(&gate->reached);
+    sem_wait(&gate->opened);
+}
+
+static void an_idle_worker_is_woken_and_only_a_stuck_worker_is_hung(void **state) {
+    (void)state;
+    struct gate gate;
+    struct workers *workers = workers_open(1, NULL);
+    assert_int_equal(sem_init(&gate.reached, 0, 0) | sem_init(&gate.opened, 0, 0), 0);
+    workers_on_turn(workers, 0, pass_gate, &gate);
+    for (unsigned i = 0; i < WORKERS_HUNG_CHECKS; i++) assert_int_equal(workers_find_hung(workers), 0);
+    assert_int_equal(workers_start(workers, NULL), 0);
+    for (unsigned round = 0; round < 2; round++) {
+        wait_for(&gate.reached); // Only the checks wake this worker.
+        for (unsigned i = 0; i < WORKERS_HUNG_CHECKS; i++) assert_int_equal(workers_find_hung(workers), 0);
+        assert_int_equal(workers_find_hung(workers), 1);
+        sem_post(&gate.opened);
+    }
+    for (unsigned i = 0; i < 10; i++) sem_post(&gate.opened);
+    workers_close(workers);
+}
+
 static void without_memory_none_is_opened(void **state) {
     (void)state;
     for (long n = 1;; n++) {
@@ -91,6 +120,7 @@ static void without_memory_none_is_opened(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(protocols_share_a_thread_and_take_their_turns_in_order),
+        cmocka_unit_test(an_idle_worker_is_woken_and_only_a_stuck_worker_is_hung),
         cmocka_unit_test(without_memory_none_is_opened),
     };
     return cmocka_run_group_tests_name("serve workers", tests, NULL, NULL);
