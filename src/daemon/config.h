@@ -35,6 +35,7 @@ enum config_tls { CONFIG_TLS_OFF, CONFIG_TLS_AUTO, CONFIG_TLS_FILE };
 enum config_discover { DISCOVER_NO, DISCOVER_YES };
 enum config_voters { VOTERS_1, VOTERS_2, VOTERS_3, VOTERS_5 };
 enum config_plaintext { PLAINTEXT_NO, PLAINTEXT_YES };
+enum config_confine { CONFINE_NO, CONFINE_YES };
 enum config_private { PRIVATE_NO, PRIVATE_YES };
 
 enum config_wish { CONFIG_RUN, CONFIG_CHECK, CONFIG_PRINT, CONFIG_HELP, CONFIG_VERSION };
@@ -65,6 +66,7 @@ struct config {
     enum config_tls tls;
     char tls_certificate[CONFIG_PATH_MAX + 1], tls_key[CONFIG_PATH_MAX + 1];
     enum config_plaintext plaintext;
+    enum config_confine confine;
     enum config_private forces_private; // The options that it overrides keep their given values here.
     size_t account_cache;               // bytes; 0: none
     unsigned workers;

@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "base/notice.h"
 #include "base/secret.h"
+#include "daemon/confine.h"
 #include "daemon/crash.h"
 #include "daemon/daemon.h"
 #include "daemon/data_owner.h"
@@ -56,6 +57,7 @@ static int serve(struct config *config, const struct machine *machine, struct se
     log_info(L_MSG("starting"), L_STR("version", HERALD_VERSION), L_STR("name", config->name),
              L_STR("data", config->data), L_INT("pid", getpid()));
     if (secret_init(&err) != 0 || data_owner_check(config->data, &err) != 0) return cannot_start(&err);
+    confine_process(config);
     struct daemon *daemon = daemon_open(config, machine, settings, &err);
     if (!daemon) return cannot_start(&err);
     daemon_run(daemon);

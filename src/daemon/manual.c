@@ -143,6 +143,8 @@ static const char *const more[OPTION_COUNT] = {
         "directory "
         "yourself.",
     [OPTION_plaintext] = "On the command line, `--plaintext` without a value means yes.",
+    [OPTION_confine] = "The log line `confined` lists what is in force. Turn it off to attach a debugger "
+                       "without root, or if `etcd` names a wrapper that needs privileges, such as a snap.",
     [OPTION_announce_interval] =
         "A server that sends no announcement for three intervals is considered gone. Use the same interval "
         "on all federated servers, or servers with a short interval will drop those with a long one.",

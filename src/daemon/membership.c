@@ -65,6 +65,11 @@ static int read_token(const struct config *config, struct buf *token, struct err
     return rc == 0 && buf_append(token, "", 1) == 0 ? 0 : -1;
 }
 
+bool membership_is_node(const struct config *config) {
+    return config->cluster.address[0] || config->cluster.join[0] || config->cluster.join_file[0] ||
+           member_is_there(config->data);
+}
+
 bool membership_awaits_admission(const struct config *config) {
     return (config->cluster.join[0] || config->cluster.join_file[0]) && !member_is_there(config->data);
 }
@@ -79,10 +84,9 @@ static bool strands_proxy(const struct config *config) {
 int membership_open(const struct config *config, struct member **member, struct err *err) {
     static const unsigned voters[] = {[VOTERS_1] = 1, [VOTERS_2] = 2, [VOTERS_3] = 3, [VOTERS_5] = 5};
     struct buf token = {0};
-    bool wanted = config->cluster.address[0] || config->cluster.join[0] || config->cluster.join_file[0];
     *member = NULL;
     if (member_check_left(config->data, err) != 0) return -1;
-    if (!wanted && !member_is_there(config->data)) return 0;
+    if (!membership_is_node(config)) return 0;
     startup_step_set("connecting to the cluster");
     int rc = read_token(config, &token, err);
     if (rc == 0) {

@@ -11,6 +11,8 @@ struct membership;
 struct proposer;
 struct stream;
 
+// Returns whether the server runs as a node. A single server becomes a node only by a restart.
+bool membership_is_node(const struct config *config);
 // Starts the node and waits until its database is available. Sets *member to NULL for a standalone server.
 // Returns -1 and sets `err` on failure.
 int membership_open(const struct config *config, struct member **member, struct err *err);

@@ -1,9 +1,11 @@
+daemon_dependencies = [http, ldap, dependency('inih'), dependency('libseccomp', version: '>=2.5')]
 daemon_lib = static_library('herald-daemon',
   files(
     'backup_schedule.c',
     'certificate.c',
     'config.c',
     'config_load.c',
+    'confine.c',
     'crash.c',
     'daemon.c',
     'data_owner.c',
@@ -22,6 +24,6 @@ daemon_lib = static_library('herald-daemon',
     'value.c',
   ),
   include_directories: src,
-  c_args: quick_compile,
-  dependencies: [http, ldap, dependency('inih')])
-daemon = declare_dependency(link_with: daemon_lib, include_directories: src, dependencies: [http, ldap, dependency('inih')])
+  c_args: [quick_compile, '-DHERALD_SANITIZED=@0@'.format(sanitized.to_int())],
+  dependencies: daemon_dependencies)
+daemon = declare_dependency(link_with: daemon_lib, include_directories: src, dependencies: daemon_dependencies)

@@ -100,6 +100,8 @@
       "TLS private key file (PEM); mode 0600")                                                               \
     X(plaintext, CHOICE, plaintext, "no", "no|yes", NULL, NULL, RESTART, SERVER,                             \
       "allow remote clients to connect without TLS")                                                         \
+    X(confine, CHOICE, confine, "yes", "no|yes", NULL, NULL, RESTART, SERVER,                                \
+      "give up unneeded privileges and system calls")                                                        \
     X(backup_dir, PATH, backup.directory, "", "0", "4000", NULL, RELOAD, SERVER,                             \
       "directory for scheduled backups; empty: no backups")                                                  \
     X(backup_every, DURATION, backup.every_ms, "24h", "1s", "720h", NULL, RELOAD, SERVER,                    \

@@ -122,6 +122,12 @@ def outside():
     return address
 
 
+def can_inspect_confined_servers() -> bool:
+    """Tracing a confined server, and reading most of its files in /proc, needs CAP_SYS_PTRACE."""
+    capabilities = re.findall(r"CapEff:\s+(\w+)", Path("/proc/self/status").read_text())[0]
+    return bool(int(capabilities, 16) & 1 << 19)
+
+
 def environment():
     env = dict(os.environ)
     env.pop("HERALD_ETCD", None)  # an option of heraldd's; those that need an etcd are told of it by a flag
@@ -225,6 +231,8 @@ class Server:
         self._clients = []
         assert binary().exists(), f"no heraldd at {binary()}: build it, or set HERALDD"
         env = environment() | (env or {})
+        if not can_inspect_confined_servers():
+            env.setdefault("HERALD_CONFINE", "no")
         if self.cheap_hash and not real_hashing:
             # LD_PRELOAD cannot hold a path with a space, but LD_LIBRARY_PATH can.
             env["LD_PRELOAD"] = f"{self.cheap_hash.name} {env.get('LD_PRELOAD', '')}"

@@ -87,6 +87,7 @@ static void every_option_is_promised_or_told_by_hand(void **state) {
                                           "tls_key",
                                           "backup_dir",
                                           "plaintext",
+                                          "confine",
                                           "allow_origin",
                                           "address",
                                           "speakers",
