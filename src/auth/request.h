@@ -31,6 +31,7 @@ struct request {
     void *asker; // for `answered`
     struct address from;
     struct buf username, secret; // wiped with the request
+    bool is_large;               // It counts towards LARGE_REQUESTS_MAX.
     // VERIFY of an LDAP bind: the username is never an e-mail address, and an account that no directory
     // application admits fails exactly like a disabled one.
     bool directory;

@@ -31,6 +31,7 @@
 #include "http/server.h"
 #include "ldap/server.h"
 #include "net/inherited_sockets.h"
+#include "serve/input_budget.h"
 #include "serve/workers.h"
 #include "store/damage.h"
 #include "store/directory/cache.h"
@@ -221,6 +222,7 @@ static int open_serving(struct daemon *daemon, const struct settings *settings, 
     struct serving *on = &daemon->on;
     *on = (struct serving){
         .loop = daemon->loop, .proposer = daemon->proposer, .directory = daemon->config->data};
+    input_budget_configure(settings->stream.max_message);
     on->workers = workers_open(settings->workers, err);
     if (on->workers) on->visitors = conn_limits_open(&settings->visitors, err);
     if (on->visitors)

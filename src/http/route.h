@@ -51,7 +51,7 @@ struct route {
     bool limited;             // Access tokens and other limited credentials may use the route.
     unsigned scopes;          // An admin token that has scopes needs one of these (TOKEN_SCOPE_...).
     bool optional_body;       // A request without a body needs neither a length nor a media type.
-    bool bulk_body;           // The body gets only the share of memory that body_budget.h gives to uploads.
+    bool bulk_body;           // The body gets only the share of memory that input_budget.h gives to uploads.
     // The headers come from the visitor of another site, and say nothing about this request. The route gets no CORS
     // headers, and does not wait for a body.
     bool relayed;

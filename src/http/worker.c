@@ -26,7 +26,7 @@ int worker_init(struct http_worker *worker, const char *directory, struct err *e
     worker->date_s = -1;
     worker->parser = parser_open(WORKER_INPUT, WORKER_DEPTH);
     worker->provider = provider_open();
-    if (connection_set_init(&worker->connections, worker->loop) != 0 || worker->parser == NULL ||
+    if (connection_set_init(&worker->connections, worker->loop, conn_evict) != 0 || worker->parser == NULL ||
         worker->provider == NULL)
         return err_set(err, ERR_MEMORY, "out of memory");
     worker->store = store_open_reader(directory, err);
@@ -169,6 +169,8 @@ static const struct conn_ops conn_ops = {.head = head_take,
                                          .unfollow = follow_end,
                                          .talk = websocket_talk,
                                          .part = websocket_part,
+                                         .unfinished = websocket_unfinished_size,
+                                         .evict = websocket_evict,
                                          .gone = conn_gone};
 
 // --- opening and closing ----------------------------------------------------------------------------------

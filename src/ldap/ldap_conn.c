@@ -235,8 +235,10 @@ static void serve(struct ldap_conn *conn, struct str fresh) {
     conn->transport.held = held;
 }
 
+// Requests behind a bind wait in the kernel, because a bind cannot be abandoned.
 static bool wants_input(const struct ldap_conn *conn) {
-    return conn->transport.held.len < LDAP_MESSAGE_MAX;
+    size_t held = conn->transport.held.len;
+    return conn->bind != NULL ? held == 0 : held < LDAP_MESSAGE_MAX;
 }
 
 static struct str receive(struct ldap_conn *conn) {
@@ -269,6 +271,7 @@ static int arm(struct ldap_conn *conn) {
                                            .idle_timeout_ms = LDAP_UNREAD_MS,
                                            .read = wants_input(conn),
                                            .write = conn->yielded};
+    if (bind_is_present(conn) && !conn->revoked) interest.client = &conn->transport.peer;
     if (conn->yielded) // The socket stays unwritable if the client does not read.
         interest.wait = CONNECTION_WAIT_IDLE;
     else if (conn->bind == NULL && conn->transport.held.len > 0)
@@ -301,6 +304,13 @@ static void settle(struct ldap_conn *conn, struct str fresh) {
 
 void ldap_conn_settle(struct ldap_conn *conn) {
     settle(conn, (struct str){0});
+}
+
+void ldap_conn_evict(struct connection *transport) {
+    struct ldap_conn *conn = (struct ldap_conn *)transport;
+    ldap_conn_disconnect(conn, CODE_UNAVAILABLE, CONNECTION_EVICTED);
+    conn->doomed = true;
+    ldap_conn_settle(conn);
 }
 
 static void on_ready(void *context, unsigned events) {

@@ -101,6 +101,7 @@ void ldap_conn_settle(struct ldap_conn *conn);
 // Sends a notice of disconnection and starts to close. ldap_conn_settle must follow.
 void ldap_conn_disconnect(struct ldap_conn *conn, enum ldap_code code, const char *text);
 void ldap_conn_close(struct ldap_conn *conn);
+void ldap_conn_evict(struct connection *transport); // the callback of connection_set_init
 // Checks the bind without a request. A connection limit may evict the connection while its bind is revoked.
 void ldap_conn_check_bind(struct ldap_conn *conn);
 

@@ -129,7 +129,7 @@ static int open_worker(struct ldap_server *server, unsigned index, struct err *e
     worker->drain.deliver = on_drain;
     worker->view.base = &server->base;
     worker->codec = codec_open();
-    if (worker->codec == NULL || connection_set_init(&worker->connections, loop) != 0)
+    if (worker->codec == NULL || connection_set_init(&worker->connections, loop, ldap_conn_evict) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     worker->view.store = store_open_reader(server->on.directory, err);
     if (worker->view.store == NULL) return -1;

@@ -17,6 +17,12 @@
 #define HANDSHAKE     22u
 #define CLIENT_HELLO  1u
 
+// What OpenSSL allocates while input is incomplete. Only OpenSSL's own limit of 128 KiB applies to the ClientHello
+// that follows a HelloRetryRequest.
+#define RECORD_MEMORY       (17u * 1024)
+#define HANDSHAKE_MEMORY    (32u * 1024)
+#define SECOND_HELLO_MEMORY (176u * 1024)
+
 // --- OpenSSL's reading and writing ------------------------------------------------------------------------
 
 static int bytes_read(BIO *bio, char *to, size_t capacity, size_t *len) {
@@ -42,6 +48,7 @@ static int bytes_write(BIO *bio, const char *from, size_t len, size_t *written) 
         return 0;
     }
     *written = len;
+    tls->responded = true;
     return 1;
 }
 
@@ -191,7 +198,7 @@ static bool shake_hands(struct tls *tls, int *rc, struct err *err) {
     ERR_clear_error();
     int done = SSL_do_handshake(tls->ssl);
     tls->ready = done == 1;
-    if (tls->ready) free_peer_key(tls->ssl);
+    if (tls->ready || tls->server) free_peer_key(tls->ssl); // A server uses the key as soon as it arrives.
     if (done != 1 && SSL_get_error(tls->ssl, done) != SSL_ERROR_WANT_READ) *rc = tls_break(tls, err);
     return tls->ready;
 }
@@ -215,6 +222,20 @@ static int take_records(struct tls *tls, struct buf *plain, struct err *err) {
     return 0;
 }
 
+// A handshake that only waits for the client's reply does not count, because thousands do so when all clients
+// reconnect at once.
+static uint32_t estimate_unfinished(const struct tls *tls) {
+    bool in_record = SSL_has_pending(tls->ssl) || strcmp(SSL_rstate_string(tls->ssl), "RB") == 0;
+    uint32_t size = in_record ? RECORD_MEMORY : 0;
+    if (!SSL_in_init(tls->ssl)) return size;
+    if (tls->responded && SSL_get_state(tls->ssl) == TLS_ST_SR_CLNT_HELLO) return size + SECOND_HELLO_MEMORY;
+    return in_record || tls->ready || !tls->responded ? size + HANDSHAKE_MEMORY : 0;
+}
+
+size_t tls_unfinished_size(const struct tls *tls) {
+    return tls->unfinished;
+}
+
 int tls_receive(struct tls *tls, struct str cipher, struct buf *plain, struct buf *out, struct err *err) {
     int rc;
     if (tls->broken) return err_set(err, ERR_INVALID, "TLS: the connection is broken");
@@ -222,6 +243,7 @@ int tls_receive(struct tls *tls, struct str cipher, struct buf *plain, struct bu
     tls->in = cipher;
     tls->out = out;
     if (shake_hands(tls, &rc, err)) rc = take_records(tls, plain, err);
+    if (tls->server) tls->unfinished = estimate_unfinished(tls);
     tls->in = (struct str){0};
     tls->out = NULL;
     return rc;

@@ -95,5 +95,7 @@ int tls_finish(struct tls *tls, struct buf *out, struct err *err);
 
 bool tls_ready(const struct tls *tls); // the handshake is done, and the connection is not broken
 bool tls_ended(const struct tls *tls); // the other side has said that nothing more comes
+// Estimates the memory that a server holds for a partly received record or handshake message.
+size_t tls_unfinished_size(const struct tls *tls);
 
 void tls_close(struct tls *tls); // wipes; NULL is fine

@@ -41,6 +41,8 @@ struct tls {
     struct tls_wish wish; // the client's side
     uint8_t hello[9];     // the beginning of a ClientHello, until it is whole
     uint8_t hello_len;
+    uint32_t unfinished; // tls_unfinished_size
+    bool responded;      // The server has sent a part of the handshake.
     bool server, ready, ended, finished, broken, no_memory;
     bool guest; // tls_mutual.c
 };

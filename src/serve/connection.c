@@ -15,12 +15,22 @@
 
 // --- sets and deadlines -----------------------------------------------------------------------------------
 
-int connection_set_init(struct connection_set *set, struct loop *loop) {
-    *set = (struct connection_set){.loop = loop, .input = malloc(CONNECTION_INPUT)};
-    return set->input != NULL ? 0 : -1;
+static void on_evicted(struct input_charge *charge) {
+    struct connection *connection =
+        (struct connection *)((char *)charge - offsetof(struct connection, charge));
+    connection->set->evict(connection);
+}
+
+int connection_set_init(struct connection_set *set, struct loop *loop,
+                        void (*evict)(struct connection *connection)) {
+    *set = (struct connection_set){.loop = loop, .input = malloc(CONNECTION_INPUT), .evict = evict};
+    if (set->input != NULL && input_owner_init(&set->owner, loop, on_evicted) == 0) return 0;
+    connection_set_fini(set);
+    return -1;
 }
 
 void connection_set_fini(struct connection_set *set) {
+    input_owner_fini(&set->owner);
     if (set->input != NULL) secret_wipe(set->input, CONNECTION_INPUT);
     free(set->input);
     set->input = NULL;
@@ -84,6 +94,7 @@ int connection_attach(struct connection *connection, void (*ready)(void *context
 void connection_detach(struct connection *connection) {
     set_deadline(connection, CONNECTION_WAIT_NONE, 0);
     DL_DELETE2(connection->set->all, connection, all_prev, all_next);
+    input_charge_release(&connection->charge);
     buf_wipe(&connection->held);
     buf_wipe(&connection->out);
     tls_close(connection->tls);
@@ -141,9 +152,11 @@ static enum connection_event open_records(struct connection *connection, struct 
 enum connection_event connection_receive(struct connection *connection,
                                          const struct connection_security *security, struct str *input) {
     *input = (struct str){0};
-    ssize_t got = recv(sock_fd(connection->sock), connection->set->input, CONNECTION_INPUT, MSG_DONTWAIT);
+    size_t size = input_read_size(connection->authenticated, CONNECTION_INPUT);
+    ssize_t got = recv(sock_fd(connection->sock), connection->set->input, size, MSG_DONTWAIT);
     if (got < 0) return errno == EAGAIN || errno == EINTR ? CONNECTION_MORE : CONNECTION_LOST;
     if (got == 0) return peer_ended(connection);
+    connection->charge.received = true;
     struct str bytes = {.ptr = connection->set->input, .len = (size_t)got};
     enum connection_event event =
         connection->detected ? CONNECTION_MORE : detect_tls(connection, security, bytes);
@@ -237,6 +250,14 @@ static void arm_deadline(struct connection *connection, const struct connection_
     connection->progressed = false;
 }
 
+static void charge_input(struct connection *connection, const struct connection_interest *interest) {
+    struct connection_set *set = connection->set;
+    size_t bytes = interest->unfinished + connection->held.cap;
+    if (connection->tls != NULL) bytes += tls_unfinished_size(connection->tls);
+    connection->authenticated = interest->client != NULL;
+    input_charge_update(&connection->charge, &set->owner, bytes, interest->client, loop_now(set->loop));
+}
+
 int connection_arm(struct connection *connection, const struct connection_interest *interest) {
     if (connection->phase == CONNECTION_CLOSING && connection->out.len == 0) {
         if (connection->eof) return -1;
@@ -244,6 +265,7 @@ int connection_arm(struct connection *connection, const struct connection_intere
         linger_begin(sock_fd(connection->sock));
     }
     arm_deadline(connection, interest);
+    charge_input(connection, interest);
     unsigned wanted = 0;
     if (!connection->eof)
         wanted = interest->read ? SOCK_WANT_READ : sock_wanted(connection->sock) & SOCK_WANT_READ;

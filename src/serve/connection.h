@@ -16,9 +16,13 @@
 
 #include "base/buf.h"
 #include "net/sock.h"
+#include "serve/input_budget.h"
 
 #define CONNECTION_INPUT      (64u * 1024) // bytes read from one socket at a time
 #define CONNECTION_OUTPUT_MAX (64u * 1024) // unsent bytes above which no further request is served
+
+// The reason that an evicted client is given. It fits into a WebSocket close frame.
+#define CONNECTION_EVICTED "the server has too much unfinished input; reconnect, and send without pauses"
 
 struct conn_limits;
 struct tls;
@@ -43,6 +47,8 @@ struct connection_set {
     struct buf scratch; // output of the connection that is being served
     struct buf sealed;  // its TLS records
     struct connection *all;
+    struct input_owner owner;
+    void (*evict)(struct connection *connection);
     struct connection *waits[CONNECTION_WAIT_NONE];
 };
 
@@ -57,17 +63,21 @@ struct connection {
     struct buf out;  // bytes that the socket did not take; with TLS, records
     enum connection_phase phase;
     enum connection_wait wait;
-    bool eof;        // The peer sends no more, but it may still read.
-    bool detected;   // The first bytes have shown whether the peer uses TLS.
-    bool tls_closed; // The last TLS record, a close_notify or an alert, is in `out` or sent.
-    bool progressed; // Set this to restart the current deadline at the next connection_arm.
+    bool eof;           // The peer sends no more, but it may still read.
+    bool detected;      // The first bytes have shown whether the peer uses TLS.
+    bool tls_closed;    // The last TLS record, a close_notify or an alert, is in `out` or sent.
+    bool progressed;    // Set this to restart the current deadline at the next connection_arm.
+    bool authenticated; // as of the last connection_arm
+    struct input_charge charge;
     uint64_t due_ms;
     size_t discarded;                       // bytes of input that connection_discard has dropped
     struct connection *prev, *next;         // in set->waits[wait]
     struct connection *all_prev, *all_next; // in set->all
 };
 
-int connection_set_init(struct connection_set *set, struct loop *loop); // Returns -1 when out of memory.
+// `evict` must free the input of a connection that has lost its memory (input_budget.h). Returns -1 when out of memory.
+int connection_set_init(struct connection_set *set, struct loop *loop,
+                        void (*evict)(struct connection *connection));
 void connection_set_fini(struct connection_set *set); // Wipes the buffers. Accepts a zeroed set.
 // Returns a connection whose deadline has passed, and what it waited for, or NULL. The deadline is cancelled.
 struct connection *connection_set_expired(struct connection_set *set, enum connection_wait *wait);
@@ -121,12 +131,14 @@ void connection_finish(struct connection *connection); // Starts to close once e
 struct connection_interest {
     enum connection_wait wait; // Any but CLOSE; the transport's own waits take precedence
     uint64_t request_timeout_ms;
-    uint64_t idle_timeout_ms; // also the time that a peer may leave its responses unread
-    bool read, write;         // whether to report that the socket is readable or writable
+    uint64_t idle_timeout_ms;     // also the time that a peer may leave its responses unread
+    bool read, write;             // whether to report that the socket is readable or writable
+    size_t unfinished;            // the memory of the protocol's partial request, without `held`
+    const struct address *client; // NULL unless the client is authenticated
 };
 
-// Sets the deadline and the socket events, after connection_flush. Reading is only ever switched on here, which
-// saves two system calls for most requests. Call connection_pause if unwanted input does arrive. Also returns -1
-// when a finished connection is complete.
+// Sets the deadline, the socket events and the charge for unfinished input, after connection_flush. Reading is only
+// ever switched on here, which saves two system calls for most requests. Call connection_pause if unwanted input
+// does arrive. Also returns -1 when a finished connection is complete.
 int connection_arm(struct connection *connection, const struct connection_interest *interest);
 void connection_pause(struct connection *connection);

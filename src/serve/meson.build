@@ -2,6 +2,7 @@ serve_lib = static_library('herald-serve',
   files(
     'conn_limits.c',
     'connection.c',
+    'input_budget.c',
     'workers.c',
   ),
   include_directories: src,

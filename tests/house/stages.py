@@ -51,7 +51,8 @@ SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
 # These tests of whole servers run again under ThreadSanitizer. Together they use the workers and the threads for storage,
 # history, catch-up, password hashing, mail, webhooks, backups, certificates and the list of problems.
-THREADED = ["tests/conformance/test_activities.py", "tests/system/rooms/test_room_delivery.py", "tests/system/rooms/test_history.py",
+THREADED = ["tests/system/stream/test_unfinished_input.py",
+            "tests/conformance/test_activities.py", "tests/system/rooms/test_room_delivery.py", "tests/system/rooms/test_history.py",
             "tests/system/signin/test_openid.py", "tests/system/signin/test_ldap_server.py", "tests/system/signin/test_mail_delivery.py",
             "tests/system/server/test_scheduled_backups.py", "tests/system/server/test_certificate_renewal.py",
             "tests/system/server/test_problems.py", "tests/system/server/test_private_switch.py",
@@ -67,7 +68,8 @@ MEMBER = ["tests/system/api/test_http_api.py", "tests/system/api/test_http_chang
 # What clients see, once more with TLS between them and the server, and once more by the program as it is released.
 CLIENTS = ["tests/conformance/test_activities.py", "tests/conformance/test_clients.py", "tests/conformance/test_framing.py"]
 # What depends on the optimizer, once more with the release build.
-OPTIMIZED = ["tests/system/upgrades/test_released.py", "tests/system/server/test_secrets.py"]
+OPTIMIZED = ["tests/system/upgrades/test_released.py", "tests/system/server/test_secrets.py",
+             "tests/system/server/test_input_memory.py"]
 
 SANITIZERS = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",

@@ -24,11 +24,12 @@
 #include <sys/types.h>
 #include <wslay/wslay.h>
 
-#define CLOSING_PUMPS 16u  // A closing connection is sent at most this many pieces of pending events.
-#define HEAD_MOST     10u  // maximum size of a frame header
-#define MASK_LEN      4u   // size of the masking key in a client's frame
-#define KEY_LEN       24u  // length of Sec-WebSocket-Key: 16 bytes in base64
-#define CONTROL_MAX   125u // The payload of a control frame has at most this many bytes.
+#define CLOSING_PUMPS 16u   // A closing connection is sent at most this many pieces of pending events.
+#define HEAD_MOST     10u   // maximum size of a frame header
+#define MASK_LEN      4u    // size of the masking key in a client's frame
+#define KEY_LEN       24u   // length of Sec-WebSocket-Key: 16 bytes in base64
+#define CONTROL_MAX   125u  // The payload of a control frame has at most this many bytes.
+#define PARSER_SIZE   9216u // the approximate size of a wslay context
 
 struct websocket {
     struct publisher publisher; // This must be the first field.
@@ -386,11 +387,22 @@ void websocket_part(struct conn *conn) {
     close_now(conn->follow->socket, WSLAY_CODE_GOING_AWAY, "the server is stopping; reconnect");
 }
 
-void websocket_close_stranded(struct conn *conn) {
-    struct websocket *socket = conn->follow->socket;
+static void ask_to_reconnect(struct websocket *socket, const char *reason) {
     bool is_in_doubt = socket->publisher.outstanding > 0;
-    close_now(socket, is_in_doubt ? WSLAY_CODE_INTERNAL_SERVER_ERROR : WSLAY_CODE_GOING_AWAY,
-              "this node has no quorum; reconnect");
+    close_now(socket, is_in_doubt ? WSLAY_CODE_INTERNAL_SERVER_ERROR : WSLAY_CODE_GOING_AWAY, reason);
+}
+
+void websocket_close_stranded(struct conn *conn) {
+    ask_to_reconnect(conn->follow->socket, "this node has no quorum; reconnect");
+}
+
+void websocket_evict(struct conn *conn) {
+    ask_to_reconnect(conn->follow->socket, CONNECTION_EVICTED);
+}
+
+size_t websocket_unfinished_size(const struct conn *conn) {
+    const struct websocket *socket = conn->follow->socket;
+    return socket->said.cap + (socket->frames != NULL ? PARSER_SIZE : 0);
 }
 
 void websocket_dismiss(struct conn *conn, const char *reason) {
@@ -466,5 +478,6 @@ void websocket_open(struct call *call) {
     call_fresh(call);
     if (follow->socket == NULL || put_accept(header, key) != 0 || put_subprotocol(call, header) != 0)
         conn->doomed = true;
+    conn->checked = call->asker != ASKER_NOBODY;
     conn_reply_upgrade(conn, buf_str(header));
 }

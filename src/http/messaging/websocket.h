@@ -12,6 +12,9 @@ void websocket_talk(struct conn *conn, struct str *input);
 void websocket_part(struct conn *conn);
 // Closes the connection because this node has no quorum. The code 1011 says that messages are still pending.
 void websocket_close_stranded(struct conn *conn);
+// Closes the connection because its input has lost its memory (conn_ops.evict).
+void websocket_evict(struct conn *conn);
+size_t websocket_unfinished_size(const struct conn *conn); // conn_ops.unfinished
 // Retries publishing the client's messages that were delayed (conn->rests).
 void websocket_retry(struct conn *conn);
 void websocket_heartbeat(struct conn *conn); // Sends a keepalive that scripts can see, unlike a ping.

@@ -107,12 +107,17 @@ static void probe_close(struct probe *probe) {
     connection_release(probe->responder->limits, &probe->transport);
 }
 
+static void probe_evict(struct connection *connection) {
+    probe_close((struct probe *)connection);
+}
+
 static void probe_settle(struct probe *probe) {
     uint64_t timeout_ms = probe->responder->settings.request_timeout_ms;
     const struct connection_interest interest = {.wait = CONNECTION_WAIT_REQUEST,
                                                  .request_timeout_ms = timeout_ms,
                                                  .idle_timeout_ms = timeout_ms,
-                                                 .read = true};
+                                                 .read = true,
+                                                 .unfinished = http_unfinished_size(&probe->http)};
     if (connection_flush(&probe->transport) != 0 || connection_arm(&probe->transport, &interest) != 0)
         probe_close(probe);
 }
@@ -198,7 +203,7 @@ struct startup_responder *startup_responder_open(struct loop *loop, const struct
                                                  const struct visitor_limits *limits, bool expects_tls,
                                                  struct err *err) {
     struct startup_responder *responder = calloc(1, sizeof *responder);
-    if (responder == NULL || connection_set_init(&responder->connections, loop) != 0) {
+    if (responder == NULL || connection_set_init(&responder->connections, loop, probe_evict) != 0) {
         free(responder);
         err_set(err, ERR_MEMORY, "out of memory");
         return NULL;

@@ -50,7 +50,7 @@ void conn_close(struct conn *conn) {
     }
     conn->ops->unfollow(conn);
     release_body(conn);
-    body_charge_release(&conn->charge);
+    body_share_release(&conn->share);
     buf_free(&conn->refusal);
     http_fini(&conn->http);
     evictable_fini(&conn->place);
@@ -106,7 +106,8 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     if (!waits) conn->transport.progressed = true;
     conn->responded = true;
     conn->ops->answered(conn, reply->status);
-    body_charge_release(&conn->charge);
+    body_share_release(&conn->share);
+    if (!conn->talks) conn->checked = false;
     if (waits || conn->body != NULL) return;
     if (conn->follow != NULL)
         http_release(&conn->http);
@@ -243,8 +244,8 @@ void conn_admit(struct conn *conn, size_t body_max) {
 
 // Counts the body that has arrived so far against the budget. Returns false if it has refused the request.
 static bool charge_body(struct conn *conn) {
-    if (body_charge_raise(&conn->charge, &conn->from, http_body_received(&conn->http),
-                          conn->route != NULL && conn->route->bulk_body, conn->worker->settings.max_message))
+    if (body_share_raise(&conn->share, &conn->from, http_body_received(&conn->http),
+                         conn->route != NULL && conn->route->bulk_body))
         return true;
     conn_write_problem(conn, true, PROBLEM_BUSY,
                        "too many large requests are in progress; send fewer at a time, or try again later",
@@ -271,7 +272,6 @@ static void conn_take(struct conn *conn, struct str input) {
         case HTTP_MORE: return;
         case HTTP_BEGUN:
             conn->body_max = 0;
-            conn->checked = false;
             identify_client(conn);
             if (ops->head(conn, &body_max)) conn_admit(conn, body_max);
             break;
@@ -363,12 +363,19 @@ static void continue_body(struct conn *conn) {
     if (conn->body == NULL) conn_flush(conn); // A connection that closes now still owes the last TLS record.
 }
 
+static bool is_authenticated(const struct conn *conn) {
+    return conn->checked || (conn->mutual != NULL && conn->spoken);
+}
+
 static int conn_arm(struct conn *conn) {
     const struct http_settings *settings = &conn->worker->settings;
     struct connection_interest interest = {.wait = CONNECTION_WAIT_NONE,
                                            .request_timeout_ms = settings->request_timeout_ms,
                                            .idle_timeout_ms = settings->idle_timeout_ms,
-                                           .read = conn_may_read(conn)};
+                                           .read = conn_may_read(conn),
+                                           .unfinished = http_unfinished_size(&conn->http),
+                                           .client = is_authenticated(conn) ? &conn->from : NULL};
+    if (conn->talks && conn->follow != NULL) interest.unfinished = conn->ops->unfinished(conn);
     if (conn->body != NULL && conn->body->stall_ms > 0 && conn->body->stall_ms < interest.idle_timeout_ms)
         interest.idle_timeout_ms = conn->body->stall_ms;
     if (conn->http.phase == HTTP_ARRIVING) interest.wait = CONNECTION_WAIT_REQUEST;
@@ -405,6 +412,24 @@ void conn_late(struct conn *conn, enum connection_wait wait) {
     case CONNECTION_WAIT_IDLE: conn_finish(conn); break;
     default: conn->doomed = true; break;
     }
+    conn_settle(conn);
+}
+
+void conn_evict(struct connection *transport) {
+    struct conn *conn = (struct conn *)transport;
+    bool arriving = conn_is_open(conn) && conn->http.phase == HTTP_ARRIVING;
+    // The rest of a large body is discarded, so that a client that is still sending gets the status.
+    bool discards = arriving && conn->checked;
+    buf_wipe(&transport->held);
+    if (discards) {
+        conn_write_problem(conn, true, PROBLEM_BUSY, CONNECTION_EVICTED, NULL, STR("Retry-After: 1\r\n"));
+    } else if (arriving) {
+        (void)http_broken(&conn->http, 503, CONNECTION_EVICTED);
+        conn_fault(conn);
+    } else if (conn->talks && conn->follow != NULL) {
+        conn->ops->evict(conn);
+    }
+    if (!discards) conn->doomed = true;
     conn_settle(conn);
 }
 

@@ -8,7 +8,6 @@
 // Between a complete response and the next request, a new client can evict the connection (serve/conn_limits.h).
 #pragma once
 
-#include "http/proto/body_budget.h"
 #include "http/proto/problem.h"
 #include "http/route.h"
 #include "http/worker.h"
@@ -35,10 +34,10 @@ struct conn {
         from; // the client of the current request: the peer, unless that is a trusted reverse proxy
     struct http_worker *worker;
     struct http http;
-    struct body_charge charge; // for the body of the current request
+    struct body_share share; // for the body of the current request
     size_t body_max; // After a refusal, a body of up to this size is discarded before the response is sent.
     struct buf refusal; // the response that waits for the end of that body
-    bool checked;       // The credentials of the current request were accepted before its body was read.
+    bool checked;       // The credentials of the current request or WebSocket were accepted before its data.
     struct call *call;
     const struct route *route;       // of the request that is arriving
     struct str params[ROUTE_PARAMS]; // of its path, still encoded; in the request's memory
@@ -73,8 +72,10 @@ struct conn_ops {
     void (*unfollow)(struct conn *conn); // forgets conn->follow; fine when there is none
     // conn->talks: takes what has come, all of it or until conn->rests.
     void (*talk)(struct conn *conn, struct str *input);
-    void (*part)(struct conn *conn); // conn->talks: the server is stopping, which it is told
-    void (*gone)(struct conn *conn); // it is closed, and in no list any more: frees it
+    void (*part)(struct conn *conn);               // conn->talks: the server is stopping, which it is told
+    size_t (*unfinished)(const struct conn *conn); // conn->talks: returns the memory of its input
+    void (*evict)(struct conn *conn); // conn->talks: tells the client that its input has lost its memory
+    void (*gone)(struct conn *conn);  // it is closed, and in no list any more: frees it
 };
 
 // Prepares a connection from connection_admit for its worker. Call it on the main thread.
@@ -109,3 +110,4 @@ void conn_finish(struct conn *conn); // close once everything is sent
 void conn_close(struct conn *conn);
 void conn_late(struct conn *conn, enum connection_wait wait); // its deadline is over
 void conn_drain(struct conn *conn);                           // the server is stopping
+void conn_evict(struct connection *transport);                // the callback of connection_set_init

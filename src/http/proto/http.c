@@ -143,6 +143,11 @@ size_t http_body_received(const struct http *http) {
     return http->work != NULL ? http->work->body.len : 0;
 }
 
+size_t http_unfinished_size(const struct http *http) {
+    const struct http_work *work = http->work;
+    return work != NULL && http->phase == HTTP_ARRIVING ? work->head.cap + work->body.cap : 0;
+}
+
 bool http_is_whole(const struct http *http) {
     return http->work->stage == WORK_WHOLE || !http_has_body(http);
 }

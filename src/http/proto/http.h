@@ -92,6 +92,7 @@ bool http_discard(struct http *http, size_t limit);
 bool http_has_body(const struct http *http);
 uint64_t http_declared_length(const struct http *http); // the Content-Length; 0 for a chunked body
 size_t http_body_received(const struct http *http);     // the bytes of the body that are held now
+size_t http_unfinished_size(const struct http *http);   // the memory of a request that is still arriving
 // All of the request is here: it can be answered, and another may follow.
 bool http_is_whole(const struct http *http);
 
@@ -102,6 +103,8 @@ void http_done(struct http *http);
 // Frees and wipes the request once its response has begun and will never end. Only `request.minor` stays valid.
 void http_release(struct http *http);
 
+// Ends the request with a fault, and returns HTTP_FAULT. `words` must be a static string.
+enum http_event http_broken(struct http *http, unsigned status, const char *words);
 // The owner's deadline is over: a fault of 408.
 void http_late(struct http *http);
 

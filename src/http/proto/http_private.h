@@ -29,9 +29,6 @@ struct http_work {
     struct http_field fields[HTTP_HEADERS_MAX];
 };
 
-// http.c: the fault it is; HTTP_FAULT.
-enum http_event http_broken(struct http *http, unsigned status, const char *words);
-
 // Appends to the body, unless it is being discarded. Returns -1 if out of memory.
 int http_body_append(struct http_work *work, struct str bytes);
 

@@ -85,6 +85,7 @@ static void client_detach(struct client *client, enum close_reason reason) {
     publisher_fini(&client->publisher);
     free(client->wish);
     reader_fini(&client->reader);
+    input_charge_release(&client->charge);
     framer_fini(&client->framer);
     veil_close(client->veil);
     buf_wipe(&client->stalled);
@@ -260,33 +261,47 @@ static void client_pause(struct client *client, struct str input) {
     if (framer_keep(&client->framer, &input) != 0) shard_doom(client->shard, client, CLOSE_MEMORY);
 }
 
-// Takes lines from what is held and from `input`, as long as they may be served.
-static void client_take(struct client *client, struct str input) {
+static void refuse_long_line(struct client *client) {
+    client_invalid(client,
+                   client->framer.max < client->shard->settings.max_message
+                       ? "the line is longer than 16 KiB; log in first, because this server is private"
+                       : "the line is longer than max_message");
+}
+
+// Takes lines from what is held and from `input`, as long as they may be served. Returns false if the connection has
+// become a server link, which frees the client.
+static bool take_lines(struct client *client, struct str input) {
     struct shard *shard = client->shard;
     struct str line;
     while (client->phase == CLIENT_OPEN && !client->doomed) {
         if (client_must_wait(client)) {
             client_pause(client, input);
-            return;
+            return true;
         }
+        client->framer.max = client_line_max(client);
         switch (client->line_too_long ? FRAME_TOO_LONG : framer_next(&client->framer, &input, &line)) {
         case FRAME_MORE:
             if (client->eof && !client_awaits_results(client, true)) client_finish(client, CLOSE_GONE);
-            return;
+            return true;
         case FRAME_TOO_LONG:
             client->line_too_long = client_awaits_results(client, true);
-            if (!client->line_too_long) client_invalid(client, "the line is longer than max_message");
-            return;
-        case FRAME_MEMORY: shard_doom(shard, client, CLOSE_MEMORY); return;
+            if (!client->line_too_long) refuse_long_line(client);
+            return true;
+        case FRAME_MEMORY: shard_doom(shard, client, CLOSE_MEMORY); return true;
         case FRAME_LINE: break;
         }
         if (!client->session.spoken) shard_no_deadline(shard, client); // the first message is here
         client_line(client, line);
         if (client->session.state == SESSION_ADOPTED) {
             client_adopt(client, line, input);
-            return;
+            return false;
         }
     }
+    return true;
+}
+
+static void client_take(struct client *client, struct str input) {
+    if (take_lines(client, input)) client_charge_input(client);
 }
 
 // Whatever made the client wait may be over: go on with what is held, then with the socket.
@@ -305,6 +320,7 @@ void client_retry(struct client *client) {
         struct str line = buf_str(&client->stalled);
         if (!client_line(client, line)) return;
         buf_wipe(&client->stalled);
+        client_charge_input(client);
     }
     client_resume(client);
 }
@@ -335,8 +351,9 @@ static bool client_unveil(struct client *client, struct str *input) {
 
 static void client_read(struct client *client) {
     struct shard *shard = client->shard;
-    ssize_t got = recv(sock_fd(client->sock), shard->input, SHARD_INPUT, MSG_DONTWAIT);
+    ssize_t got = recv(sock_fd(client->sock), shard->input, client_read_size(client), MSG_DONTWAIT);
     if (got > 0) {
+        client->charge.received = true;
         struct str input = {.ptr = shard->input, .len = (size_t)got};
         if (client->in_clear || client_unveil(client, &input)) client_take(client, input);
         return;

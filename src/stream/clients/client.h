@@ -47,3 +47,11 @@ bool client_awaits_results(struct client *client, bool until_sent);
 int client_note_subscription(struct client *client, const struct message *login, struct str line);
 // Starts sending messages to a client that has logged in. Returns false if it has refused the subscription.
 bool client_subscribe(struct client *client);
+
+// --- in client_input.c
+#define LOGIN_LINE_MAX                                                                                       \
+    16384u // the longest line before a login on a private server; a LOGIN with a cursor fits
+size_t client_read_size(const struct client *client);
+size_t client_line_max(const struct client *client);
+void client_charge_input(struct client *client); // Counts the input that it holds now (serve/input_budget.h).
+void client_evict(struct input_charge *charge);  // the callback of input_owner_init

@@ -367,6 +367,7 @@ static void shard_free(struct shard *shard) {
     if (shard->watch != NULL) shard_unwatch(shard);
     if (shard->mailbox != NULL) mailbox_close(shard->mailbox);
     wake_close(shard->seen.wake);
+    input_owner_fini(&shard->input_owner);
     timer_close(shard->timer);
     if (shard->parser != NULL) parser_close(shard->parser);
     buf_free(&shard->frame);
@@ -385,7 +386,8 @@ static int shard_fill(struct shard *shard, struct err *err) {
     if (shard->mailbox == NULL || shard->seen.wake == NULL || shard->timer == NULL) return -1;
     shard->parser = parser_open(settings->max_message, settings->max_depth);
     shard->input = malloc(SHARD_INPUT);
-    if (shard->parser == NULL || shard->input == NULL)
+    if (shard->parser == NULL || shard->input == NULL ||
+        input_owner_init(&shard->input_owner, shard->loop, client_evict) != 0)
         return err_set(err, ERR_MEMORY, "out of memory while starting a worker");
     shard->flushed = shard->tail = reel_head(shard->hub->reel);
     shard->listeners = (struct listeners){.reel = shard->hub->reel,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/timing.h"
+#include "serve/input_budget.h"
 #include "serve/workers.h"
 #include "stream/clients/former.h"
 #include "stream/clients/session.h"
@@ -36,6 +37,7 @@ struct client {
     struct session session;
     struct reader reader;
     struct framer framer;
+    struct input_charge charge;
     struct veil *veil;           // it speaks TLS; NULL: it does not, or that is not known yet
     struct request *request;     // at the desk
     struct buf stalled;          // a line that the reel had no room for
@@ -100,6 +102,7 @@ struct shard {
     struct stream_settings settings; // a copy; the shard's own
     struct stream_access when_open;  // the configured values of two fields of `settings`
     bool is_private;                 // `settings` has the values of a private server
+    struct input_owner input_owner;
     struct client *all;
     struct client *ready, *blocked; // listeners, by whether their socket takes more
     struct client *touched, *doomed, *stalled;

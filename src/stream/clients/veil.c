@@ -47,6 +47,10 @@ int veil_receive(struct veil *veil, struct veil_scratch *scratch, struct str cip
     return rc;
 }
 
+size_t veil_unfinished_size(const struct veil *veil) {
+    return tls_unfinished_size(veil->tls);
+}
+
 bool veil_holds(const struct veil *veil) {
     return veil->held.len > 0;
 }

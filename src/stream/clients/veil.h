@@ -28,8 +28,9 @@ void veil_close(struct veil *veil); // NULL is fine
 // scratch, is what was said. -1: the connection is broken, `err` says why; veil_flush sends the alert.
 int veil_receive(struct veil *veil, struct veil_scratch *scratch, struct str cipher, size_t most,
                  struct str *plain, struct err *err);
-bool veil_holds(const struct veil *veil); // veil_flush has something to send
-bool veil_ended(const struct veil *veil); // the client has said that nothing more comes
+size_t veil_unfinished_size(const struct veil *veil); // See tls_unfinished_size.
+bool veil_holds(const struct veil *veil);             // veil_flush has something to send
+bool veil_ended(const struct veil *veil);             // the client has said that nothing more comes
 
 // What reader_flush is for others. last: when all is sent, nothing follows; this is told, too.
 enum reader_result veil_flush(struct veil *veil, struct veil_scratch *scratch, struct reader *reader,

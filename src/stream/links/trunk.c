@@ -338,6 +338,8 @@ static void cable_take(struct cable *cable, struct str input) {
         case FRAME_LINE: cable_line(cable, line); break;
         }
     }
+    if (cable->finishing)
+        framer_fini(&cable->framer); // A refused peer must not hold memory while it lingers.
 }
 
 static void cable_retry(struct cable *cable) {
