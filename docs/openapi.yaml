@@ -728,6 +728,8 @@ paths:
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
@@ -769,6 +771,8 @@ paths:
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "422":
           $ref: '#/components/responses/Problem'
