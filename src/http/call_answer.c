@@ -111,7 +111,7 @@ static void refuse(struct call *call, enum problem problem, const char *detail, 
                    uint64_t wait_s) {
     struct buf *header = &call->worker->header;
     if (call->aside != NULL) {
-        (void)buf_append_text(call->aside, detail);
+        if (buf_append_text(call->aside, detail) != 0) call->conn->doomed = true;
         return;
     }
     if (problem == PROBLEM_STORAGE && call->asker == ASKER_NOBODY && call->worker->settings.is_private)
@@ -121,15 +121,17 @@ static void refuse(struct call *call, enum problem problem, const char *detail, 
         return;
     }
     buf_truncate(header, 0);
-    if (wait_s > 0) (void)buf_printf(header, "Retry-After: %" PRIu64 "\r\n", wait_s);
+    int rc = 0;
+    if (wait_s > 0) rc |= buf_printf(header, "Retry-After: %" PRIu64 "\r\n", wait_s);
     if (problem == PROBLEM_UPGRADE)
-        (void)buf_append_text(header,
+        rc |= buf_append_text(header,
                               "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n");
     if (problem_status(problem) == 401 && call->credentials.kind == CREDENTIALS_ACCESS_TOKEN)
-        (void)buf_append_text(header,
-                              "WWW-Authenticate: Bearer realm=\"herald\", error=\"invalid_token\"\r\n");
+        rc |=
+            buf_append_text(header, "WWW-Authenticate: Bearer realm=\"herald\", error=\"invalid_token\"\r\n");
     else if (problem_status(problem) == 401)
-        (void)buf_append_text(header, call_challenges(call->request));
+        rc |= buf_append_text(header, call_challenges(call->request));
+    if (rc != 0) call->conn->doomed = true;
     put_about(call);
     conn_problem(call->conn, problem, detail, field, buf_str(header));
 }
@@ -199,8 +201,9 @@ static void put_copies(struct call *call) {
 
 void call_begin_answer(struct call *call, const struct answer *answer) {
     call_fresh(call);
-    if (answer->outcome == OUTCOME_REPEATED)
-        (void)buf_append_text(&call->worker->header, "Idempotency-Replayed: true\r\n");
+    if (answer->outcome == OUTCOME_REPEATED &&
+        buf_append_text(&call->worker->header, "Idempotency-Replayed: true\r\n") != 0)
+        call->conn->doomed = true;
     put_copies(call);
 }
 

@@ -104,7 +104,11 @@ static void on_tick(void *context) {
     follow_tick(worker);
     if (worker->draining && now >= worker->drain_until_ms) {
         struct connection *each, *next;
-        DL_FOREACH_SAFE2(worker->connections.all, each, next, all_next) conn_close((struct conn *)each);
+        DL_FOREACH_SAFE2(worker->connections.all, each, next, all_next) {
+            struct conn *conn = (struct conn *)each;
+            // A request that waits for another thread still gets its response, and a later tick closes it.
+            if (conn->call == NULL) conn_close(conn);
+        }
     }
     if (sign_out_retry(worker) || worker->connections.all != NULL) return;
     timer_stop(worker->timer);

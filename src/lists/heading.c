@@ -40,6 +40,7 @@ static int keep(struct list *reader, const struct str *names, size_t count) {
     buf_truncate(&reader->names, 0);
     for (size_t i = 0; i < count && !status; i++)
         status = buf_append_str(&reader->names, names[i]) || buf_append(&reader->names, "", 1);
+    if (status) buf_truncate(&reader->names, 0); // The last heading may lack its terminator.
     return status;
 }
 

@@ -157,7 +157,8 @@ static void warn_of_addresses(struct json_writer *json, struct store *store, con
     int unverified;
     if (app->settings.redirects[0] == '\0' && !(app->settings.flags & APP_DIRECTORY)) return;
     int count = store_app_unverified(store, &app->settings, ACCOUNTS_EXAMINED, &unverified, NULL);
-    if (count <= 0 || store_count(store, &accounts, NULL) != 0) return;
+    json->failed |= count < 0 || (count > 0 && store_count(store, &accounts, NULL) != 0);
+    if (count <= 0) return;
     warn_of_users(json, unverified, accounts <= ACCOUNTS_EXAMINED,
                   "an unverified e-mail address, which applications do not receive; mark it as verified "
                   "under Users in the web UI, or with herald user modify LOGIN --email-verified yes");
@@ -185,10 +186,10 @@ static void warn_of_self_registered(struct json_writer *json, struct store *stor
     struct admitted_visitors found = {.store = store, .app = app};
     char warning[LOGIN_MAX_BYTES + 160];
     uint64_t all;
-    if (app->settings.flags & APP_EVERYONE || app->settings.group_count == 0 ||
-        store_created_by(store, CREATOR_SELF, &all, VISITORS_EXAMINED, count_visitor, &found, NULL) < 0 ||
-        found.count == 0)
-        return;
+    if (app->settings.flags & APP_EVERYONE || app->settings.group_count == 0) return;
+    json->failed |=
+        store_created_by(store, CREATOR_SELF, &all, VISITORS_EXAMINED, count_visitor, &found, NULL) < 0;
+    if (json->failed || found.count == 0) return;
     (void)snprintf(
         warning, sizeof warning,
         "%s%u self-registered account%s %s, can sign in; check that each such account belongs to the right "
@@ -275,8 +276,9 @@ static bool warn_if_same_site(const struct app *other, void *context) {
 // It cannot run while the applications are being listed, because both use the same statement.
 static void warn_of_same_site(struct json_writer *json, struct store *store, const struct app *app) {
     struct site_search search = {json, app};
-    if (app->settings.forward[0] != '\0')
-        (void)store_apps(store, 0, APPS_MOST, warn_if_same_site, &search, NULL);
+    if (app->settings.forward[0] != '\0' &&
+        store_apps(store, 0, APPS_MOST, warn_if_same_site, &search, NULL) < 0)
+        json->failed = true;
 }
 
 // --- applications ------------------------------------------------------------------------------------------

@@ -103,9 +103,10 @@ static void respond_changed_app(struct call *call, struct app_edit *edit, const 
     bool adds = answer->kind == CHANGE_APP_ADD;
     app_finish(edit, answer);
     call_begin_answer(call, answer);
-    if (adds)
-        (void)buf_printf(&call->worker->header, "Location: %s/v1/apps/%s\r\n",
-                         reverse_proxy_prefix(call->worker->settings.address, call->request), edit->app.name);
+    if (adds &&
+        buf_printf(&call->worker->header, "Location: %s/v1/apps/%s\r\n",
+                   reverse_proxy_prefix(call->worker->settings.address, call->request), edit->app.name) != 0)
+        call->conn->doomed = true;
     respond_app(call, adds ? 201 : 200, &edit->app, edit->secret);
 }
 
@@ -188,9 +189,9 @@ static bool begin_app_write(struct call *call, enum change_kind kind) {
     if (kind != CHANGE_APP_ADD && !call_if_match(call, &call->edit->proposal.change)) return false;
     call->kept = calloc(1, sizeof(struct app_edit));
     call->forget = free_edit;
-    if (call->kept == NULL)
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return call->kept != NULL;
+    if (call->kept != NULL) return true;
+    call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    return false;
 }
 
 static bool prepare(struct call *call, enum change_kind kind) {

@@ -139,7 +139,9 @@ static void answer(struct call *call, bool more) {
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
     if (import->trouble.text[0])
         rc |= import_put_trouble(out, &import->reader.list, &import->trouble, import->codes);
-    if ((rc | buf_append_text(out, "}")) != 0) call->conn->doomed = true;
+    // After a failed allocation, the lists above may end within an entry.
+    if ((rc | buf_append_text(out, "}")) != 0 || import->trouble.code == ERR_MEMORY)
+        call->conn->doomed = true;
     call_json(call, 200);
 }
 

@@ -401,7 +401,7 @@ struct listing {
 // A value that nobody would read, or no text, is left out.
 static int write_setting(struct buf *out, const struct setting *setting) {
     int rc = setting_write(out, setting);
-    if (setting->value.len > VALUE_MOST || !text_is_utf8(setting->value)) return rc;
+    if (rc != 0 || setting->value.len > VALUE_MOST || !text_is_utf8(setting->value)) return rc;
     buf_truncate(out, out->len - 1); // the brace, which comes again
     return rc | buf_append_text(out, ",\"value\":") | value_write_text(out, setting->value) |
            buf_append_text(out, "}");

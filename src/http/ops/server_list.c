@@ -33,8 +33,8 @@ static int put_text(struct buf *out, const char *name, const char *text) {
 
 static int put_server(struct buf *out, const struct stream_server *one, const char *address, const char *name,
                       const char *state, const char *version) {
-    return buf_printf(out, "%s{\"clients\":%" PRIu64, out->data[out->len - 1] == '}' ? "," : "",
-                      one->clients) |
+    bool follows = out->len > 0 && out->data[out->len - 1] == '}'; // It is empty after a failed allocation.
+    return buf_printf(out, "%s{\"clients\":%" PRIu64, follows ? "," : "", one->clients) |
            put_text(out, "id", one->id) | put_text(out, "parent", one->parent) |
            put_text(out, "name", name[0] ? name : address) | put_text(out, "state", state) |
            put_text(out, "address", address) | put_text(out, "version", version) | buf_append_text(out, "}");
@@ -95,7 +95,7 @@ static void answer(struct call *call, const struct stream_servers *all) {
     if (view != NULL) member_look(member, view);
     int rc = buf_append_text(&worker->body, "{\"servers\":[") | put_known(worker, all, view, seen) |
              put_others(&worker->body, view, seen) | buf_append_text(&worker->body, "]}");
-    if (rc != 0) call->conn->doomed = true;
+    if (rc != 0 || (member != NULL && view == NULL)) call->conn->doomed = true;
     free(view);
     call_json(call, 200);
 }

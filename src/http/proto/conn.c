@@ -101,7 +101,9 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     }
     // Many clients send the whole body before they read. Closing earlier would give them a reset instead of the status.
     bool waits = conn->body_max > 0 && !worker->draining && http_discard(&conn->http, conn->body_max);
-    if (http_write(waits ? &conn->refusal : conn_out(conn), request, &last, worker_date(worker)) != 0)
+    // A failed allocation dooms the connection, and may have left a gap in the headers or the body.
+    if (!conn->doomed &&
+        http_write(waits ? &conn->refusal : conn_out(conn), request, &last, worker_date(worker)) != 0)
         conn->doomed = true;
     if (!waits) conn->transport.progressed = true;
     conn->responded = true;
@@ -148,7 +150,7 @@ static void conn_write_problem(struct conn *conn, bool close, enum problem probl
                                const char *field, struct str headers) {
     struct http_worker *worker = conn->worker;
     buf_truncate(&worker->body, 0);
-    if (problem_write(&worker->body, problem, detail, field) != 0) buf_truncate(&worker->body, 0);
+    if (problem_write(&worker->body, problem, detail, field) != 0) conn->doomed = true;
     struct http_reply reply = {.status = problem_status(problem),
                                .type = PROBLEM_TYPE,
                                .headers = headers,
@@ -163,19 +165,20 @@ void conn_problem(struct conn *conn, enum problem problem, const char *detail, c
 }
 
 bool conn_stream(struct conn *conn, struct str piece) {
-    if (http_write_chunk(conn_out(conn), &conn->http.request, piece) != 0) conn->doomed = true;
+    if (!conn->doomed && http_write_chunk(conn_out(conn), &conn->http.request, piece) != 0)
+        conn->doomed = true;
     return !conn->doomed;
 }
 
 bool conn_write(struct conn *conn, struct str bytes) {
-    if (buf_append_str(conn_out(conn), bytes) != 0) conn->doomed = true;
+    if (!conn->doomed && buf_append_str(conn_out(conn), bytes) != 0) conn->doomed = true;
     return !conn->doomed;
 }
 
 void conn_stream_last(struct conn *conn) {
     if (conn->talks)
         conn->ops->part(conn);
-    else if (http_write_last(conn_out(conn), &conn->http.request) != 0)
+    else if (!conn->doomed && http_write_last(conn_out(conn), &conn->http.request) != 0)
         conn->doomed = true;
 }
 
