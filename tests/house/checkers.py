@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import subprocess
+import tempfile
 from collections.abc import Iterator, Sequence
 
 from sources import BEFORE, CODE, ROOT, Fault, files, includes, is_named, is_new, lines, older_files
@@ -112,6 +113,50 @@ def tidy() -> Iterator[Fault]:
     yield from dict.fromkeys(faults)  # no duplicates
 
 
+# A header lists the functions that free a `struct call` in a section with this title.
+RESPONDERS = re.compile(r"^// --- .* frees the call.*\n((?:.+\n)+)", re.M)
+ANALYZER = ["clang", "-fsyntax-only", "-D_GNU_SOURCE", '-DHERALD_VERSION=""', f"-I{ROOT / 'src'}", f"-I{ROOT / 'include'}"]
+for word in ("-analyze", "-analyzer-checker=core,unix.Malloc", "-analyzer-config",
+             "max-nodes=10000,unix.DynamicMemoryModeling:Optimistic=true"):
+    ANALYZER += ["-Xclang", word]
+
+
+@functools.cache
+def _responders() -> dict[str, pathlib.Path]:
+    """Returns the functions that free the call, each with its header."""
+    return {name: path for path in files(["src/http"], ".h") for section in RESPONDERS.findall(path.read_text(encoding="utf-8"))
+            for name in re.findall(r"^(?:void|enum step_result) (\w+)\(struct call \*", section, re.M)}
+
+
+def _uses_of_freed_call(path: pathlib.Path) -> list[Fault]:
+    """Declares to clang's analyzer that the responding functions free their first argument, and analyzes the file."""
+    text = path.read_text(encoding="utf-8")
+    declarations = "".join(f'#include "{header}"\n__typeof__({name}) {name} __attribute__((ownership_takes(malloc, 1)));\n'
+                           for name, header in _responders().items() if f"{name}(" in text)
+    if not declarations or (stamp := _stamp(path).with_suffix(".calls")).exists():
+        return []
+    with tempfile.NamedTemporaryFile("w", suffix=".h", buffering=1) as header:
+        header.write(declarations)
+        run = _run(*ANALYZER, "-include", header.name, path)
+    if run.returncode != 0:
+        return [(path, 0, run.stderr.strip())]
+    # While call->aside is set, a refusal is only recorded, and the call stays.
+    found: list[Fault] = [(name, int(number), "this uses freed memory, such as a call after its response: read the value earlier")
+                          for name, number, what in SAID.findall(run.stderr) if re.match("Use of memory|Attempt to free", what)
+                          and "call->aside = NULL" not in lines(ROOT / name)[int(number) - 1]]
+    if not found:
+        stamp.parent.mkdir(parents=True, exist_ok=True)
+        stamp.touch()
+    return found
+
+
+def freed_calls() -> Iterator[Fault]:
+    """No file of src/http, new or old, uses a `struct call` after its response has freed it."""
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        for found in pool.map(_uses_of_freed_call, filter(is_named, files(["src/http"], ".c"))):
+            yield from found
+
+
 # --- Python -----------------------------------------------------------------------------------------------------
 
 
@@ -153,5 +198,5 @@ def shellcheck() -> Iterator[Fault]:
         yield from _say(_run("shellcheck", "--format=gcc", "--external-sources", *new), "shellcheck")
 
 
-# tidy comes last because only it can use every core, which matters once the other stages of scripts/test have finished.
-ALL = [exemptions, flake8, mypy, shellcheck, tidy]
+# The analyzers come last because only they can use every core, which matters once the other stages of scripts/test have finished.
+ALL = [exemptions, flake8, mypy, shellcheck, freed_calls, tidy]

@@ -67,3 +67,13 @@ def test_a_listed_file_that_has_moved_is_reported(older_script):
     [(path, line, text)] = checkers.exemptions()
     assert (path.name, line) == ("before.txt", 2)
     assert "there is no file scripts/run" in text
+
+
+@pytest.mark.parametrize("result, faulty_lines", [("call->kept != NULL", [4]), ("false", [])])
+def test_using_a_call_after_its_response_is_reported(result, faulty_lines, tmp_path, monkeypatch):
+    monkeypatch.setattr(checkers, "_stamp", lambda path: tmp_path / "stamp")
+    path = tmp_path / "route.c"
+    path.write_text('#include "http/call_answer.h"\nbool route(struct call *call) {\n'
+                    f"    call_json(call, 200);\n    return {result};\n}}\n")
+
+    assert [line for _, line, _ in checkers._uses_of_freed_call(path)] == faulty_lines
