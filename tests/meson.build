@@ -23,3 +23,13 @@ subdir('sim')
 # The black-box tests preload this library. It has no sanitizer, because shells and other tools load it too.
 shared_module('cheap_hash', 'herald_harness/cheap_hash.c', name_prefix: '', override_options: ['b_sanitize=none'],
   dependencies: [dependency('libsodium')])
+
+# heraldd with allocations that fail on request (herald_harness/failing_allocations.py).
+if get_option('b_sanitize').contains('address')
+  wrapped = fault_link_args
+  foreach name : ['strdup', 'strndup', 'buf_reserve', 'steps_request']
+    wrapped += '-Wl,--wrap=' + name
+  endforeach
+  executable('heraldd_failing', '../src/daemon/main.c', 'herald_harness/failing_allocations.c', dependencies: daemon,
+    link_args: wrapped)
+endif

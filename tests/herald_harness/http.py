@@ -143,7 +143,9 @@ class Http:
         return data
 
     def answer(self, method="GET"):
-        answer = self.head()
+        return self.read_body(self.head(), method)
+
+    def read_body(self, answer, method="GET"):
         assert answer.header("date") or answer.status == 100
         length = answer.header("content-length")
         if method == "HEAD" or answer.status in (100, 204, 304):
@@ -207,8 +209,13 @@ class Http:
 
 # --- docs/openapi.yaml ------------------------------------------------------------------------------------------
 @functools.cache
+def published_openapi():
+    return yaml.load((ROOT / "docs/openapi.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader)
+
+
+@functools.cache
 def openapi():
-    return closed(yaml.load((ROOT / "docs/openapi.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader))
+    return closed(published_openapi())
 
 
 @functools.cache
@@ -264,7 +271,8 @@ def check_answer(method, path, answer):
     # Whoever is refused by the look of it is told nothing of the roll.
     public = ("/health", "/metrics", "/openapi.yaml", "/v1/about", "/v1/features", "/v1/links/check", "/v1/signups/check",
               "/v1/resets", "/hooks/", "/v1/logo")
-    if not path.startswith(public) and answer.status not in (411, 413, 415):
+    body_refused = answer.status in (411, 413, 415) or (answer.status, answer.header("connection")) == (503, "close")
+    if not path.startswith(public) and not body_refused and answer.status != 101:
         assert re.fullmatch(r"\d+\.\d+", answer.header("herald-clock") or ""), f"no Herald-Clock: {answer}"
 
 

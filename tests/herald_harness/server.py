@@ -208,19 +208,19 @@ class Server:
     cheap_hash = None  # The library that makes password hashes cheap (cheap_hash.c). Only pytest sets it.
 
     def __init__(self, directory, *words, listen="127.0.0.1:0", secret="", plain=False, under=(), env=None,
-                 real_hashing=False, waits=True, **options):
+                 real_hashing=False, waits=True, program=None, **options):
         """Starts heraldd with its data in `directory` and waits until it listens.
 
         words: further arguments as they are. options: flags by name (arguments()). secret: "" makes one, None
         gives none. plain: only `words` and `options`, no defaults of ours. under: a command that execs what follows
         it. env: variables more. real_hashing: the test depends on the real cost of a password hash.
-        waits: False returns at once, for tests of the startup itself."""
+        waits: False returns at once, for tests of the startup itself. program: another build of heraldd."""
         self.directory = Path(directory)
         self.secret = new_secret() if secret == "" else secret
         merged = dict(options) if plain else \
             {"data": self.directory, "listen": listen, "secret": self.secret, **RELAXED,
              **({"tls": "auto"} if VEILED else {}), **(membership() if MEMBER else {}), **options}
-        self.command = [*map(str, under), str(binary()), *map(str, words), *arguments(merged)]
+        self.command = [*map(str, under), str(program or binary()), *map(str, words), *arguments(merged)]
         self.log = []
         self.port = None
         self._changed = threading.Condition()
@@ -348,7 +348,7 @@ class Server:
         tail = "\n    ".join(line.text for line in self.log[-30:])
         return f"heraldd (pid {self.process.pid}) {what}; the end of its log:\n    {tail}"
 
-    @property
+    @functools.cached_property
     def http_port(self):
         """Where its HTTP API is."""
         return int(self.wait_log(msg="listening for HTTP").fields["address"].rsplit(":", 1)[1])

@@ -13,6 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests" / "house"))
 import closed_pipe  # noqa: E402
 import etcd  # noqa: E402
+import stages  # noqa: E402
 BUILD = ROOT / "build-soak"
 
 
@@ -25,6 +26,8 @@ def build():
         done = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         if done.returncode != 0:
             sys.exit(f"scripts/soak: {' '.join(command)} failed:\n{done.stdout}")
+    if failed := stages.build("build-asan", [*stages.SERVER, "tests/heraldd_failing"]):  # for test_api_requests.py
+        sys.exit(f"scripts/soak: the sanitized build failed:\n{failed.output}")
 
 
 def seconds(value):
