@@ -92,6 +92,6 @@ if get_option('tests')
   subdir('tests')
   subdir('bench')
 endif
-if get_option('fuzz')
+if get_option('fuzz') or (get_option('tests') and cc.get_id() == 'clang')
   subdir('fuzz')
 endif

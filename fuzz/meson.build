@@ -3,6 +3,7 @@
 #     CC=clang meson setup FOLDER -Dfuzz=true && ninja -C FOLDER
 #     mkdir NEW && FOLDER/fuzz/fuzz_NAME -max_total_time=60 NEW fuzz/corpus/NAME
 #     FOLDER/fuzz/fuzz_NAME -set_cover_merge=1 -max_len=200 fuzz/corpus/NAME NEW    (keep what is small)
+#     FOLDER/fuzz/fuzz_NAME FILE                                                    (replay one input)
 #
 # A row: the name (NAME.c and corpus/NAME here) and the floor it needs.
 fuzzers = [
@@ -47,10 +48,9 @@ fuzzers = [
   ['workbook', lists],
 ]
 
+# Without -Dfuzz=true, the libraries report no coverage, so the programs are good only for replaying inputs.
 fuzz_args = ['-fsanitize=fuzzer']
 foreach row : fuzzers
-  fuzzer = executable('fuzz_' + row[0], row[0] + '.c', dependencies: [row[1]], c_args: fuzz_args, link_args: fuzz_args)
-  # As a test: every file of the corpus once. libFuzzer's own exit status for a crash means "skipped" to meson.
-  test('fuzz ' + row[0], fuzzer, args: ['-runs=0', '-error_exitcode=1', meson.current_source_dir() / 'corpus' / row[0]],
-    suite: 'fuzz', timeout: 120)
+  executable('fuzz_' + row[0], row[0] + '.c', dependencies: [row[1]], c_args: fuzz_args + quick_compile, link_args: fuzz_args,
+    build_by_default: get_option('fuzz'))
 endforeach

@@ -13,7 +13,7 @@ MESON_FOLDERS = [TESTS / "unit", TESTS / "sim"]
 PYTEST_FOLDERS = [TESTS / "conformance", TESTS / "system", TESTS / "herald_harness", TESTS / "house"]
 # The tests of these folders need more than a build.
 OTHER_COMMANDS = {TESTS / "packaging": "scripts/test packages", TESTS / "soak": "scripts/soak",
-                  ROOT / "fuzz": "scripts/test fuzz", TESTS / "released": "scripts/test tests/system/upgrades"}
+                  ROOT / "fuzz": "scripts/test corpora fuzz", TESTS / "released": "scripts/test tests/system/upgrades"}
 # These folders of tests/system mostly test JavaScript or Python, or start short processes, which cost three times the CPU
 # with sanitizers. The default run tests them with the gcc build, except for the files that stress the handling of memory.
 PLAIN_FOLDERS = {"accounts", "clients", "docs", "server", "tools", "upgrades", "web"}

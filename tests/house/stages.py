@@ -2,7 +2,7 @@
 
     stages.py [--quick | --all | --coverage] [STAGE | PATH]...
 
-Without arguments it lints and tests every feature once. --all adds the stages that repeat tests with other builds, transports
+Without arguments it lints and runs the short tests. --all adds the stages that repeat tests with other builds, transports
 and sanitizers, the long scenarios, and packaging. --quick uses a build without sanitizers, and tests each main feature once.
 A PATH runs the tests of one folder or file (selection.py). --coverage reports what the tests execute (coverage_report.py).
 
@@ -34,6 +34,7 @@ import xml.etree.ElementTree as ElementTree
 import closed_pipe
 import coverage_report
 import etcd
+import fuzzing
 import progress
 import selection
 import supervise
@@ -251,32 +252,24 @@ def threads():
         pytest(THREADED, "build-tsan", "servers", marks="not long", HERALD_DEADLINE="60"))
 
 
-def fuzz():
-    failed = build("build-fuzz")
-    if failed:
+def run_fuzzers(folder, cpu_seconds, verbose=False):
+    """Replays each fuzzer's corpus with that build, and then runs each fuzzer for this CPU time."""
+    if failed := build(folder, fuzzing.targets()):
         return failed
-    status, output = run(["meson", "introspect", "--targets", "build-fuzz"], "build-fuzz-list", 60)
-    if status != 0:
-        return Outcome(failed=1, output=output)
-    programs = [target["filename"][0] for target in json.loads(output)
-                if target["type"] == "executable" and "/fuzz/" in target["filename"][0]]
     outcome = Outcome()
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        for result in pool.map(fuzz_one, programs):
-            outcome = outcome.add(result)
-    return outcome if programs else Outcome(skipped=["fuzz: there are no fuzzers"])
+    for result in fuzzing.Runner(ROOT / folder, LOGS, SANITIZERS).run_all(cpu_seconds):
+        outcome = outcome.add(Outcome(failed=1, output=result.failure) if result.failure else Outcome(passed=1))
+        if verbose:
+            print(f"{result.name:<16} {'failed' if result.failure else 'passed'} {result.cpu_seconds:7.1f} s", flush=True)
+    return outcome
 
 
-def fuzz_one(program):
-    name = pathlib.Path(program).name.removeprefix("fuzz_")
-    found = ROOT / "build-fuzz" / "corpus" / name  # what a run finds; fuzz/corpus/ is what was chosen
-    seeds = ROOT / "fuzz" / "corpus" / name
-    found.mkdir(parents=True, exist_ok=True)
-    artifacts = ROOT / "build-fuzz" / f"found-{name}-"
-    command = [program, f"-max_total_time={FUZZ_SECONDS}", "-timeout=10", "-rss_limit_mb=1024", "-print_final_stats=1",
-               f"-artifact_prefix={artifacts}", str(found), *([str(seeds)] if seeds.is_dir() else [])]
-    status, output = run(command, f"fuzz-{name}", FUZZ_SECONDS * 6 + 60, **SANITIZERS)
-    return Outcome(passed=1) if status == 0 else Outcome(failed=1, output=f"--- {name}\n{output[-8000:]}\n")
+def corpora():
+    return run_fuzzers("build-asan", 0)
+
+
+def fuzz():
+    return run_fuzzers("build-fuzz", FUZZ_SECONDS)
 
 
 def pytest(what, binary, name=None, spread="worksteal", marks="", **environment):
@@ -420,8 +413,8 @@ def path_stage(word, folder, with_long):
     return stage
 
 
-STAGES = [gcc, clang, unit, harness, conformance, system, long, repeats, packages, lint, threads, fuzz]
-DEFAULT = [gcc, clang, unit, harness, conformance, system, lint]
+STAGES = [gcc, clang, unit, corpora, harness, conformance, system, long, repeats, packages, lint, threads, fuzz]
+DEFAULT = [gcc, clang, unit, corpora, harness, conformance, system, lint]
 QUICK = [quick_build, quick_unit, quick_system, quick_lint]
 
 
@@ -432,7 +425,7 @@ def begin_beside(chosen):
             os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     pool = concurrent.futures.ThreadPoolExecutor(1, initializer=step_back)
     work = {lint: lint, quick_lint: quick_lint, repeats: lambda: build("build-release"), threads: build_threads,
-            fuzz: lambda: build("build-fuzz")}
+            fuzz: lambda: build("build-fuzz", fuzzing.targets())}
     return {stage: pool.submit(compute) for stage, compute in work.items() if stage in chosen[1:]}
 
 

@@ -11,7 +11,7 @@ from herald_harness import binary
 from herald_harness.server import ROOT
 
 ALL, PARTLY, SOAK = " (`--all`)", " (partly `--all`)", " (`scripts/soak`)"
-FOLDER_MARKS = {"fuzz": ALL, "tests/packaging": ALL, "tests/soak": SOAK}
+FOLDER_MARKS = {"fuzz": PARTLY, "tests/packaging": ALL, "tests/soak": SOAK}
 # A path, a file beside the previous path, or a test of the previous file. A colon follows a file whose tests are named.
 CITATION = re.compile(r"`((?:tests|fuzz)/[\w./]+|\w+\.(?:c|py)|test_\w+)`(:| \((?:partly )?`(?:--all|scripts/soak)`\))?")
 
