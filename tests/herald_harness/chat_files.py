@@ -20,6 +20,7 @@ from .files import Files, contents
 from .unreliable_proxy import UnreliableProxy
 from .user_room_page import RoomChat, RoomTeam
 
+PLACE = b"52.52N 13.40E"
 TRAY = "Array.from(document.querySelectorAll('.composer .tray .file-name'), (one) => one.textContent)"
 CARDS = "Array.from(document.querySelectorAll('.file-cards .file-name'), (one) => one.textContent)"
 TILES = "Array.from(document.querySelectorAll('.file-tile > button'), (one) => one.title)"
@@ -50,6 +51,21 @@ def png(width: int, height: int, colour: tuple[int, int, int] = (60, 120, 200), 
     rows = b"".join(b"\0" + (contents(3 * width, row) if row < noisy_rows else bytes(colour) * width) for row in range(height))
     header = struct.pack(">IIBBBBB", width, height, 8, 2, 0, 0, 0)
     return b"\x89PNG\r\n\x1a\n" + png_chunk(b"IHDR", header) + png_chunk(b"IDAT", zlib.compress(rows)) + png_chunk(b"IEND", b"")
+
+
+def exif(orientation: int) -> bytes:
+    return b"MM\0*" + struct.pack(">IHHHIHHI", 8, 1, 0x112, 3, 1, orientation, 0, 0) + PLACE
+
+
+def turned(jpeg: bytes) -> bytes:
+    """Adds EXIF data with a place, which says that the picture must be turned clockwise."""
+    segment = b"Exif\0\0" + exif(6)
+    return jpeg[:2] + b"\xff\xe1" + struct.pack(">H", len(segment) + 2) + segment + jpeg[2:]
+
+
+def with_chunks(image: bytes, **chunks: bytes) -> bytes:
+    """Inserts chunks after the header of a PNG image."""
+    return image[:33] + b"".join(png_chunk(kind.encode(), data) for kind, data in chunks.items()) + image[33:]
 
 
 def image_hint(file: str, preview: str = "", **fields: Any) -> dict[str, Any]:

@@ -6,7 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 from herald_harness import eventually, reserve_port
-from herald_harness.chat_files import ANIMATED_GIF, CARDS, TILES, TRAY, FileChat, FileTeam, chat, png, png_chunk, team, window
+from herald_harness.chat_files import (ANIMATED_GIF, CARDS, PLACE, TILES, TRAY, FileChat, FileTeam, chat, exif, png, team, turned,
+                                       window, with_chunks)
 from herald_harness.chat_page import FIELD
 from herald_harness.files import contents
 from herald_harness.proxies import HOST, SUB_PATH, Proxy
@@ -20,7 +21,6 @@ SHOWS_TRAY = "return document.querySelector('.composer .tray').checkVisibility()
 NO_PAPERCLIP = "document.querySelector('[title=\"Attach files\"]').hidden"
 WITH_METADATA = """[...document.querySelectorAll('.composer .tray li')].filter((one) => one.innerText.includes('its metadata'))
     .map((one) => one.querySelector('.file-name').textContent)"""
-PLACE = b"52.52N 13.40E"
 # Returns the size of an image as a browser shows it, and whether the pixel at its top right is red.
 INSPECT = """const [url, done] = arguments, image = Object.assign(new Image(), { src: url });
     image.onload = () => {
@@ -40,21 +40,6 @@ PAUSE_AT = """const real = fetch, offsets = arguments[0];
         if (response.status === 413) window.wasTooLarge = true;
         return response;
     };"""
-
-
-def exif(orientation):
-    return b"MM\0*" + struct.pack(">IHHHIHHI", 8, 1, 0x112, 3, 1, orientation, 0, 0) + PLACE
-
-
-def turned(jpeg):
-    """Adds EXIF data with a place, which says that the picture must be turned clockwise."""
-    segment = b"Exif\0\0" + exif(6)
-    return jpeg[:2] + b"\xff\xe1" + struct.pack(">H", len(segment) + 2) + segment + jpeg[2:]
-
-
-def with_chunks(image, **chunks):
-    """Inserts chunks after the header of a PNG image."""
-    return image[:33] + b"".join(png_chunk(kind.encode(), data) for kind, data in chunks.items()) + image[33:]
 
 
 def animated_webp(still, width, height):
