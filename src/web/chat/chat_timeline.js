@@ -177,7 +177,12 @@ export class Timeline {
   /** @param {boolean} gap */
   recover(gap) {
     this.#replayEnd = performance.now() + REPLAY_MS;
-    if (gap) this.#gaps++;
+    if (gap) {
+      this.#gaps++;
+      // The text for screen readers may be that of a purged message.
+      this.#announcer.textContent = "";
+      this.#unannounced = [];
+    }
     for (const [id, original] of this.#originals) if (gap || original === undefined) this.#originals.delete(id);
     const isCurrent = () => this.#ready && !this.#error && this.#gaps === this.#gapsAtLoad;
     if (this.#reloadIsQueued || isCurrent()) return;
