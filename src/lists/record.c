@@ -2,6 +2,7 @@
 #include "lists/record.h"
 
 #include "base/clock.h"
+#include "base/glyph.h"
 #include "base/scan.h"
 #include "base/uuid.h"
 #include "lists/account_status.h"
@@ -462,10 +463,36 @@ static bool has_outdated_email(const struct texts *texts) {
            email_parse(texts->of[COLUMN_EMAIL], &email, NULL) != 0;
 }
 
+// Counts the pairs within each run of combining marks, because login_parse sorts such a run in quadratic time.
+static size_t count_mark_pairs(struct str text) {
+    size_t pairs = 0, run = 0;
+    if (normal_is_ascii(text)) return 0;
+    while (text.len > 0) {
+        struct glyph glyph = glyph_next(text);
+        run = glyph.width == 0 || glyph_is_reordered(glyph.character) ? run + 1 : 0;
+        if (run > 1) pairs += run - 1;
+        text = str_skip(text, glyph.len);
+    }
+    return pairs;
+}
+
+// Only a compressed file can have more records than bytes.
+static int charge_record(struct list *reader, const struct texts *texts, struct str groups) {
+    size_t pairs = count_mark_pairs(texts->of[COLUMN_LOGIN]) + count_mark_pairs(texts->of[COLUMN_EMAIL]) +
+                   count_mark_pairs(groups);
+    size_t work = LIST_WORK_PER_BYTE + groups.len + pairs;
+    return record_charge(
+        reader, work,
+        pairs > work / 2 ? "the names have too many accents on one letter; correct or remove those names"
+        : groups.len > work / 2
+            ? RECORD_MANY_GROUPS
+            : "the file has too many records for its size; remove duplicate users, or convert it to CSV");
+}
+
 enum list_result record_take(struct list *reader, struct texts *texts, struct list_record *record,
                              struct err *err) {
     enum account_status standing;
-    if (record_charge(reader, record->groups.len, RECORD_MANY_GROUPS)) return LIST_FAILED;
+    if (charge_record(reader, texts, buf_str(&record->groups))) return LIST_FAILED;
     if (settle(reader, texts, &standing, err)) return LIST_WRONG;
     if (standing == ACCOUNT_STATUS_DELETED) {
         record_note(&reader->deleted, reader->line);

@@ -24,11 +24,13 @@ struct import_thread {
 
 struct import_thread *import_thread_open(const char *directory, struct err *err) {
     struct import_thread *thread = calloc(1, sizeof *thread);
-    if (thread == NULL || (thread->parser = parser_open(WORKER_INPUT, JSON_DEPTH)) == NULL) {
+    if (thread != NULL) thread->parser = parser_open(WORKER_INPUT, JSON_DEPTH);
+    if (thread == NULL || thread->parser == NULL) {
         err_set(err, ERR_MEMORY, "out of memory");
-    } else if ((thread->pool = pool_open(1, SIZE_MAX, err)) != NULL) { // A connection has at most one job.
+    } else {
         thread->directory = directory;
-        return thread;
+        thread->pool = pool_open(1, SIZE_MAX, err); // A connection has at most one job.
+        if (thread->pool != NULL) return thread;
     }
     import_thread_close(thread);
     return NULL;

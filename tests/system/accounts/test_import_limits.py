@@ -27,6 +27,7 @@ EXCESSIVE = {
     "repeats.ods": (lambda: ods(HEADER + row(paragraphs("ida"), 65_538)), "65536 rows that repeat the row above; delete"),
     "elements.ods": (lambda: ods(HEADER + "<a/>" * 3_000_000), "3000000 XML elements"),
     "groups.ods": (lambda: ods(HEADER + row(paragraphs("ida", groups(1000)), 900)), "too many group names"),
+    "accents.ods": (lambda: ods(HEADER + row(paragraphs("a" + "\u0301" * 120 + "\u0316" * 120), 900)), "too many accents"),
     "far.xlsx": (lambda: xlsx(f'<row>{inline("login")}</row><row r="1048577">{inline("ida")}</row>'), "1048576 rows"),
     "groups.csv": (lambda: f"login,groups\nida,{groups(1001)}\n", "more than 1000 groups"),
     "groups.ldif": (lambda: f"dn: cn=a\ncn: {'a' * 9000}\n" + "memberUid: ida\n" * 900 + "\ndn: uid=ida\nuid: ida\n",
@@ -66,6 +67,12 @@ def test_long_runs_of_whitespace_or_attributes_get_a_response(shared):
     assert "no users found" in preview(shared, "users.json", b"{" + b"\n" * 1_000_000)["trouble"]
     cell = "<t:table-cell " + " ".join(f'a{i}=""' for i in range(30_000)) + "/>"
     assert "trouble" not in preview(shared, "users.ods", ods(HEADER + row(cell * 8)))
+
+
+@pytest.mark.long
+def test_a_workbook_with_far_more_records_than_bytes_is_refused(shared):
+    content = xlsx(f'<row>{inline("login")}</row>' + "<row><c><v>1</v></c></row>" * 160_000)
+    assert "too many records for its size" in preview(shared, "users.xlsx", content)["trouble"]
 
 
 def test_the_response_shortens_a_huge_login(shared):

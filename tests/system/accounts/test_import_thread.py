@@ -54,7 +54,8 @@ def each_format():
     return {"ods": sheet(new_name()), "xlsx": xlsx(f"<row>{inline('login')}</row><row>{inline(new_name())}</row>")} | {
         extension: text.replace("LOGIN", new_name()).encode() for extension, text in {
             "csv": "login\nLOGIN\n", "json": '[{"login":"LOGIN"}]', "ldif": "dn: uid=LOGIN\nuid: LOGIN\n",
-            "yml": "users:\n  LOGIN:\n    displayname: Ida\n", "htpasswd": "LOGIN:$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/\n"}.items()}
+            "yml": "users:\n  LOGIN:\n    displayname: Ida\n",
+            "htpasswd": "LOGIN:$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/\n"}.items()}
 
 
 def test_requests_and_password_checks_are_served_while_files_are_parsed(imports):
