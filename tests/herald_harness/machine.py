@@ -8,6 +8,7 @@ Only root may have one; others skip the test."""
 import fcntl
 import os
 import shutil
+import signal
 import socket
 import struct
 import subprocess
@@ -145,6 +146,15 @@ class Machine:
         for machine in self, *others:
             machine._kill()
             eventually(lambda: not machine._loop_device(), "the kernel releases the disk")
+
+    def reboot(self):
+        """Shuts down in order, and boots again. Only a machine with an address keeps its files."""
+        subprocess.run(["ip", "link", "delete", f"to{self.first}"], check=True)
+        os.kill(int(self.first), signal.SIGRTMIN + 4)  # systemd starts poweroff.target.
+        self.process.wait(Deadline().seconds * 10)
+        self._kill()
+        eventually(lambda: not self._loop_device(), "the kernel releases the disk")
+        self.boot()
 
     def _loop_device(self):
         return subprocess.check_output(["losetup", "--noheadings", "--output=NAME", "--associated", self.disk], text=True).strip()

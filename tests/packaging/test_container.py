@@ -127,6 +127,32 @@ def test_a_folder_of_this_machine_may_be_the_data_directory(podman, run, tmp_pat
     assert (folder / "state.db").stat().st_mode & 0o777 == 0o600
 
 
+def test_it_reads_a_mounted_configuration_and_a_podman_secret(podman, run, tmp_path):
+    file = tmp_path / "herald.conf"
+    file.write_text("private = true\ntls = off\nsmtp = smtps://herald@127.0.0.1\nmail_from = herald@example.org\n"
+                    "smtp_password_file = /run/secrets/smtp\n")
+    file.chmod(0o644)
+    podman("secret", "create", "smtp", "-", input="password")
+    name, _ = run("-v", f"{file}:/etc/herald/herald.conf:ro", "--secret=smtp")
+    assert ", private" in podman("exec", name, "herald", "status")
+    assert "HERALD_TLS overrides this line" in podman.logs(name)
+
+
+def test_folders_of_root_are_refused_with_a_remedy_that_works(podman, run, tmp_path):
+    def refusal(name, mount):
+        podman("run", f"--name={name}", "--network=none", "--cgroups=disabled", "--ulimit=host", *LITTLE, "-v", mount, "herald",
+               check=False)
+        return podman.logs(name)
+    tmp_path.chmod(0o700)
+    assert "herald.conf: Permission denied; run chown 10000" in refusal("configuration", f"{tmp_path}:/etc/herald")
+    tmp_path.chmod(0o755)
+    assert "create the directory and run chown 10000 on it" in refusal("data", f"{tmp_path}:/data")
+    (tmp_path / "herald").mkdir(mode=0o755)
+    shutil.chown(tmp_path / "herald", 10000)
+    name, _ = run("-v", f"{tmp_path}:/data", "-v", f"{tmp_path}:/etc/herald", "-e", "HERALD_PRIVATE=true")
+    assert ", private" in podman("exec", name, "herald", "status")
+
+
 class Member:
     """A container in a network of its own, which is a cable away from the others."""
 
@@ -189,7 +215,8 @@ class Compose:
         # The output passes through a file, because a pipe would stay open as long as the containers run.
         log = shlex.quote(str(folder / "compose.log"))
         self.program.parent.mkdir()
-        self.program.write_text(f'#!/bin/sh\n{shlex.join(command)} "$@" </dev/null >{log} 2>&1\n'
+        self.program.write_text(f'#!/bin/sh\n[ "$1" != exec ] || exec {shlex.join(command)} "$@"\n'
+                                f'{shlex.join(command)} "$@" </dev/null >{log} 2>&1\n'
                                 f'status=$?\ncat {log}\nexit $status\n', encoding="utf-8")
         self.program.chmod(0o755)
 
@@ -278,14 +305,15 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
     podman(*BUILD, "-t", "docker.io/library/caddy:2", tmp_path / "caddy")
     project = tmp_path / "examples/production"
     shutil.copytree(ROOT / "examples/production", project, ignore=shutil.ignore_patterns(".env", "*.caddy"))
-    steps, (start, define, try_restore, restore, *protect) = numbered_steps(), page_sections()["With containers"]
+    steps = numbered_steps()
+    start, define, pass_files, try_restore, list_backups, restore, *protect, upgrade = page_sections()["With containers"]
     herald, caddy = "herald-production_herald_1", "herald-production_caddy_1"
     compose = Compose(podman, tmp_path, cwd=project)
 
     def follow(step, folder=project):
         script = f'exec 2>&1; docker() {{ shift; {compose.program} "$@"; }}\n{define.text}{step.text}'
         done = subprocess.run(["bash", "-ec", script], cwd=folder, capture_output=True, text=True, check=False,
-                              timeout=Deadline().seconds * 30)
+                              stdin=subprocess.DEVNULL, timeout=Deadline().seconds * 30)
         assert done.returncode == 0 and shows_documented_output(step, done.stdout), step.text + done.stdout[-3000:]
         return done.stdout
 
@@ -312,6 +340,9 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
 
             (first,) = eventually(backups, lambda: podman.logs(herald))
             assert "1 account as of" in follow(try_restore)
+            (project / "users.csv").write_text("login,name\niroth,Ida Roth\n")
+            follow(pass_files)
+            assert "2 accounts" in herald_run(tmp_path, "restore", project / "herald.backup", "--data", tmp_path / "copy").stderr
 
             # A shorter interval replaces the wait for the second day.
             file = project / "compose.yaml"
@@ -325,9 +356,18 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
                        lambda: podman.logs(herald))
             second = eventually(lambda: max(backups() - {first}, default=None), lambda: podman.logs(herald))
             podman("exec", herald, "herald", "app", "delete", "wiki")
+            assert second in follow(list_backups)
             follow(dataclasses.replace(restore, text=restore.text.replace("FILE", second)))
             eventually(visitor.is_ready, lambda: podman.logs(herald))
             visitor.check_private()
+            visitor.check_application(application)
+
+            # The first line needs the image registries, so a label stands in for the newer image.
+            (tmp_path / "caddy" / "Containerfile").write_text("FROM localhost/herald\nLABEL newer=yes\n")
+            podman(*BUILD, "-t", "herald", tmp_path / "caddy")
+            follow(dataclasses.replace(upgrade, text=upgrade.text.partition("\n")[2]))
+            assert podman("inspect", "--format={{.Config.Labels.newer}}", herald) == "yes"
+            eventually(visitor.is_ready, lambda: podman.logs(herald))
             visitor.check_application(application)
         finally:
             podman("rm", "--force", "--time=0", "--ignore", herald, caddy)
