@@ -1,6 +1,7 @@
 // Relays between a local plaintext socket and a TLS connection. See tls_tunnel.h.
 #include "net/tls_tunnel.h"
 
+#include "base/uninitialized.h"
 #include "net/send.h"
 #include "net/sock.h"
 
@@ -45,14 +46,14 @@ static ssize_t take(struct side *side, char *piece) {
 
 // Reads plaintext from the local socket and encrypts it for the remote side. Returns -1 on error.
 static int from_near(struct tls_tunnel *pipe) {
-    char piece[TLS_TUNNEL_PIECE];
+    UNINITIALIZED char piece[TLS_TUNNEL_PIECE];
     ssize_t got = take(&pipe->near, piece);
     if (got <= 0) return (int)got;
     return tls_send(pipe->tls, (struct str){piece, (size_t)got}, &pipe->far.unsent, NULL);
 }
 
 static int from_far(struct tls_tunnel *pipe) {
-    char piece[TLS_TUNNEL_PIECE];
+    UNINITIALIZED char piece[TLS_TUNNEL_PIECE];
     ssize_t got = take(&pipe->far, piece);
     if (got <= 0) return (int)got;
     int rc =

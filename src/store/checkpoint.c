@@ -2,6 +2,7 @@
 #include "store/checkpoint.h"
 
 #include "base/log.h"
+#include "base/uninitialized.h"
 #include "store/internal.h"
 
 #include <assert.h>
@@ -58,7 +59,7 @@ struct zeroing {
 // The write-ahead log keeps the page until the checkpoint has succeeded, so a partial write is repaired as usual.
 static int write_zeroed(sqlite3_file *file, const void *bytes, int len, sqlite3_int64 offset) {
     const sqlite3_io_methods *original = ((const struct zeroing *)file->pMethods)->original;
-    uint8_t copy[PAGE_SIZE_MAX];
+    UNINITIALIZED uint8_t copy[PAGE_SIZE_MAX];
     int start, end;
     bool is_page = len >= PAGE_SIZE_MIN && len <= PAGE_SIZE_MAX && offset % len == 0;
     if (!is_page || !find_unused(bytes, len, &start, &end)) return original->xWrite(file, bytes, len, offset);

@@ -1,6 +1,8 @@
 // Combines the writes of one commit to the write-ahead log. See wal_buffer.h.
 #include "store/wal_buffer.h"
 
+#include "base/uninitialized.h"
+
 #include <stdbool.h>
 #include <string.h>
 
@@ -60,7 +62,7 @@ int wal_buffer_commit(sqlite3_stmt *commit) {
     (void)sqlite3_file_control(sqlite3_db_handle(commit), NULL, SQLITE_FCNTL_JOURNAL_POINTER, (void *)&file);
     if (file == NULL || file->pMethods == NULL) return sqlite3_step(commit);
 
-    char bytes[BUFFER_SIZE];
+    UNINITIALIZED char bytes[BUFFER_SIZE];
     struct wal_buffer buffer = {
         .methods = *file->pMethods, .original = file->pMethods, .file = file, .bytes = bytes};
     buffer.methods.xWrite = write_buffered;

@@ -2,6 +2,7 @@
 #include "store/files/file_bytes.h"
 
 #include "base/atomic_file.h"
+#include "base/uninitialized.h"
 #include "store/files/file_volume.h"
 
 #include <errno.h>
@@ -66,7 +67,7 @@ int file_read_at(int fd, uint64_t offset, char *bytes, size_t len) {
 }
 
 int file_crc_read(int fd, uint64_t offset, uint64_t len, uint32_t *crc) {
-    char bytes[CRC_BUFFER];
+    UNINITIALIZED char bytes[CRC_BUFFER];
     for (uint64_t at = 0; at < len; at += sizeof bytes) {
         size_t part = len - at < sizeof bytes ? (size_t)(len - at) : sizeof bytes;
         int rc = file_read_at(fd, offset + at, bytes, part);

@@ -2,6 +2,7 @@
 #include "store/messages/message_search.h"
 
 #include "base/glyph.h"
+#include "base/uninitialized.h"
 #include "store/directory/directory.h"
 #include "wire/activity_fields.h"
 
@@ -202,7 +203,7 @@ void message_search_fini(struct message_search *search) {
 // With `shows_fields`, it skips the strings that collect_fields appends.
 static int collect_text(struct message_search *search, const struct value *root, bool shows_fields) {
     struct buf *text = &search->text;
-    struct value_walk stack[PARSER_DEPTH_MAX + 1];
+    UNINITIALIZED struct value_walk stack[PARSER_DEPTH_MAX + 1];
     size_t depth = 0;
     stack[depth++] = value_walk(root);
     while (depth > 0) {
