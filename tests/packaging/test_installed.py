@@ -139,6 +139,24 @@ def test_a_server_that_hangs_is_replaced(machine):
     machine.run("systemctl", "daemon-reload")
 
 
+def test_the_server_confines_itself_inside_the_sandbox(machine):
+    journal = machine.run("journalctl", "-u", "herald").stdout
+    assert re.search(r"msg=confined active=no_new_privs,capabilities,\S*seccomp,no_exec", journal), journal
+
+
+def test_the_manuals_command_resolves_a_crash(machine, packages):
+    [symbols] = packages.glob("herald-dbgsym_*.deb")
+    machine.path("/srv/symbols.deb").write_bytes(symbols.read_bytes())
+    machine.apt("install", "binutils", "./srv/symbols.deb")
+    machine.run("systemctl", "reset-failed", "herald")
+    before = status(machine)["MainPID"]
+    machine.run("systemctl", "kill", "--signal=SEGV", "herald")
+    wait_for_another(machine, before)
+    [command] = re.findall("sudo (.*addr2line.*)", (ROOT / "docs/admin/troubleshooting.md").read_text())
+    assert re.search(r"loop_run at \S*src/net/loop.c:\d+", machine.run("sh", "-c", command).stdout)
+    machine.apt("purge", "herald-dbgsym")
+
+
 def test_a_mirror_is_a_service_too(machine):
     """examples/herald-mirror.service, set up as its first lines say."""
     machine.path("/etc/systemd/system/herald-mirror.service").write_text((ROOT / "examples/herald-mirror.service").read_text())
