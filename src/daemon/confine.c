@@ -107,7 +107,8 @@ static const char *install_filter(bool runs_etcd) {
     if (rc == 0) rc = deny_user_namespaces(filter);
     if (rc == 0 && !runs_etcd) rc = deny(filter, "execve", EPERM);
     if (rc == 0 && !runs_etcd) rc = deny(filter, "execveat", EPERM);
-    if (rc == 0 && (rc = seccomp_load(filter)) == -ECANCELED && errno != 0) rc = -errno; // the kernel's error
+    if (rc == 0) rc = seccomp_load(filter);
+    if (rc == -ECANCELED && errno != 0) rc = -errno; // The kernel has refused the filter.
     seccomp_release(filter);
     return rc == 0 ? NULL : strerror(-rc);
 }

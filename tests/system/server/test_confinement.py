@@ -14,9 +14,10 @@ from herald_harness.freezer import threads
 from herald_harness.preload import preload
 from herald_harness.server import membership
 
-DENIED = """ptrace process_vm_readv process_vm_writev pidfd_getfd mount umount2 pivot_root open_tree move_mount mount_setattr fsopen
-    fsconfig fsmount fspick open_by_handle_at unshare setns bpf io_uring_setup io_uring_enter io_uring_register userfaultfd
-    perf_event_open keyctl add_key request_key init_module finit_module delete_module kexec_load kexec_file_load clone""".split()
+DENIED = """ptrace process_vm_readv process_vm_writev pidfd_getfd mount umount2 pivot_root open_tree move_mount
+    mount_setattr fsopen fsconfig fsmount fspick open_by_handle_at unshare setns bpf io_uring_setup io_uring_enter
+    io_uring_register userfaultfd perf_event_open keyctl add_key request_key init_module finit_module delete_module
+    kexec_load kexec_file_load clone""".split()
 EXEC = ["execve", "execveat"]
 KEPT = 1 << 1 | 1 << 2 | 1 << 3 | 1 << 10  # CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH, CAP_FOWNER, CAP_NET_BIND_SERVICE
 HAS_MDWE = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 3)
@@ -44,7 +45,8 @@ static void probe(void) {
     char line[2048], *end = line;
     void *code = mmap(NULL, 1, PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     CALLS
-    dprintf(2, "msg=probe thread=%d writable_code=%d dumpable=%d%s\n", gettid(), code != MAP_FAILED, prctl(PR_GET_DUMPABLE), line);
+    dprintf(2, "msg=probe thread=%d writable_code=%d dumpable=%d%s\n", gettid(), code != MAP_FAILED,
+            prctl(PR_GET_DUMPABLE), line);
 }
 
 struct start { void *(*run)(void *), *context; };
@@ -64,8 +66,8 @@ int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*
 __attribute__((constructor)) static void refuse(void) {
     if (!getenv("REFUSE") || strcmp(program_invocation_short_name, "heraldd") != 0) return;
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
-    if (seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), seccomp_syscall_resolve_name(getenv("REFUSE")), 0) || seccomp_load(filter))
-        abort();
+    int call = seccomp_syscall_resolve_name(getenv("REFUSE"));
+    if (seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), call, 0) || seccomp_load(filter)) abort();
 }
 """.replace("CALLS", " ".join(f"TRY({name})" for name in [*DENIED, *EXEC, "clone3"]))
 

@@ -81,7 +81,8 @@ def signal_thread(server, name, number):
     assert ctypes.CDLL(None).tgkill(server.process.pid, thread, number) == 0
 
 
-@pytest.mark.parametrize("number, thread", list(zip(FATAL, ["shard 2", "storage", "worker", "problems", "sender", "file repair", "shard 1"])))
+@pytest.mark.parametrize("number, thread",
+                         list(zip(FATAL, ["shard 2", "storage", "worker", "problems", "sender", "file repair", "shard 1"])))
 def test_a_fatal_signal_is_logged_and_ends_the_server(doomed, number, thread):
     server = doomed(log_format="json")
     signal_thread(server, thread, number)
