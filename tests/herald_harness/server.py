@@ -59,6 +59,8 @@ def binary():
 VEILED = bool(os.environ.get("HERALD_VEILED"))
 # With HERALD_MEMBER every server is a member of a cluster: the same tests, another way for a change to become durable.
 MEMBER = bool(os.environ.get("HERALD_MEMBER"))
+# HERALD_EMULATOR is the command that runs a heraldd of another architecture.
+EMULATOR = os.environ.get("HERALD_EMULATOR", "").split()
 
 
 def is_sanitized(path=None):
@@ -151,7 +153,7 @@ def arguments(options):
 
 def run(*words, seconds=None, under=(), **options):
     """Runs heraldd to its end: a CompletedProcess with text stdout and stderr. under: as of Server."""
-    command = [*map(str, under), str(binary()), *map(str, words), *arguments(options)]
+    command = [*map(str, under), *EMULATOR, str(binary()), *map(str, words), *arguments(options)]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=environment(),
                           errors="backslashreplace", timeout=Deadline(seconds).seconds, check=False)
     assert not REPORTS.search(done.stderr), done.stderr
@@ -220,7 +222,7 @@ class Server:
         merged = dict(options) if plain else \
             {"data": self.directory, "listen": listen, "secret": self.secret, **RELAXED,
              **({"tls": "auto"} if VEILED else {}), **(membership() if MEMBER else {}), **options}
-        self.command = [*map(str, under), str(program or binary()), *map(str, words), *arguments(merged)]
+        self.command = [*map(str, under), *EMULATOR, str(program or binary()), *map(str, words), *arguments(merged)]
         self.log = []
         self.port = None
         self._changed = threading.Condition()

@@ -31,6 +31,7 @@ import sys
 import time
 import xml.etree.ElementTree as ElementTree
 
+import arm64
 import closed_pipe
 import coverage_report
 import etcd
@@ -93,6 +94,7 @@ BUILDS = {
     coverage_report.FOLDER: ("clang", ["-Dtests=true", *coverage_report.meson_options(ROOT / coverage_report.FOLDER)]),
     "build-gcc": ("gcc", ["-Dtests=true", "-Doptimization=1", "-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
+    "build-arm": (arm64.COMPILER, [f"--cross-file={arm64.CROSS_FILE}", "-Dtests=true", "-Doptimization=2", "-Ddebug=false"]),
     "build-asan": ("clang", [*SANITIZED, *NO_PIE, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
     "build-tsan": ("clang", [*SANITIZED, "-Db_sanitize=thread", "-Dc_args=-g1"]),
     "build-fuzz": ("clang", ["-Dfuzz=true", "-Db_lundef=false"]),  # its sanitizers: meson.build
@@ -340,6 +342,15 @@ def packages():
     return build("build-release") or pytest("tests/packaging", "build-release", spread="loadfile", HERALD_DEADLINE="60")
 
 
+def arm():
+    """Cross-builds for 64-bit ARM, and tests the ring buffer and the protocol under emulation."""
+    if reason := arm64.provide():
+        return Outcome(skipped=[f"arm: {reason}"])
+    return build("build-arm", [*SERVER, "herald", *arm64.UNIT_TESTS.values()]) or meson_tests(
+        "build-arm", arm64.UNIT_TESTS, **BRIEF, **arm64.ENVIRONMENT).add(
+        pytest("tests/conformance", "build-arm", marks="not long", HERALD_DEADLINE="60", **arm64.ENVIRONMENT))
+
+
 def quick_build():
     def targets():
         tests = selection.unit_tests(ROOT / "build-quick", selection.TESTS / "unit", with_long=False)
@@ -413,7 +424,7 @@ def path_stage(word, folder, with_long):
     return stage
 
 
-STAGES = [gcc, clang, unit, corpora, harness, conformance, system, long, repeats, packages, lint, threads, fuzz]
+STAGES = [gcc, clang, unit, corpora, harness, conformance, system, long, repeats, packages, arm, lint, threads, fuzz]
 DEFAULT = [gcc, clang, unit, corpora, harness, conformance, system, lint]
 QUICK = [quick_build, quick_unit, quick_system, quick_lint]
 

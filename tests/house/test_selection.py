@@ -13,7 +13,7 @@ BUILD = binary().parent
 
 
 def test_the_names_of_stages_select_them_in_the_given_order():
-    names = "lint gcc clang unit corpora harness conformance system long repeats packages threads fuzz".split()
+    names = "lint gcc clang unit corpora harness conformance system long repeats packages arm threads fuzz".split()
     assert stages.choose_stages(names) == [getattr(stages, name) for name in names]
 
 
