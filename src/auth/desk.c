@@ -577,11 +577,11 @@ void desk_end(struct desk *desk) {
 
 void desk_close(struct desk *desk) {
     if (desk == NULL) return;
-    if (desk->pool != NULL) pool_close(desk->pool);
+    pool_close(desk->pool);
     store_close(desk->store);
     timer_close(desk->timer);
     throttle_close(desk->throttle);
     throttle_close(desk->shared_throttle);
-    if (desk->verified != NULL) verified_close(desk->verified);
+    verified_close(desk->verified);
     free(desk);
 }

@@ -22,7 +22,6 @@ struct http_client {
     CURLM *multi;
     struct client_request *over; // finished requests, oldest first
     struct client_request **last;
-    unsigned busy;
 };
 
 struct http_client *http_client_open(struct err *err) {
@@ -44,7 +43,6 @@ static void drop(struct http_client *client, struct client_request *request) {
     curl_easy_cleanup(request->handle);
     curl_slist_free_all(request->lines);
     request->handle = request->lines = NULL;
-    client->busy--;
 }
 
 void http_client_drop(struct http_client *client, struct client_request *request) {
@@ -67,10 +65,6 @@ void http_client_close(struct http_client *client) {
     curl_free((void *)all);
     curl_multi_cleanup(client->multi);
     free(client);
-}
-
-unsigned http_client_busy(const struct http_client *client) {
-    return client->busy;
 }
 
 // --- receiving the response --------------------------------------------------------------------------------
@@ -259,7 +253,6 @@ int http_client_send(struct http_client *client, struct client_request *request,
         request->handle = request->lines = NULL;
         return err_set(err, ERR_MEMORY, "out of memory");
     }
-    client->busy++;
     return 0;
 }
 

@@ -106,7 +106,6 @@ int http_client_send(struct http_client *client, struct client_request *request,
 struct client_request *http_client_wait(struct http_client *client, int timeout_ms, int also);
 // Cancels a request that http_client_wait has not returned yet.
 void http_client_drop(struct http_client *client, struct client_request *request);
-unsigned http_client_busy(const struct http_client *client); // number of pending requests
 
 // Performs a TLS handshake without verifying the server or sending a request. Calls `each` for every line
 // that describes the server's certificate chain, until it returns false. The server's own certificate is

@@ -11,10 +11,6 @@
 
 static const char *const roles[] = {"standby", "learner", "voter", "leaving"};
 
-const char *roster_role_name(enum roster_role role) {
-    return roles[role];
-}
-
 const struct roster_member *roster_find(const struct roster *roster, const char *id) {
     for (size_t i = 0; i < roster->count; i++)
         if (strcmp(roster->members[i].id, id) == 0) return &roster->members[i];

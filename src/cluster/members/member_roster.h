@@ -39,7 +39,6 @@ enum roster_role {
     ROSTER_VOTER,   // runs a voting etcd member
     ROSTER_LEAVING, // is being removed
 };
-const char *roster_role_name(enum roster_role role);
 
 struct roster_roll {            // a node's database digest at one log revision (recover_compare.h)
     uint64_t moment;            // log revision of the digest; 0 if none since the node started

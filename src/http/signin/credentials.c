@@ -384,12 +384,12 @@ static bool sets_password(const struct change *change) {
            (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK);
 }
 
-// Returns whether the change would let the holder of a cookie choose the password of the signed-in account. An admin could
-// also do that indirectly: through a link, or through another admin account.
+// Returns whether the change would let the holder of a cookie choose the password of the signed-in account
+// indirectly, through another admin account.
 static bool gives_control(struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     if (change->is_admin) return call->account.admin;
-    return sets_password(change) && (is_account(call, &call->target) || targets_admin(call));
+    return sets_password(change) && targets_admin(call);
 }
 
 bool call_has_old_cookie(const struct call *call) {

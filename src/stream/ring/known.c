@@ -29,14 +29,6 @@ static struct watermarks *place_of(struct known *known, uint32_t origin, const c
     return heard;
 }
 
-int known_meet(struct known *known, uint32_t origin, const char *name) {
-    pthread_mutex_lock(&known->lock);
-    const struct watermarks *heard = watermarks_at(&known->heard, origin);
-    if (heard != NULL) (void)place_of(known, origin, name);
-    pthread_mutex_unlock(&known->lock);
-    return heard != NULL ? 0 : -1;
-}
-
 int known_remember(struct known *known, const struct node *node) {
     for (uint32_t origin = 1; origin <= node_origins(node); origin++)
         if (place_of(known, origin, node_origin(node, origin).ptr) == NULL) return -1;

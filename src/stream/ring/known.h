@@ -28,9 +28,6 @@ void known_close(struct known *known);               // zeroed is fine
 // At the start: what the node remembers (link_output_remember). -1: memory is out.
 int known_remember(struct known *known, const struct node *node);
 
-// On the core thread: an origin gets its name, which lives as long as `known`. -1: memory is out.
-int known_meet(struct known *known, uint32_t origin, const char *name);
-
 // On the core thread. reel_append, for what has come by a link. name: of the origin, which lives as long as `known`. -1: memory is
 // out, and nothing has happened.
 int known_publish(struct known *known, struct reel *reel, const struct reel_frame *frame, const char *name,

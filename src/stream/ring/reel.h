@@ -60,7 +60,6 @@ uint32_t reel_damaged_origin(const struct reel *reel);
 // Some numbers of its owner's are kept with it; 0 at first, and where it is not kept.
 #define REEL_NOTES 4u
 void reel_note(struct reel *reel, unsigned which, uint64_t number);
-uint64_t reel_noted(const struct reel *reel, unsigned which);
 // The names of origins are kept with it, in their order from 1 on: REEL_OURSELVES is the first. Each before the first frame of
 // that origin. On one thread.
 void reel_name_next(struct reel *reel, struct str id);

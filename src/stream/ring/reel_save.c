@@ -349,10 +349,6 @@ void reel_note(struct reel *reel, unsigned which, uint64_t number) {
     if (changed) keep_save(reel->keep);
 }
 
-uint64_t reel_noted(const struct reel *reel, unsigned which) {
-    return reel->keep != NULL ? reel->keep->head.notes[which] : 0;
-}
-
 void reel_forbid_replay(struct reel *reel) {
     reel_pos head = reel_head(reel);
     atomic_store(&reel->replay_floor, head);
