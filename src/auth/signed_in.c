@@ -20,6 +20,7 @@ struct held {
     bool written; // The sign-out has reached the database. Older snapshots may still have the session.
     struct stored_session session;
     uint64_t credential; // the account's credential version at sign-in
+    uint64_t enabled;    // the account's `enabled` at sign-in
     struct uuid passkey; // the passkey that signed in, or nil
     struct held *prev, *next;
 };
@@ -80,6 +81,12 @@ static int follow_factor(const struct held *held, struct store *store, struct st
     return has_totp < 0 ? -1 : 1;
 }
 
+// Enabling an account again does not revive its sessions.
+static bool is_revoked(const struct held *held, const struct account *account) {
+    return account->disabled || account->enabled != held->enabled ||
+           account->credential_version != held->credential;
+}
+
 int signed_in_find(struct signed_in *all, struct store *store, const struct secret_digest *secret,
                    int64_t now_ms, struct stored_session *session, struct account *account, struct err *err) {
     struct held held;
@@ -89,7 +96,7 @@ int signed_in_find(struct signed_in *all, struct store *store, const struct secr
                      : store_find_session(store, secret, session, account, err);
     if (found <= 0) return found;
     if (here) *session = held.session;
-    if (here && (account->disabled || account->credential_version != held.credential)) return 0;
+    if (here && is_revoked(&held, account)) return 0;
     if (is_past(session, now_ms)) return 0;
     return here ? follow_factor(&held, store, session, err) : 1;
 }
@@ -137,9 +144,11 @@ static int hold(struct signed_in *all, const struct held *what) {
     return 0;
 }
 
-int signed_in_hold(struct signed_in *all, const struct change *change, int64_t lasts_ms) {
-    struct held held = {
-        .secret = change->token, .credential = change->credential, .passkey = change->signin.passkey};
+int signed_in_hold(struct signed_in *all, const struct change *change, uint64_t enabled, int64_t lasts_ms) {
+    struct held held = {.secret = change->token,
+                        .credential = change->credential,
+                        .enabled = enabled,
+                        .passkey = change->signin.passkey};
     held.session = (struct stored_session){.id = change->uuid,
                                            .kind = change->session,
                                            .account = change->member,
@@ -248,10 +257,14 @@ int signed_in_each(struct signed_in *all, struct store *store, const struct uuid
                    struct err *err) {
     struct listing listing = {.now_ms = now_ms, .each = each, .context = context};
     const struct held *held;
+    struct account owner;
+    int found = store_find_uuid(store, account, &owner, NULL, err);
+    if (found != 1) return found;
     if (store_sessions(store, account, give, &listing, err) < 0) return -1;
     pthread_mutex_lock(&all->mutex);
     DL_FOREACH(all->held, held)
-    if (!listing.over && is_of(held, account)) (void)give(&held->session, &listing);
+    if (!listing.over && is_of(held, account) && !is_revoked(held, &owner))
+        (void)give(&held->session, &listing);
     pthread_mutex_unlock(&all->mutex);
     return 0;
 }

@@ -19,8 +19,8 @@ void signed_in_close(struct signed_in *all);
 int signed_in_find(struct signed_in *all, struct store *store, const struct secret_digest *secret,
                    int64_t now_ms, struct stored_session *session, struct account *account, struct err *err);
 // Records in memory a sign-in (SESSION_ADD) or sign-out that could not be written to the database. Returns -1
-// if out of memory.
-int signed_in_hold(struct signed_in *all, const struct change *change, int64_t lasts_ms);
+// if out of memory. `enabled` is that field of the account that was authenticated.
+int signed_in_hold(struct signed_in *all, const struct change *change, uint64_t enabled, int64_t lasts_ms);
 int signed_in_leave(struct signed_in *all, const struct secret_digest *secret,
                     const struct stored_session *session);
 // Returns whether signed_in_leave has recorded a sign-out of the session with this ID.

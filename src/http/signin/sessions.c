@@ -459,19 +459,22 @@ static bool look_for(const struct stored_session *session, void *context) {
     return !listed->found;
 }
 
-// Finds the session to end among the target user's sessions in the database. If there is none, it returns
-// false and leaves the write unchanged.
-static bool choose(struct call *call, const struct uuid *wanted) {
+// Finds the session to end among the target user's sessions in the database. Returns 1 if there is one, 0
+// with the write unchanged if there is none, and -1 after it has sent an error response.
+static int choose(struct call *call, const struct uuid *wanted) {
     struct listed listed = {.call = call, .wanted = wanted};
-    (void)store_sessions(worker_store(call->worker), &call->target, look_for, &listed, NULL);
-    return listed.found;
+    struct err err;
+    if (store_sessions(worker_store(call->worker), &call->target, look_for, &listed, &err) >= 0)
+        return listed.found;
+    call_broken(call, &err);
+    return -1;
 }
 
 // Jumps after it has prepared the write that ends the user's next session.
 static enum step_result step_next_session(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
-    return (outcome == OUTCOME_DONE || outcome == OUTCOME_ABSENT) && choose(call, NULL) ? STEP_JUMP
-                                                                                        : STEP_DONE;
+    int found = outcome == OUTCOME_DONE || outcome == OUTCOME_ABSENT ? choose(call, NULL) : 0;
+    return found == 1 ? STEP_JUMP : step_done_if(found == 0);
 }
 
 static const struct step end_each_session_steps[] = {
@@ -488,16 +491,14 @@ const struct step end_sessions_steps[] = {
 bool sessions_end_others(struct call *call) {
     if (!ends(call, &(struct uuid){0})) return false;
     call->edit->all = true;
-    (void)choose(call, NULL);
-    return true;
+    return choose(call, NULL) >= 0;
 }
 
 // Looks up the session ID among the target user's sessions only, so that it cannot end another user's
 // session.
 bool sessions_end_one(struct call *call) {
     if (!ends(call, &(struct uuid){0})) return false;
-    (void)choose(call, &call->member);
-    return true;
+    return choose(call, &call->member) >= 0;
 }
 
 // --- results of session writes ----------------------------------------------------------------------------
@@ -544,7 +545,8 @@ static bool give_new_session(struct call *call, bool in_memory) {
     if (!read_lifetimes(call, change->signin.lifetimes || in_memory, &lifetimes)) return true;
     int64_t lasts_ms = lifetime_at_sign_in(&lifetimes, kept);
     if (leave_replaced_session(call) != 0 ||
-        (in_memory && signed_in_hold(call->worker->server->signed_in, change, lasts_ms) != 0))
+        (in_memory &&
+         signed_in_hold(call->worker->server->signed_in, change, call->account.enabled, lasts_ms) != 0))
         return false;
     call->session = (struct stored_session){
         .id = change->uuid, .made_ms = change->at_ms, .lasts_ms = lasts_ms, .kept = kept};

@@ -42,8 +42,8 @@ static void they_are_in_until_their_time_or_a_new_password(void **state) {
     struct change told = session(1, 1), held = session(2, 1), other = session(3, 2);
     make(store, "ann", 1), make(store, "bob", 2);
     assert_done(store, &told, NULL);
-    assert_int_equal(signed_in_hold(all, &held, held.lasts_ms), 0);
-    assert_int_equal(signed_in_hold(all, &other, other.lasts_ms), 0);
+    assert_int_equal(signed_in_hold(all, &held, 0, held.lasts_ms), 0);
+    assert_int_equal(signed_in_hold(all, &other, 0, other.lasts_ms), 0);
     for (unsigned i = 1; i <= 3; i++) {
         assert_true(is_in_at(all, store, i, NOW + 9999));
         assert_false(is_in_at(all, store, i, NOW + 10000));
@@ -61,7 +61,7 @@ static void who_has_left_is_out_also_where_the_roll_does_not_know(void **state) 
     struct change told = session(1, 1), held = session(2, 1);
     make(store, "ann", 1);
     assert_done(store, &told, NULL);
-    assert_int_equal(signed_in_hold(all, &held, held.lasts_ms), 0);
+    assert_int_equal(signed_in_hold(all, &held, 0, held.lasts_ms), 0);
     assert_int_equal(signed_in_leave(all, &told.token, &(struct stored_session){.account = told.member}), 0);
     assert_true(is_in(all, store, 2));
     assert_int_equal(signed_in_leave(all, &held.token, &(struct stored_session){.account = held.member}), 0);
@@ -74,15 +74,15 @@ static void the_oldest_make_room(void **state) {
     struct signed_in *all = signed_in_open();
     make(store, "ann", 1), make(store, "bob", 2);
     struct change other = session(1, 2);
-    assert_int_equal(signed_in_hold(all, &other, other.lasts_ms), 0);
+    assert_int_equal(signed_in_hold(all, &other, 0, other.lasts_ms), 0);
     for (unsigned i = 2; i <= ACCOUNT_SESSIONS_MOST + 2; i++) {
         struct change change = session(i, 1);
-        assert_int_equal(signed_in_hold(all, &change, change.lasts_ms), 0);
+        assert_int_equal(signed_in_hold(all, &change, 0, change.lasts_ms), 0);
     }
     assert_true(is_in(all, store, 1) && !is_in(all, store, 2) && is_in(all, store, 3));
     for (unsigned i = 0; i < SIGNED_IN_HELD - ACCOUNT_SESSIONS_MOST; i++) {
         struct change change = session(100 + i, 3 + i / ACCOUNT_SESSIONS_MOST);
-        assert_int_equal(signed_in_hold(all, &change, change.lasts_ms), 0);
+        assert_int_equal(signed_in_hold(all, &change, 0, change.lasts_ms), 0);
     }
     assert_true(!is_in(all, store, 1) && is_in(all, store, 3));
     signed_in_close(all);
@@ -98,11 +98,11 @@ static void shared_computers_evict_neither_a_kept_session_nor_a_sign_out(void **
     kept.signin.kept = expired.signin.kept = true;
     expired.at_ms = NOW - expired.lasts_ms;
     assert_int_equal(signed_in_leave(all, &stored.token, &left), 0);
-    assert_int_equal(signed_in_hold(all, &kept, kept.lasts_ms), 0);
-    assert_int_equal(signed_in_hold(all, &expired, expired.lasts_ms), 0);
+    assert_int_equal(signed_in_hold(all, &kept, 0, kept.lasts_ms), 0);
+    assert_int_equal(signed_in_hold(all, &expired, 0, expired.lasts_ms), 0);
     for (unsigned i = 0; i < 2 * ACCOUNT_SESSIONS_MOST; i++) {
         struct change change = session(100 + i, 1);
-        assert_int_equal(signed_in_hold(all, &change, change.lasts_ms), 0);
+        assert_int_equal(signed_in_hold(all, &change, 0, change.lasts_ms), 0);
         if (i >= ACCOUNT_SESSIONS_MOST) assert_int_equal(signed_in_leave(all, &change.token, &left), 0);
     }
     assert_true(!is_in(all, store, 1) && is_in(all, store, 2));
@@ -125,8 +125,8 @@ static void a_session_in_memory_follows_the_removal_of_its_factor(void **state) 
     by_passkey.credential = by_code.credential = 2;
     by_passkey.signin = (struct signin_fields){.factors = FACTOR_PASSKEY, .passkey = passkey.uuid};
     by_code.signin.factors = FACTOR_RECOVERY_CODE;
-    assert_int_equal(signed_in_hold(all, &by_passkey, by_passkey.lasts_ms) |
-                         signed_in_hold(all, &by_code, by_code.lasts_ms),
+    assert_int_equal(signed_in_hold(all, &by_passkey, 0, by_passkey.lasts_ms) |
+                         signed_in_hold(all, &by_code, 0, by_code.lasts_ms),
                      0);
     assert_int_equal(signed_in_find(all, store, &by_code.token, NOW, &found, &account, NULL), 1);
     assert_true(found.factors == FACTOR_RECOVERY_CODE && is_in(all, store, 1));
