@@ -4,6 +4,7 @@
 import pytest
 from herald_harness import eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.openid import Provider
 
 pytestmark = needs_etcd
 
@@ -50,6 +51,8 @@ def test_a_name_that_is_being_registered_at_one_member_is_given_by_no_other(two,
     other = second.client()
     other.send_register(name, new_secret())
     assert "is in progress" in other.expect("REGISTER_FAILED")["info"]
+    dial(second, announce=1000)  # A node with a federated server reserves the name before it sends the request.
+    assert "is in progress" in second.answer_to("REGISTER", name, new_secret())["info"]
     peer.deny(name, secret)
     client.expect("REGISTER_FAILED")
     eventually(lambda: create(second, name) == (201, None), "a refused name is free everywhere")
@@ -63,6 +66,18 @@ def test_a_name_that_all_have_allowed_is_an_account_of_all_members(two, dial):
     client.expect("REGISTER_SUCCESS")
     eventually(lambda: ask(second, "GET", f"/v1/identities?login={name}")[0] == 200, "the other member has it")
     second.client().login(name, secret)
+
+
+def test_a_federated_server_cannot_register_the_former_login_of_a_user(start, tmp_path, dial):
+    cluster = Cluster(start, tmp_path)
+    server = cluster.found()
+    await_known(cluster)
+    site, peer, password = Provider(server), dial(server, announce=1000), new_secret()
+    site.add_app()
+    site.change_user(site.add_user("ann"), login="anna")
+    peer.request("ann", password)
+    peer.expect("LOCK_DENIED", username="ann")
+    assert not server.lets_in("ann", password)
 
 
 @pytest.mark.long

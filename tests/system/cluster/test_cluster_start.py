@@ -6,13 +6,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from herald_harness import Deadline, Http, control
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.directory import Directory, Ldap, bind_request
 from herald_harness.rooms import School
 
 pytestmark = needs_etcd
 
 
-@pytest.mark.long
-def test_a_starting_node_authenticates_only_after_it_has_caught_up_or_found_no_quorum(cluster, tmp_path):
+def test_a_starting_node_authenticates_only_after_it_has_caught_up(cluster, start, tmp_path):
     first = cluster.members[0]
     school = School(first, {}, "ann", "bob")
     ann, bob = school["ann"], school["bob"]
@@ -20,10 +20,13 @@ def test_a_starting_node_authenticates_only_after_it_has_caught_up_or_found_no_q
     sign_in = {"login": ann.login, "password": ann.secret}
     with Http(first) as http:
         cookie = http.post("/v1/sessions", sign_in).header("set-cookie").split(";")[0]
+    directory = Directory(first)
+    binds = [directory.add_app("mail", everyone=True), (f"uid={ann.login},ou=people,dc=herald", ann.secret)]
     school.change("bob", name="Bob")
     cluster.await_all_on()
     cluster.members[2].stop()
     school.change("ann", disabled=True)
+    directory.app_command("secret", name="mail")
     assert control(first, command="token_revoke", id=token["id"])["ok"]
 
     # The node cannot catch up while its etcd waits for the gate, although the other two nodes have a quorum.
@@ -32,7 +35,10 @@ def test_a_starting_node_authenticates_only_after_it_has_caught_up_or_found_no_q
                          f'exec {shutil.which(cluster.options[2]["etcd"])} "$@"\n')
     slow_etcd.chmod(0o700)
     cluster.options[2]["etcd"] = slow_etcd
-    node = cluster.back(2)
+    node = cluster.back(2, ldap="127.0.0.1:0")
+    ldap = [start.keep(Ldap(node)) for _ in binds]
+    for connection, credentials in zip(ldap, binds):
+        connection.sock.sendall(connection.message(bind_request(*credentials)))
     disabled, enabled = node.client(), node.client()
     disabled.send_login(*ann.user)
     enabled.send_login(*bob.user)
@@ -50,18 +56,26 @@ def test_a_starting_node_authenticates_only_after_it_has_caught_up_or_found_no_q
     with ThreadPoolExecutor(len(requests)) as pool:
         assert list(pool.map(send, requests)) == [503] * len(requests)
         assert send(("GET", "/v1/identities?login=bob", {})) == 200
+        assert [(connection.result().code, connection.who_am_i()) for connection in ldap] == [(52, "")] * 2  # unavailable
         gate.touch()
         disabled.expect_refusal("LOGIN_FAILED")
         enabled.expect("LOGIN_SUCCESS")
         assert list(pool.map(send, requests)) == [401] * len(requests)
+    assert [ldap[0].bind(*credentials) for credentials in binds] == [49] * 2  # invalidCredentials
 
+
+@pytest.mark.long
+def test_a_starting_node_authenticates_after_it_has_found_no_quorum(cluster):
+    bob = School(cluster.members[0], {}, "bob")["bob"]
+    cluster.await_all_on()
     cluster.stop()
     cluster.members = [None] * 3
     node = cluster.back(2)  # Alone, it has no quorum.
     client = node.client()
     client.send_login(*bob.user)
     client.expect("LOGIN_SUCCESS", seconds=60)
-    assert send(("GET", "/v1/groups", {"user": bob.user})) == 200
+    with Http(node) as http:
+        assert http.get("/v1/groups", user=bob.user).status == 200
 
 
 def test_a_node_accepts_an_admin_as_soon_as_it_is_ready(start, tmp_path):

@@ -109,7 +109,7 @@ def test_only_four_formats_of_at_most_64_kib_are_accepted(school):
         assert ask_as(school, None, "GET", avatar_path(uuid)).code == "avatar_absent"
 
 
-@pytest.mark.parametrize("self_service", ["all", pytest.param("password", marks=pytest.mark.long)])
+@pytest.mark.parametrize("self_service", ["all", "password"])
 def test_an_avatar_needs_the_same_rights_as_the_full_name_on_an_open_server(start, self_service):
     school = school_at(start(self_service=self_service))
     backend = control(school.server, command="scoped_token_add", label="app", scopes=["act-as"], act_for_everyone=True)["token"]

@@ -208,9 +208,10 @@ def test_a_federated_server_keeps_working_but_its_users_get_no_account_on_a_priv
         assert http.get("/v1/privacy", token=token).json["federation"] == [public.address]
 
 
-@pytest.mark.long
-def test_a_login_that_was_reserved_before_the_switch_expires_without_an_account(start, dial):
+@pytest.mark.parametrize("at_first", ["on", pytest.param("off", marks=pytest.mark.long)])
+def test_a_login_that_was_reserved_before_or_after_the_switch_expires_without_an_account(start, dial, at_first):
     server = start(lock_window="3s", **PATIENT)
+    switch(server, at_first)
     peer, login = dial(server), new_name()
     peer.request(login, new_secret())
     peer.expect("LOCK_ALLOWED")

@@ -10,7 +10,7 @@ import ldap3
 import pytest
 from herald_harness import Http, Server, trusting
 from herald_harness.directory import (BASE, GROUPS, OPTIONS, PAGED, PEOPLE, WHO_AM_I, Directory, Ldap, bind_request, control_of,
-                                      element, group_dn, integer, paging, search_request, string, user_dn)
+                                      element, elements, group_dn, integer, paging, search_request, string, user_dn)
 
 ODD = '#a,b*+"\\<>;=('  # a login with every character that DNs or filters escape
 ODD_RDN = r"\23a\2Cb*\2B\22\5C\3C\3E\3B\3D("
@@ -98,6 +98,29 @@ def test_requests_are_served_in_order_when_pipelined_split_or_followed_by_eof(di
 def test_a_malformed_message_ends_the_connection_with_a_notice(anonymous, data):
     anonymous.sock.sendall(data)
     assert anonymous.disconnection().code == 2
+
+
+def test_a_request_that_lacks_its_last_fields_is_not_served(directory):
+    compare = element(0x6e, string(ANN), element(0x30, string("uid"), string("ann")))
+    for request in bind_request(*directory.app), search_request(), compare, element(0x77, element(0x80, WHO_AM_I)):
+        [(tag, body)] = elements(request)
+        fields = [element(*field) for field in elements(body)]
+        for count in range(len(fields)):
+            with closing(Ldap(directory.server)) as connection:
+                connection.sock.sendall(connection.message(element(tag, *fields[:count])))
+                assert connection.disconnection().code == 2
+
+
+@pytest.mark.parametrize("name", ["#", "#04", "#0481", "#0404616e6e", "#0403616e6ex", "ann\0", "ann,ou=x", "ann" + " " * 5000],
+                         ids=range(8))
+def test_a_malformed_name_does_not_bind_as_the_user_whom_it_resembles(directory, anonymous, name):
+    assert (anonymous.bind(user_dn(name), directory.password), anonymous.who_am_i()) == (49, "")
+
+
+def test_a_user_cannot_find_a_foreign_group_by_its_members(directory, anonymous):
+    assert anonymous.bind(user_dn("bob"), directory.password) == 0
+    result = anonymous.search("(member=*)", base=group_dn(r"r\2Cd"), scope="base")
+    assert (result.code, result.entries) == (32, [])
 
 
 def test_a_request_may_have_64_kib_and_a_longer_one_is_refused_by_its_header(app):

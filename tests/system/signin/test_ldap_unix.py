@@ -1,7 +1,7 @@
 """The LDAP subtree ou=unix, with the requests that SSSD and nslcd send."""
 
 import pytest
-from herald_harness.directory import BASE, OPTIONS, PEOPLE, Ldap, bind_request, paging, search_request, user_dn
+from herald_harness.directory import BASE, OPTIONS, PEOPLE, Ldap, bind_request, group_dn, paging, search_request, user_dn
 from herald_harness.factors import ADDRESS, Site, credentials_of
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import UNIX, add_unix, unix_dn
@@ -66,7 +66,9 @@ def test_a_host_finds_admitted_users_and_their_groups_by_name_number_and_member(
             "(|(cn=carl)(gidNumber=20002)(memberUid=carl)(uidNumber=x)(uidNumber=4294987296))": ""}.items():
         assert site.find(query) == names.split(), query
     assert [site.host.compare(f"cn=ops,ou=groups,{UNIX}", "memberUid", name) for name in ("alee", "carl")] == [6, 5]
-    assert site.host.search(base=unix_dn("carl"), scope="base").code == NO_SUCH_OBJECT
+    for hidden in unix_dn("carl"), group_dn(site.devs["name"]):
+        result = site.host.search(base=hidden, scope="base")
+        assert (result.code, result.entries) == (NO_SUCH_OBJECT, [])
     assert [site.host.search(base=base, scope="one").names for base in (BASE, UNIX)] == [["unix"], ["users", "groups"]]
     paged, cookie = [], b""
     while not paged or cookie:

@@ -80,11 +80,16 @@ def test_malformed_cbor_and_unsupported_keys_are_refused(site):
     for statement in *huge, b"\x81" * 8 + b"\0", b"\x9f\xff", cbor(bytes(8192)):
         assert "malformed" in reason(good, lambda data, statement=statement: attestation(data, Raw(statement)))
     for wrap in (lambda data: attestation(data)[:-1], lambda data: attestation(data) + b"\0",
-                 lambda data: attestation(data[:40])):
+                 lambda data: attestation(data[:40]), lambda data: attestation(data + bytes(4096)),
+                 lambda data: cbor({b"authData": data}), lambda data: b"\xa1"):
         assert "malformed" in reason(good, wrap)
     repeated = Raw(b"\xa6" + cbor(good)[1:] + cbor(1) + cbor(2))
     for key in good | {-3: bytes(32)}, good | {-2: b"short"}, good | {-2: 5}, repeated, 7:
         assert "malformed" in reason(key)
-    for key in good | {3: -35}, good | {-1: 2}, cose(rsa.generate_private_key(65537, 1024)):
+    # In 64 bits, these numbers would wrap around to the right values.
+    too_large = good | {3: Raw(b"\x1b" + b"\xff" * 7 + b"\xf9")}, good | {1: Raw(b"\x3b" + b"\xff" * 7 + b"\xfd")}
+    edwards = cose(ed25519.Ed25519PrivateKey.generate())
+    for key in (good | {3: -35}, good | {-1: 2}, cose(rsa.generate_private_key(65537, 1024)), edwards | {-1: 7},
+                edwards | {3: -7}, good | {1: 3}, good | {3: Raw(b"\xc1\x26")}, *too_large):
         assert "not supported" in reason(key)
     assert site.kinds(user) == []

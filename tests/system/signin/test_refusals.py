@@ -1,6 +1,7 @@
 """Refusals that need an unusual request, an unreadable database, or a revocation in the middle of a request."""
 
 import re
+import signal
 import sqlite3
 from contextlib import closing, contextmanager
 
@@ -155,8 +156,9 @@ def test_a_token_cannot_end_the_sessions_of_a_user_who_is_just_becoming_an_admin
 
 
 @pytest.mark.parametrize("obstacle", ["private", "taken", "denied"])
-def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(start, dial, obstacle):
-    site = Sessions(start())
+def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(start, dial, tmp_path, obstacle):
+    (config := tmp_path / "herald.conf").touch()
+    site = Sessions(start("-c", config))
     server, password = site.server, new_secret()
     peer, local, federated = dial(server, announce=1000), server.client(), server.client()
     with frozen(server, "worker"):
@@ -168,7 +170,9 @@ def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(
         federated.send_login("bob", password)
         await_metric(server, "hash_waiting", 2)
         if obstacle == "private":
-            site.control("private", value="on")
+            config.write_text("private = yes\n")  # The database enforces only the setting, and not this option.
+            server.signal(signal.SIGHUP)
+            server.wait_log(msg="configuration reloaded")
         elif obstacle == "taken":
             for login in "ann", "bob":
                 site.manage("POST", "/v1/identities", {"login": login})

@@ -119,7 +119,6 @@ def test_an_open_stream_extends_its_session_until_the_maximum(herald, clock):
             pass
 
 
-@pytest.mark.long
 def test_with_a_full_disk_requests_succeed_and_sessions_in_memory_obey_the_same_rules(herald, clock):
     site, (user, leaver, pupil) = Site(herald), (herald.add_user() for _ in range(3))
     herald.set_lifetime("length", "3h")
@@ -142,7 +141,6 @@ def test_with_a_full_disk_requests_succeed_and_sessions_in_memory_obey_the_same_
     assert not herald.is_signed_in(second)
 
 
-@pytest.mark.long
 def test_a_sign_out_on_a_full_disk_closes_sites_at_once_and_is_written_later(start, tmp_path):
     herald = Sessions(start(data=tmp_path / "data"))
     site, app, teacher, pupil = Site(herald), herald.add_app(), herald.add_user(), herald.add_user()

@@ -3,7 +3,7 @@ foreach name : ['throttle', 'verified']
   test('auth ' + name,
     executable('auth_' + name, name + '.c', fault_files, objects: auth_lib.extract_objects(name + '.c'),
       link_args: fault_link_args, include_directories: '..', dependencies: [base, cmocka]),
-    suite: name == 'throttle' ? 'long' : 'unit', timeout: 120)
+    suite: 'unit', timeout: 120)
 endforeach
 test('auth guessing',
   executable('auth_guessing', 'guessing.c', objects: auth_lib.extract_objects('throttle.c'), dependencies: [base, cmocka]),
@@ -14,3 +14,4 @@ test('auth shared_address',
   suite: 'unit', timeout: 120)
 test('auth signed_in', executable('auth_signed_in', 'signed_in.c', dependencies: [auth, cmocka]), suite: 'unit', timeout: 120)
 test('auth second_factors', executable('auth_second_factors', 'second_factors.c', dependencies: [auth, cmocka]), suite: 'unit')
+test('auth principal', executable('auth_principal', 'principal.c', dependencies: [auth, cmocka, step_fault]), suite: 'unit', timeout: 120)

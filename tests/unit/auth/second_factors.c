@@ -109,6 +109,16 @@ static void a_short_password_may_be_typed_with_look_alikes(void **state) {
     assert_false(short_password_is_well_formed(STR("0011-1101-abzz-234u")));
 }
 
+static void a_code_of_the_right_length_needs_the_right_alphabet(void **state) {
+    (void)state;
+    char recovery[RECOVERY_CODE_CHARS + 1] = {0};
+    memset(recovery, 'a', RECOVERY_CODE_CHARS);
+    assert_int_equal(otp_code_parse(str_of(recovery)).kind, OTP_RECOVERY);
+    recovery[0] = '!';
+    assert_int_equal(otp_code_parse(str_of(recovery)).kind, OTP_MALFORMED);
+    assert_int_equal(otp_code_parse(STR("28708x")).kind, OTP_MALFORMED);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_code_has_one_id_during_its_three_steps),
@@ -117,6 +127,7 @@ int main(void) {
         cmocka_unit_test(the_relying_party_is_spelled_as_browsers_spell_it),
         cmocka_unit_test(every_character_of_a_short_password_has_five_random_bits),
         cmocka_unit_test(a_short_password_may_be_typed_with_look_alikes),
+        cmocka_unit_test(a_code_of_the_right_length_needs_the_right_alphabet),
     };
     return secret_init(NULL) != 0 || cmocka_run_group_tests(tests, NULL, NULL);
 }

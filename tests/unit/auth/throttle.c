@@ -4,6 +4,7 @@
 #include "base/dice.h"
 #include "base/secret.h"
 #include "fault.h"
+#include "repetitions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -382,7 +383,7 @@ static void when_memory_is_out_it_goes_on(void **state) {
     fault_after(1);
     assert_null(throttle_open(&LIMITS));
     assert_true(fault_off());
-    for (long n = 1;; n++) {
+    for (long n = 1;; n += repetition_step() > 1 ? 1 + n / 8 : 1) {
         struct throttle *throttle = begin();
         throttle_set_limits(throttle,
                             &(struct throttle_limits){1, 2000, 8000, 6}); // The first failure delays.

@@ -60,6 +60,7 @@ static void only_the_exact_callback_is_an_implicit_redirect_uri(void **state) {
     assert_true(oauth_redirect_allowed(&app, STR("https://tv.example/.herald/callback")));
     assert_true(oauth_logout_redirect_allowed(&app, STR("https://tv.example/")));
     assert_false(oauth_redirect_allowed(&app, STR("https://tv.example/")));
+    assert_false(oauth_redirect_allowed(&app, STR("https://xx.example/.herald/callback")));
     assert_false(oauth_redirect_allowed(&app, STR("https://tv.example/.herald/callback?a")));
     assert_false(oauth_redirect_allowed(&app, STR("https://tv.example.org/.herald/callback")));
     assert_false(oauth_logout_redirect_allowed(&app, STR("https://tv.example.org/")));
@@ -93,6 +94,41 @@ static void the_purpose_keeps_the_end_of_the_longest_origin(void **state) {
     assert_non_null(strstr(purpose, origin));
 }
 
+static void a_visitor_returns_only_to_a_path_of_the_site(void **state) {
+    (void)state;
+    static const char *const uris[] = {"@other.example/", "/a\x7f"};
+    for (size_t i = 0; i < sizeof uris / sizeof *uris; i++) {
+        struct buf path = {0};
+        assert_int_equal(forward_return_path(str_of(uris[i]), &path), 0);
+        assert_written(&path, "/");
+    }
+}
+
+static void the_version_header_alone_reveals_a_websocket_from_another_origin(void **state) {
+    (void)state;
+    static const struct app_settings app = {.forward = "https://tv.example"};
+    struct forward_visit visit = {0};
+    forward_visit_add(&visit, STR("X-Forwarded-Method"), STR("GET"));
+    forward_visit_add(&visit, STR("X-Forwarded-Uri"), STR("/"));
+    forward_visit_add(&visit, STR("Origin"), STR("https://other.example"));
+    assert_int_equal(forward_classify(&visit, &app), FORWARD_BACKGROUND);
+    forward_visit_add(&visit, STR("Sec-WebSocket-Version"), STR("13"));
+    assert_int_equal(forward_classify(&visit, &app), FORWARD_FOREIGN_ORIGIN);
+}
+
+static void a_start_cookie_holds_only_a_verifier(void **state) {
+    (void)state;
+    struct secret_digest challenge;
+    struct forward_cookie cookie;
+    struct buf line = {0};
+    assert_int_equal(forward_set_start_cookie(&site, STR(VERIFIER), true, &line), 0);
+    struct str list = {line.data + strlen("Set-Cookie:"), line.len - strlen("Set-Cookie:")};
+    assert_true(forward_cookie_next(&list, &cookie) && forward_is_start_cookie(&site, &cookie, &challenge));
+    cookie.value.ptr = "!" VERIFIER;
+    assert_false(forward_is_start_cookie(&site, &cookie, &challenge));
+    buf_free(&line);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(control_characters_cannot_start_another_header),
@@ -100,6 +136,9 @@ int main(void) {
         cmocka_unit_test(only_the_exact_callback_is_an_implicit_redirect_uri),
         cmocka_unit_test(a_cookie_belongs_to_one_site_and_one_kind),
         cmocka_unit_test(the_purpose_keeps_the_end_of_the_longest_origin),
+        cmocka_unit_test(a_visitor_returns_only_to_a_path_of_the_site),
+        cmocka_unit_test(the_version_header_alone_reveals_a_websocket_from_another_origin),
+        cmocka_unit_test(a_start_cookie_holds_only_a_verifier),
     };
     return secret_init(NULL) != 0 || cmocka_run_group_tests(tests, NULL, NULL) != 0;
 }

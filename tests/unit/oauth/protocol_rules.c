@@ -26,6 +26,8 @@ static void a_form_is_decoded_and_its_first_bad_parameter_is_named(void **state)
         {"state=x&state=y&state=z", "", "state"},
         {"nonce=%&state=x&scope=%4", "x", "nonce"},
         {"state=%00", "", "state"},
+        {"state=%7f", "", "state"},
+        {"state=%4z", "", "state"},
         {"state=%ff", "", "state"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -112,6 +114,44 @@ static void the_newest_key_that_is_due_signs(void **state) {
     assert_int_equal(oauth_rotation_current(keys, 2, NOW_MS - OAUTH_CLOCK_SKEW_MS), 1);
 }
 
+static void a_public_client_may_vary_only_a_valid_port_of_a_loopback_uri(void **state) {
+    (void)state;
+    static const struct app_settings app = {.flags = APP_PUBLIC,
+                                            .redirects = "https://a.example/cb\nhttp://[::1]/cb\n"};
+    static const char *const refused[] = {"https://a.example:8443/cb", "http://[::1]:123456/cb",
+                                          "http://[::1", "http://", "http://[::1]?/cb"};
+    assert_true(oauth_redirect_allowed(&app, STR("http://[::1]:12345/cb")));
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
+        if (oauth_redirect_allowed(&app, str_of(refused[i]))) fail_msg("%s", refused[i]);
+}
+
+static void a_redirect_uri_that_a_request_would_truncate_is_refused(void **state) {
+    (void)state;
+    static struct app_settings app;
+    for (size_t len = OAUTH_URI_MAX; len <= OAUTH_URI_MAX + 1; len++) {
+        memset(app.redirects, 'a', len);
+        app.redirects[len] = '\n';
+        assert_int_equal(oauth_redirect_allowed(&app, (struct str){app.redirects, len}),
+                         len == OAUTH_URI_MAX);
+    }
+}
+
+static void a_code_needs_its_redirect_uri_and_a_verifier_of_at_most_128_characters(void **state) {
+    (void)state;
+    struct oauth_code code = {.challenge.present = true};
+    struct oauth_form form = {.redirect_uri = STR("https://a.example/cb")};
+    char verifier[129];
+    memset(verifier, 'v', sizeof verifier);
+    secret_sha256(form.redirect_uri, &code.redirect_uri);
+    assert_true(oauth_code_is_for(&code, &code.token.app, form.redirect_uri));
+    assert_false(oauth_code_is_for(&code, &code.token.app, STR("https://b.example/cb")));
+    for (size_t len = 128; len <= sizeof verifier; len++) {
+        form.code_verifier = (struct str){verifier, len};
+        secret_sha256(form.code_verifier, &code.challenge.digest);
+        assert_int_equal(oauth_code_check(&code, &code.token.app, &form).code == NULL, len == 128);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_form_is_decoded_and_its_first_bad_parameter_is_named),
@@ -119,6 +159,9 @@ int main(void) {
         cmocka_unit_test(a_new_sign_in_counts_even_at_a_node_whose_clock_is_late),
         cmocka_unit_test(only_the_previous_generation_is_tolerated_and_only_for_30_seconds),
         cmocka_unit_test(the_newest_key_that_is_due_signs),
+        cmocka_unit_test(a_public_client_may_vary_only_a_valid_port_of_a_loopback_uri),
+        cmocka_unit_test(a_redirect_uri_that_a_request_would_truncate_is_refused),
+        cmocka_unit_test(a_code_needs_its_redirect_uri_and_a_verifier_of_at_most_128_characters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,9 +6,12 @@
 
 #include <cmocka.h>
 
+#include "base/base64.h"
 #include "base/seal.h"
+#include "oauth/claim_rules.h"
 #include "oauth/claims.h"
 #include "oauth/sealed.h"
+#include "wire/message.h"
 #include "wire/signin_change.h"
 
 #include <string.h>
@@ -103,12 +106,70 @@ static void the_json_writer_nests_and_escapes(void **state) {
     buf_free(&out);
 }
 
+static void a_token_of_an_unknown_origin_or_with_further_bytes_does_not_decode(void **state) {
+    (void)state;
+    struct oauth_token token = {.origin = OAUTH_FROM_BACKEND};
+    struct buf bytes = {0};
+    assert_int_equal(oauth_token_encode(&token, &bytes), 0);
+    assert_int_equal(buf_append_text(&bytes, "x"), 0);
+    assert_false(oauth_token_decode(buf_str(&bytes), &token));
+    buf_truncate(&bytes, bytes.len - 1);
+    assert_true(oauth_token_decode(buf_str(&bytes), &token));
+    bytes.data[1]++; // The origin follows the version.
+    assert_false(oauth_token_decode(buf_str(&bytes), &token));
+    buf_free(&bytes);
+}
+
+static void an_id_token_hint_needs_this_issuer_a_user_a_session_and_a_client(void **state) {
+    (void)state;
+    static const char id[] = "00000000-0000-0000-0000-000000000001";
+    static const char *const malformed[] = {"", "e30", "e30.", "e30.!", "e30.ew"};
+    struct parser *parser = parser_open(4096, 8);
+    struct oauth_hint hint;
+    char wrong[sizeof hint.client_id + 1] = {0};
+    memset(wrong, 'x', sizeof hint.client_id);
+    const char *const claims[][4] = {{"here", id, id, "wiki"},
+                                     {wrong, id, id, "wiki"},
+                                     {"here", wrong, id, "wiki"},
+                                     {"here", id, wrong, "wiki"},
+                                     {"here", id, id, wrong}};
+    for (size_t i = 0; i < sizeof claims / sizeof *claims; i++) {
+        struct buf json = {0}, token = {0};
+        assert_int_equal(buf_printf(&json, "{\"iss\":\"%s\",\"sub\":\"%s\",\"sid\":\"%s\",\"aud\":\"%s\"}",
+                                    claims[i][0], claims[i][1], claims[i][2], claims[i][3]),
+                         0);
+        assert_int_equal(buf_append_text(&token, "e30."), 0);
+        assert_int_equal(base64url_encode(buf_str(&json), &token), 0);
+        assert_int_equal(oauth_hint_read(parser, buf_str(&token), "here", &hint), i == 0);
+        buf_free(&json);
+        buf_free(&token);
+    }
+    for (size_t i = 0; i < sizeof malformed / sizeof *malformed; i++)
+        assert_false(oauth_hint_read(parser, str_of(malformed[i]), "here", &hint));
+    parser_close(parser);
+}
+
+static void a_stored_rule_cannot_replace_a_standard_claim(void **state) {
+    (void)state;
+    static struct app_claims claims;
+    const bool is_member[APP_CLAIMS_MAX] = {true, true};
+    struct buf out = {0};
+    assert_true(app_claims_add(&claims, &(struct app_claim){.name = "sub", .value = STR("1")}));
+    assert_true(app_claims_add(&claims, &(struct app_claim){.name = "quota", .value = STR("2")}));
+    assert_int_equal(oauth_claim_rules_write(&claims, is_member, &(struct oauth_user){0}, NULL, &out), 0);
+    assert_true(str_equal_text(buf_str(&out), "\"quota\":2"));
+    buf_free(&out);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_sealed_message_opens_only_unaltered_and_with_its_key_and_purpose),
         cmocka_unit_test(the_largest_request_can_be_sealed_and_no_part_of_it_decodes),
         cmocka_unit_test(only_a_request_with_a_response_mode_has_a_longer_encoding),
         cmocka_unit_test(the_json_writer_nests_and_escapes),
+        cmocka_unit_test(a_token_of_an_unknown_origin_or_with_further_bytes_does_not_decode),
+        cmocka_unit_test(an_id_token_hint_needs_this_issuer_a_user_a_session_and_a_client),
+        cmocka_unit_test(a_stored_rule_cannot_replace_a_standard_claim),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

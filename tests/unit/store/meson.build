@@ -1,5 +1,9 @@
-foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attributes', 'avatars', 'backup', 'backup_uploads', 'cache', 'erasure', 'expiry', 'file_folder', 'files', 'image', 'lifetimes', 'message_import', 'messages', 'migrate', 'people', 'privacy', 'push_subscriptions', 'remembered', 'retention', 'scrub', 'signin', 'signups', 'unix_entries', 'store', 'tables', 'things', 'user_rooms', 'wal_writes']
+foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attributes', 'avatars', 'backup', 'backup_uploads', 'cache', 'erasure', 'expiry', 'file_folder', 'files', 'image', 'message_import', 'messages', 'migrate', 'people', 'privacy', 'remembered', 'retention', 'scrub', 'unix_entries', 'store', 'tables', 'things', 'user_rooms', 'wal_writes']
   test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 120)
+endforeach
+step_fault = declare_dependency(compile_args: '-DSTEP_FAULT', link_args: '-Wl,--wrap=sqlite3_step')
+foreach name : ['lifetimes', 'push_subscriptions', 'signin', 'signin_refusals', 'signups']
+  test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka, step_fault]), suite: 'unit', timeout: 120)
 endforeach
 message_index = executable('store_message_index', 'message_index.c', dependencies: [store, cmocka])
 test('store message_index', message_index, suite: 'unit', timeout: 120)

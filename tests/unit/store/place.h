@@ -4,6 +4,7 @@
 #include "store/internal.h"
 
 #include "empty_database.h"
+#include "step_fault.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -85,6 +86,7 @@ static inline enum outcome apply_to(struct store *store, const struct change *ch
     struct answer ignored;
     struct err err = {0};
     if (!answer) answer = &ignored;
+    assert_fails_with_each_step(store, change);
     assert_int_equal(store_begin(store, NULL), 0);
     enum outcome outcome = store_apply(store, change, answer, &err);
     if (outcome == OUTCOME_FAILED) fail_msg("%s", err.text);
@@ -140,10 +142,8 @@ static inline void undo_migrations_after_20(struct store *store) {
 
 static inline void undo_migrations_after_19(struct store *store) {
     undo_migrations_after_20(store);
-    assert_int_equal(
-        store_exec(store, "DROP TABLE signups; DROP TABLE signup_requests; DROP INDEX accounts_disabled",
-                   NULL),
-        0);
+    const char *sql = "DROP TABLE signups; DROP TABLE signup_requests; DROP INDEX accounts_disabled";
+    assert_int_equal(store_exec(store, sql, NULL), 0);
 }
 
 static inline void undo_migrations_after_18(struct store *store) {

@@ -131,6 +131,18 @@ static void the_limit_evicts_removed_and_then_lapsed_subscriptions(void **state)
     assert_int_equal(count_rows(store, "true"), PUSH_SUBSCRIPTIONS_MAX);
 }
 
+static void a_password_reset_link_cannot_subscribe(void **state) {
+    struct store *store = ((struct place *)*state)->store;
+    struct change ann = change_creating("ann", ANN), subscription = subscribing(1);
+    struct change link = from_machine(change_of(CHANGE_SESSION_ADD, SESSION + 1));
+    link.session = SESSION_LINK;
+    link.member = ann.uuid;
+    link.lasts_ms = HOUR_MS;
+    assert_done(store, &ann, NULL);
+    assert_done(store, &link, NULL);
+    assert_refused(store, &subscription, NULL, OUTCOME_ABSENT);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(the_first_key_stays),
@@ -138,6 +150,7 @@ int main(void) {
         STORY(expiry_makes_a_subscription_lapse_and_ending_the_session_removes_it),
         STORY(a_new_password_also_deletes_lapsed_subscriptions),
         STORY(the_limit_evicts_removed_and_then_lapsed_subscriptions),
+        STORY(a_password_reset_link_cannot_subscribe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

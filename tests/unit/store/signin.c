@@ -1,77 +1,6 @@
 // Applications, keys, grants, credentials and mailed links in the database. Each change is encoded and decoded
 // before it is applied, as in a cluster.
-#include "place.h"
-#include "signin_changes.h"
-
-enum { ANN = 1, BOB, ROOT, STAFF = 10, TOKEN, WIKI = 20, CHAT, LAPTOP = 30, PHONE, LINK, GRANT = 100 };
-
-#define expect(store, change, outcome)                                                                       \
-    assert_string_equal(outcome_name(submit(store, change)), outcome_name(OUTCOME_##outcome))
-
-static struct answer last_answer;
-
-// Also checks that a refused change leaves the database as it was.
-static enum outcome submit(struct store *store, struct change change) {
-    struct buf bytes = {0};
-    struct change decoded;
-    change.strict = change_has_strict_rules(&change);
-    assert_int_equal(change_encode(&change, &bytes), 0);
-    for (size_t len = 0; len < bytes.len; len++)
-        assert_int_equal(change_decode((struct str){bytes.data, len}, &decoded), -1);
-    assert_int_equal(change_decode(buf_str(&bytes), &decoded), 0);
-    struct secret_digest before = digest_of(store);
-    enum outcome outcome = apply_to(store, &decoded, &last_answer);
-    struct secret_digest after = digest_of(store);
-    assert_int_equal(memcmp(&before, &after, sizeof before) != 0, outcome == OUTCOME_DONE);
-    buf_free(&bytes);
-    return outcome;
-}
-
-static struct account account_of(struct store *store, unsigned number) {
-    struct account account;
-    struct uuid id = id_of(number);
-    assert_int_equal(store_find_uuid(store, &id, &account, NULL, NULL), 1);
-    return account;
-}
-
-// The account itself makes the change.
-static struct change own(struct store *store, struct change change, unsigned account) {
-    change.machine = false;
-    change.credential = account_of(store, account).credential_version;
-    return change;
-}
-
-static struct change membership(enum change_kind kind, unsigned account) {
-    struct change change = change_of(kind, STAFF);
-    change.member = id_of(account);
-    return change;
-}
-
-static struct change disabling(unsigned account) {
-    struct change change = from_machine(change_of(CHANGE_MODIFY, account));
-    change.sets = CHANGE_SETS_DISABLED;
-    change.disabled = true;
-    return change;
-}
-
-static struct change session(struct store *store, unsigned number, unsigned account) {
-    struct change change = own(store, change_of(CHANGE_SESSION_ADD, number), account);
-    change.session = SESSION_BROWSER;
-    change.member = id_of(account);
-    change.token = lookup_of(number);
-    change.lasts_ms = DAY_MS;
-    return change;
-}
-
-static struct change grant(unsigned number, unsigned browser, unsigned scopes) {
-    struct change change = change_of(CHANGE_GRANT_ADD, number);
-    change.member = id_of(ANN);
-    change.credential = 1;
-    change.lasts_ms = 30 * DAY_MS;
-    change.signin =
-        (struct signin_fields){.app = id_of(WIKI), .session = id_of(browser), .scopes = (uint8_t)scopes};
-    return change;
-}
+#include "signin_fixture.h"
 
 static struct grant found_grant;
 
@@ -79,36 +8,6 @@ static int has_grant(struct store *store, unsigned number) {
     struct account account;
     struct uuid id = id_of(number);
     return store_grant(store, &id, &found_grant, &account, NULL);
-}
-
-// A lifetime starts at the first tick.
-static void wait_ms(struct store *store, uint32_t ms) {
-    assert_int_equal(store_begin(store, NULL), 0);
-    assert_int_equal(store_tick(store, 1, NULL) | store_tick(store, ms, NULL) | store_commit(store, NULL), 0);
-}
-
-// Ann and the admin are in the group that the wiki admits, and Ann is signed in on her laptop.
-static int set_up(void **state) {
-    place_setup(state);
-    struct store *store = ((struct place *)*state)->store;
-    struct change root = from_machine(change_creating("root", ROOT)), staff = change_creating("staff", STAFF);
-    root.is_admin = true;
-    staff.kind = CHANGE_GROUP_ADD;
-    const struct change changes[] = {change_creating("ann", ANN),
-                                     change_creating("bob", BOB),
-                                     root,
-                                     staff,
-                                     membership(CHANGE_MEMBER_ADD, ANN),
-                                     membership(CHANGE_MEMBER_ADD, ROOT),
-                                     change_token(CHANGE_TOKEN_ADD, TOKEN),
-                                     change_app(CHANGE_APP_ADD, WIKI, 0, STAFF)};
-    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) expect(store, changes[i], DONE);
-    expect(store, session(store, LAPTOP, ANN), DONE);
-    return 0;
-}
-
-static struct store *store_of(void **state) {
-    return ((struct place *)*state)->store;
 }
 
 // --- applications and tokens -------------------------------------------------------------------------------
@@ -398,31 +297,6 @@ static void a_new_password_ends_app_passwords_and_passkeys_unless_the_user_sets_
 
 // --- links -------------------------------------------------------------------------------------------------
 
-// `address` is NULL for a link that is not mailed. The link has no author yet.
-static struct change link_for(unsigned account, enum session_kind kind, const char *address) {
-    struct change change = change_of(CHANGE_SESSION_ADD, LINK);
-    change.session = kind;
-    change.member = id_of(account);
-    change.token = lookup_of(LINK);
-    change.lasts_ms = DAY_MS;
-    change.signin.mailed = address != NULL;
-    if (address != NULL) assert_int_equal(email_parse(str_of(address), &change.email, NULL), 0);
-    return change;
-}
-
-static struct change through_link(struct store *store, struct change change) {
-    change.link = id_of(LINK);
-    return own(store, change, ANN);
-}
-
-static struct change addressing(unsigned account, const char *address, bool verified) {
-    struct change change = from_machine(change_of(CHANGE_MODIFY, account));
-    change.sets = CHANGE_SETS_EMAIL;
-    change.verified = verified;
-    assert_int_equal(email_parse(str_of(address), &change.email, NULL), 0);
-    return change;
-}
-
 static void with_totp_a_link_needs_a_code_unless_it_comes_from_the_machine(void **state) {
     struct store *store = store_of(state);
     give_all_credentials(store);
@@ -464,11 +338,9 @@ static void a_forgotten_password_is_reset_only_for_verified_users_and_not_too_of
 static void a_forgotten_password_link_stops_working_when_its_user_becomes_an_admin(void **state) {
     struct store *store = store_of(state);
     struct change link = link_for(ANN, SESSION_LINK, "ann@example.org");
-    struct change promotion = from_machine(change_of(CHANGE_MODIFY, ANN));
+    struct change promotion = setting_admin(ANN, true);
     struct stored_session session;
     struct account owner;
-    promotion.sets = CHANGE_SETS_ADMIN;
-    promotion.is_admin = true;
     promotion.strict = false;
     expect(store, addressing(ANN, "ann@example.org", true), DONE);
     expect(store, link, DONE);
@@ -556,8 +428,6 @@ static void a_factor_that_was_removed_during_the_sign_in_opens_no_session(void *
     expect(store, revised(passkey_session(store, PHONE, 40)), CREDENTIAL);
     expect(store, with_code, DONE);
 }
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, place_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {

@@ -34,20 +34,25 @@ static inline struct change from_token(struct change change, unsigned token) {
     return change;
 }
 
-// `group` is 0 for none.
-static inline struct change change_app(enum change_kind kind, unsigned number, unsigned flags,
-                                       unsigned group) {
+static inline struct change change_app_to(enum change_kind kind, unsigned number,
+                                          const struct app_settings *settings) {
     struct change change = from_machine(change_of(kind, number));
-    struct app_settings settings = {.flags = flags,
-                                    .group_count = group != 0,
-                                    .groups = {id_of(group)},
-                                    .redirects = "https://example.org/cb\n"};
     struct buf encoded = {0};
-    if (app_settings_encode(&settings, &encoded) != 0) abort();
+    if (app_settings_encode(settings, &encoded) != 0) abort();
     change.value = borrowed(encoded.data, encoded.len);
     buf_free(&encoded);
     (void)snprintf(change.label, sizeof change.label, "app%u", number);
     return change;
+}
+
+// `group` is 0 for none.
+static inline struct change change_app(enum change_kind kind, unsigned number, unsigned flags,
+                                       unsigned group) {
+    struct app_settings settings = {.flags = flags,
+                                    .group_count = group != 0,
+                                    .groups = {id_of(group)},
+                                    .redirects = "https://example.org/cb\n"};
+    return change_app_to(kind, number, &settings);
 }
 
 static inline struct change change_app_secret(unsigned number, uint8_t secret) {

@@ -158,6 +158,15 @@ static void links_and_requests_are_limited(void **state) {
     assert_int_equal(ask(store, "SELECT count(*) FROM signups"), 1);
 }
 
+static void an_ended_link_admits_nobody_and_cannot_be_added_again(void **state) {
+    struct store *store = store_of(state);
+    expect(store, by_admin(CHANGE_SIGNUP_ADD, LINK, NOW), OUTCOME_FORBIDDEN); // It has no terms.
+    assert_int_equal(add_link(store, LINK, APPROVAL_NEVER, NOW), OUTCOME_DONE);
+    expect(store, by_admin(CHANGE_SIGNUPS_END, 0, NOW), OUTCOME_DONE);
+    assert_int_equal(add_link(store, LINK, APPROVAL_NEVER, NOW), OUTCOME_TAKEN);
+    expect(store, use("ann", 1, NOW), OUTCOME_CREDENTIAL);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(a_link_works_until_it_expires_or_is_used_up_after_a_migration),
@@ -165,6 +174,7 @@ int main(void) {
         STORY(migrated_and_new_requests_expire_by_elapsed_time_from_level_19),
         STORY(a_registration_lock_or_a_full_group_refuses_the_whole_write),
         STORY(links_and_requests_are_limited),
+        STORY(an_ended_link_admits_nobody_and_cannot_be_added_again),
     };
     return cmocka_run_group_tests_name("sign-up links", tests, NULL, NULL);
 }
