@@ -136,7 +136,8 @@ def await_all_read(server):
     ports = [server.port, server.http_port, ldap_port(server)]
 
     def queued(side, column):
-        selection = " or ".join(f"{side} = :{port}" for port in ports)
+        # A client at another loopback address can have the same port as the server.
+        selection = " or ".join(f"{side} 127.0.0.1:{port}" for port in ports)
         table = subprocess.run(["ss", "-Htn", "state", "established", selection], capture_output=True, text=True, check=True)
         return sum(int(line.split()[column]) for line in table.stdout.splitlines())
-    eventually(lambda: queued("dport", 1) + queued("sport", 0) == 0, "the server has read everything")
+    eventually(lambda: queued("dst", 1) + queued("src", 0) == 0, "the server has read everything")
