@@ -68,6 +68,19 @@ def test_an_allowed_origin_cannot_open_a_websocket_with_the_session_cookie(site)
             assert socket.status == status
 
 
+def test_a_reset_link_in_the_cookie_is_no_session_and_survives_a_sign_in(site):
+    link = site.link(site.add_user())
+    assert not site.is_signed_in(f"herald={link}")
+    site.sign_in(site.chief, f"herald={link}")
+    assert site.request("POST", "/v1/links/check", {"link": link}).status == 200
+
+
+def test_an_app_password_needs_its_prefix(site):
+    user = site.add_user()
+    password = site.add(user, site.sign_in(user), "app_password", label="Phone")["password"]
+    assert [site.server.lets_in(user.login, one) for one in (password, "!" + password[1:])] == [True, False]
+
+
 def test_an_ambiguous_or_incomplete_sign_in_opens_no_session(site):
     user = site.add_user()
     passkey, link = site.add_passkey(user), site.link(user)
@@ -261,6 +274,18 @@ def test_a_request_whose_check_cannot_read_the_database_fails_and_changes_nothin
                 response = site.request(method, path, body, **who)
                 assert (response.status, response.header("set-cookie")) == (503, None), (table, method, path)
     assert site.listed(user) == before and site.server.lets_in(*user.basic)
+
+
+def test_a_stream_does_not_start_if_its_credentials_cannot_be_checked_again(start):
+    site = Sessions(start())
+    user = site.add_user()
+    with Http(site.server) as http, frozen(site.server, "worker") as hashing:
+        http.send(encode_request("GET", "/v1/changes", user=user.basic))
+        await_metric(site.server, "hash_waiting", 1)
+        site.manage("DELETE", path_of(user))  # The check can no longer use the account cache.
+        with unreadable(site, "accounts"):
+            hashing.thaw()
+            assert_refused(http.head(), 503)
 
 
 def test_ending_sessions_reports_no_success_if_a_damaged_row_hides_some(start):
