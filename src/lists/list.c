@@ -86,6 +86,7 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
     if (!status && source->fd >= 0 && lseek(source->fd, start, SEEK_SET) < 0)
         status = err_system(err, errno, "cannot read %s again", source->name);
     ldif_take_groups(reader, &first);
+    reader->scanned = first.source.in;
     reader->failure = first.failure;
     list_record_fini(&record);
     list_close(&first);

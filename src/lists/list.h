@@ -67,11 +67,12 @@ struct list {
     const char *undetected;  // The name of the file until detect_format has run, and then NULL.
     struct decode source;
     struct buf held;
-    size_t at;       // offset of the unconsumed part of `held`
-    uint64_t line;   // 1-based line on which the last record starts
-    uint64_t lines;  // lines consumed
-    uint64_t offset; // bytes of UTF-8 consumed
-    uint64_t work;   // the sum of record_charge
+    size_t at;        // offset of the unconsumed part of `held`
+    uint64_t line;    // 1-based line on which the last record starts
+    uint64_t lines;   // lines consumed
+    uint64_t offset;  // bytes of UTF-8 consumed
+    uint64_t work;    // the sum of record_charge
+    uint64_t scanned; // the bytes that were read in advance for LDIF groups
     struct secret_digest chain;
     struct csv_form form;
     struct csv_row row;

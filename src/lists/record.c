@@ -55,7 +55,8 @@ enum list_result record_no_memory(struct err *err) {
 
 int record_charge(struct list *reader, size_t work, const char *why) {
     reader->work += work;
-    if (reader->work <= LIST_WORK_FREE + LIST_WORK_PER_BYTE * reader->source.in) return 0;
+    uint64_t size = reader->scanned > reader->source.in ? reader->scanned : reader->source.in;
+    if (reader->work <= LIST_WORK_FREE + LIST_WORK_PER_BYTE * size) return 0;
     return err_set(&reader->failure, ERR_LIMIT, "line %llu: %s", (unsigned long long)reader->line, why);
 }
 

@@ -62,6 +62,16 @@ def test_files_at_the_limits_are_accepted(shared):
     assert ";".join(result["first"][0]["groups"]) == groups(1000)
 
 
+def test_the_groups_at_the_end_of_an_ldif_file_count_towards_its_size(shared, home, tmp_path):
+    users = "".join(f"dn: uid=u{i},dc=x\nobjectClass: inetOrgPerson\nuid: u{i}\n\n" for i in range(600))
+    members = "".join(f"memberUid: u{i}\n" for i in range(600))
+    names = [f"{'department' * 5}-{i}" for i in range(150)]
+    path = tmp_path / "users.ldif"
+    path.write_text(users + "".join(f"dn: cn={name},dc=x\nobjectClass: posixGroup\ncn: {name}\n{members}\n" for name in names))
+    done = Importer("command", shared, home, tmp_path).command(path, "--dry-run")
+    assert done.returncode == 0, done.stderr[-500:]
+
+
 def test_long_runs_of_whitespace_or_attributes_get_a_response(shared):
     """A quadratic loop needs minutes for each of these files."""
     assert "no users found" in preview(shared, "users.json", b"{" + b"\n" * 1_000_000)["trouble"]
