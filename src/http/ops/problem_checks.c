@@ -25,6 +25,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #define GIB              (UINT64_C(1) << 30)
@@ -311,6 +312,8 @@ static void report_loss(const struct problem_checks *checks, const struct store_
     }
     (void)snprintf(cause, sizeof cause,
                    "the database in %.300s was deleted or replaced while the server was running", directory);
+    // A confined server hides its descriptors from its own user, and a container has no root who could read them.
+    (void)prctl(PR_SET_DUMPABLE, 1UL, 0UL, 0UL, 0UL);
     if (loss->database < 0 || loss->log < 0)
         (void)snprintf(remedy, sizeof remedy, "stop the server and restore a backup");
     else

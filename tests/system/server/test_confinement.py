@@ -5,6 +5,7 @@ import os
 import re
 import select
 import shutil
+import subprocess
 import tempfile
 from pathlib import Path
 
@@ -171,12 +172,15 @@ def test_root_can_still_use_the_files_of_other_users(confined):
 def test_the_server_of_an_ordinary_user_can_still_inspect_itself(confined):
     with tempfile.TemporaryDirectory() as data:
         shutil.chown(data, 65534)
-        server = confined(data=data, under=["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"])
+        as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+        server = confined(data=data, under=as_nobody)
         assert active(server) == STEPS and server.count_log(msg="running as root") == 0
         assert "shard 1" in threads(server).values()
         with Http(server) as http:
             metrics = http.get("/metrics").body.decode()
         assert re.search(r"\nprocess_open_fds [1-9]", metrics) and re.search(r"\nprocess_resident_memory_bytes [1-9]", metrics)
         Path(data, "state.db").unlink()
-        server.wait_log(rf"cp /proc/{server.process.pid}/fd/\d+ state.db")
+        rescue = rf"cp (/proc/{server.process.pid}/fd/\d+) state.db"
+        descriptor = re.search(rescue, server.wait_log(rescue).text)[1]
+        assert subprocess.check_output([*as_nobody, "head", "-c6", descriptor]) == b"SQLite"
         server.stop()
