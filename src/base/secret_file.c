@@ -27,8 +27,8 @@ bool secret_file_is_managed(const char *path, const struct stat *opened) {
 
 int secret_file_open_failed(const char *path, int errnum, struct err *err) {
     if (errnum != EACCES) return err_system(err, errnum, "cannot open %s", path);
-    return err_set(
-        err, ERR_SYSTEM,
-        "cannot open %s: Permission denied; run chown %u on the file, and let that user enter its folder",
-        path, (unsigned)geteuid());
+    return err_set(err, ERR_SYSTEM,
+                   "cannot open %s: Permission denied; run chown %u on it if that is the server's user, and "
+                   "check its folder",
+                   path, (unsigned)geteuid());
 }

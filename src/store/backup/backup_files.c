@@ -79,7 +79,8 @@ const char *backup_files_check(const char *directory, const char *data, char tex
     case EACCES:
     case EPERM:
         (void)snprintf(text, BACKUP_REMEDY_SIZE,
-                       "check that the directory's volume is mounted, and run chown %u on the directory; the "
+                       "check that the directory's volume is mounted, and run chown %u on the directory if "
+                       "that is the server's user; the "
                        "systemd service cannot reach home directories",
                        (unsigned)geteuid());
         return text;
