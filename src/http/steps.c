@@ -368,7 +368,8 @@ static enum step_result ask(struct call *call, enum request_kind kind, struct st
     if (is_stopping(call)) return STEP_OVER;
     struct request *request = request_new(kind, &call->conn->from, login, secret);
     if (request == NULL) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        call_problem(call, PROBLEM_BUSY,
+                     "the server has no memory left for credentials of this length; try again later", NULL);
         return STEP_OVER;
     }
     request->opens_session = call->route->who == WHO_SIGNS_IN;

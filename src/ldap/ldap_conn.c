@@ -270,8 +270,8 @@ static int arm(struct ldap_conn *conn) {
                                            .request_timeout_ms = conn->worker->server->request_timeout_ms,
                                            .idle_timeout_ms = LDAP_UNREAD_MS,
                                            .read = wants_input(conn),
-                                           .write = conn->yielded};
-    if (bind_is_present(conn) && !conn->revoked) interest.client = &conn->transport.peer;
+                                           .write = conn->yielded,
+                                           .authenticated = bind_is_present(conn) && !conn->revoked};
     if (conn->yielded) // The socket stays unwritable if the client does not read.
         interest.wait = CONNECTION_WAIT_IDLE;
     else if (conn->bind == NULL && conn->transport.held.len > 0)

@@ -254,8 +254,10 @@ static void charge_input(struct connection *connection, const struct connection_
     struct connection_set *set = connection->set;
     size_t bytes = interest->unfinished + connection->held.cap;
     if (connection->tls != NULL) bytes += tls_unfinished_size(connection->tls);
-    connection->authenticated = interest->client != NULL;
-    input_charge_update(&connection->charge, &set->owner, bytes, interest->client, loop_now(set->loop));
+    const struct address *client = interest->client != NULL ? interest->client : &connection->peer;
+    connection->authenticated = interest->authenticated;
+    input_charge_update(&connection->charge, &set->owner, bytes, client, interest->authenticated,
+                        loop_now(set->loop));
 }
 
 int connection_arm(struct connection *connection, const struct connection_interest *interest) {

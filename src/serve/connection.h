@@ -134,7 +134,8 @@ struct connection_interest {
     uint64_t idle_timeout_ms;     // also the time that a peer may leave its responses unread
     bool read, write;             // whether to report that the socket is readable or writable
     size_t unfinished;            // the memory of the protocol's partial request, without `held`
-    const struct address *client; // NULL unless the client is authenticated
+    const struct address *client; // the client behind a reverse proxy; NULL means the peer
+    bool authenticated;
 };
 
 // Sets the deadline, the socket events and the charge for unfinished input, after connection_flush. Reading is only

@@ -16,7 +16,8 @@
 
 struct input_holder { // a client address that holds memory
     struct address_key key;
-    size_t input_bytes, body_bytes;
+    size_t input_bytes[2]; // unauthenticated and authenticated
+    size_t body_bytes;
     UT_hash_handle hh;
 };
 
@@ -29,6 +30,7 @@ static atomic_size_t budget = INPUT_BUDGET_MIN;
 // The lock guards the following, every holder, every owner's list, and every charge that has bytes.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct input_holder *holders;
+static struct input_holder other_addresses; // stands in for a holder that cannot be allocated
 static struct charge_list authenticated_input, unauthenticated_input;
 static size_t body_bytes;
 static uint64_t evictions, next_warning_ms;
@@ -53,23 +55,24 @@ size_t input_read_size(bool authenticated, size_t most) {
 
 // --- addresses --------------------------------------------------------------------------------------------
 
-// Finds or adds the holder. Returns NULL if out of memory.
+// Finds or adds the holder.
 static struct input_holder *holder_of(const struct address *client) {
     struct address_key key = address_key(client);
     struct input_holder *holder;
     HASH_FIND(hh, holders, &key, sizeof key, holder);
     if (holder != NULL) return holder;
     holder = calloc(1, sizeof *holder);
-    if (holder == NULL) return NULL;
+    if (holder == NULL) return &other_addresses;
     holder->key = key;
     HASH_ADD(hh, holders, key, sizeof holder->key, holder);
     if (holder->hh.tbl != NULL) return holder;
     free(holder);
-    return NULL;
+    return &other_addresses;
 }
 
 static void holder_free_if_empty(struct input_holder *holder) {
-    if (holder == NULL || holder->input_bytes > 0 || holder->body_bytes > 0) return;
+    if (holder == NULL || holder == &other_addresses) return;
+    if (holder->input_bytes[0] + holder->input_bytes[1] + holder->body_bytes > 0) return;
     HASH_DEL(holders, holder);
     free(holder);
 }
@@ -77,17 +80,16 @@ static void holder_free_if_empty(struct input_holder *holder) {
 // --- charges ----------------------------------------------------------------------------------------------
 
 static struct charge_list *list_of(const struct input_charge *charge) {
-    return charge->holder != NULL ? &authenticated_input : &unauthenticated_input;
+    return charge->authenticated ? &authenticated_input : &unauthenticated_input;
 }
 
-static void add_bytes(const struct input_charge *charge) {
-    list_of(charge)->bytes += charge->bytes;
-    if (charge->holder != NULL) charge->holder->input_bytes += charge->bytes;
+static size_t *address_bytes(const struct input_charge *charge) {
+    return &charge->holder->input_bytes[charge->authenticated];
 }
 
 static void subtract_bytes(const struct input_charge *charge) {
     list_of(charge)->bytes -= charge->bytes;
-    if (charge->holder != NULL) charge->holder->input_bytes -= charge->bytes;
+    *address_bytes(charge) -= charge->bytes;
 }
 
 static void remove_from_budget(struct input_charge *charge) {
@@ -97,15 +99,18 @@ static void remove_from_budget(struct input_charge *charge) {
     charge->holder = NULL;
 }
 
-// Without memory for a holder, the connection counts as unauthenticated.
-static void record(struct input_charge *charge, size_t bytes, const struct address *client, uint64_t now_ms) {
-    struct input_holder *previous = charge->holder, *holder = client != NULL ? holder_of(client) : NULL;
-    bool listed = charge->bytes > 0, moves = !listed || charge->received || holder != previous;
-    subtract_bytes(charge);
+static void record(struct input_charge *charge, size_t bytes, const struct address *client,
+                   bool authenticated, uint64_t now_ms) {
+    struct input_holder *previous = charge->holder;
+    bool listed = previous != NULL,
+         moves = !listed || charge->received || authenticated != charge->authenticated;
+    if (listed) subtract_bytes(charge);
     if (listed && moves) DL_DELETE(list_of(charge)->oldest, charge);
     charge->bytes = bytes;
-    charge->holder = holder;
-    add_bytes(charge);
+    charge->authenticated = authenticated;
+    charge->holder = holder_of(client);
+    list_of(charge)->bytes += bytes;
+    *address_bytes(charge) += bytes;
     holder_free_if_empty(previous);
     if (!moves) return;
     charge->received_ms = now_ms;
@@ -116,18 +121,26 @@ static struct input_charge *oldest_except(const struct charge_list *list, const 
     return list->oldest == spared ? spared->next : list->oldest;
 }
 
-// Returns NULL if the budget is kept, or if only `spared` exceeds it.
-static struct input_charge *next_to_evict(const struct input_charge *spared, uint64_t now_ms) {
-    struct input_charge *chosen = oldest_except(&unauthenticated_input, spared);
-    if (spared->holder == NULL && chosen != NULL && unauthenticated_input.bytes > unauthenticated_budget())
-        return chosen;
+// Returns the oldest charge of the list that must shrink. Returns NULL if the budget is kept, or if only `spared`
+// exceeds it.
+static struct input_charge *oldest_over_budget(const struct input_charge *spared) {
+    struct input_charge *unauthenticated = oldest_except(&unauthenticated_input, spared);
+    struct input_charge *authenticated = oldest_except(&authenticated_input, spared);
+    if (!spared->authenticated && unauthenticated != NULL &&
+        unauthenticated_input.bytes > unauthenticated_budget())
+        return unauthenticated;
     if (total_bytes() <= budget) return NULL;
-    struct input_charge *oldest = oldest_except(&authenticated_input, spared);
-    if (oldest == NULL || (chosen != NULL && chosen->received_ms <= oldest->received_ms)) return chosen;
-    if (oldest->received_ms + INPUT_STALLED_MS <= now_ms) return oldest;
-    chosen = oldest;
-    for (struct input_charge *other = oldest->next; other != NULL; other = other->next)
-        if (other != spared && other->holder->input_bytes > chosen->holder->input_bytes) chosen = other;
+    if (authenticated == NULL) return unauthenticated;
+    return unauthenticated != NULL && unauthenticated->received_ms <= authenticated->received_ms
+               ? unauthenticated
+               : authenticated;
+}
+
+static struct input_charge *next_to_evict(const struct input_charge *spared, uint64_t now_ms) {
+    struct input_charge *chosen = oldest_over_budget(spared);
+    if (chosen == NULL || chosen->received_ms + INPUT_STALLED_MS <= now_ms) return chosen;
+    for (struct input_charge *other = chosen->next; other != NULL; other = other->next)
+        if (other != spared && *address_bytes(other) > *address_bytes(chosen)) chosen = other;
     return chosen;
 }
 
@@ -146,21 +159,20 @@ static uint64_t evict_others(const struct input_charge *spared, uint64_t now_ms)
 }
 
 void input_charge_update(struct input_charge *charge, struct input_owner *owner, size_t bytes,
-                         const struct address *client, uint64_t now_ms) {
+                         const struct address *client, bool authenticated, uint64_t now_ms) {
     if (bytes <= INPUT_FREE) {
         input_charge_release(charge);
         return;
     }
-    if (bytes == charge->bytes && !charge->received && charge->authenticated == (client != NULL)) return;
+    if (bytes == charge->bytes && !charge->received && charge->authenticated == authenticated) return;
     uint64_t closed = 0;
     pthread_mutex_lock(&lock);
     if (!charge->evicted) {
         charge->owner = owner;
-        record(charge, bytes, client, now_ms);
+        record(charge, bytes, client, authenticated, now_ms);
         closed = evict_others(charge, now_ms);
     }
     pthread_mutex_unlock(&lock);
-    charge->authenticated = client != NULL;
     charge->received = false;
     if (closed > 0)
         log_warn(L_MSG("closing stalled connections because unfinished input has used up its memory"),
@@ -213,7 +225,7 @@ bool body_share_raise(struct body_share *share, const struct address *client, si
     size_t more = size - BODY_FREE - share->bytes, limit = is_upload ? budget / 2 : budget;
     pthread_mutex_lock(&lock);
     struct input_holder *holder = share->holder != NULL ? share->holder : holder_of(client);
-    bool fits = holder != NULL && (body_bytes + more) + (holder->body_bytes + more) <= limit;
+    bool fits = (body_bytes + more) + (holder->body_bytes + more) <= limit;
     if (fits) {
         holder->body_bytes += more;
         body_bytes += more;

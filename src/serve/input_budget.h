@@ -17,8 +17,8 @@
 #define INPUT_BUDGET_MIN ((size_t)64 << 20)
 // A connection that holds at most this much does not count, so small requests take no lock and are never evicted.
 #define INPUT_FREE ((size_t)8 * 1024)
-// An authenticated connection that has been silent for this long is evicted first. If there is none, the address
-// that holds the most loses a connection, so that a flood of active senders cannot displace other users.
+// A connection that has been silent for this long is evicted first. If there is none, the address that holds the most
+// loses a connection, so that a flood of active senders cannot displace the clients of other addresses.
 #define INPUT_STALLED_MS 5000u
 // These first bytes of an HTTP body need no share. Only routes that need credentials accept a longer body.
 #define BODY_FREE ((size_t)16 * 1024)
@@ -30,7 +30,7 @@ struct input_charge {
     size_t bytes;
     uint64_t received_ms;
     struct input_owner *owner;
-    struct input_holder *holder;      // NULL unless the connection is authenticated
+    struct input_holder *holder;
     struct input_charge *prev, *next; // in the budget's list, or in the owner's after an eviction
 };
 
@@ -49,10 +49,9 @@ int input_owner_init(struct input_owner *owner, struct loop *loop,
                      void (*evict)(struct input_charge *charge));
 void input_owner_fini(struct input_owner *owner); // Release its charges first. Accepts a zeroed owner.
 
-// Records that the connection's input now occupies `bytes`. `client` is its address if it is authenticated, and
-// otherwise NULL.
+// Records that the input of the connection from `client` now occupies `bytes`.
 void input_charge_update(struct input_charge *charge, struct input_owner *owner, size_t bytes,
-                         const struct address *client, uint64_t now_ms);
+                         const struct address *client, bool authenticated, uint64_t now_ms);
 void input_charge_release(struct input_charge *charge); // This also cancels a pending eviction.
 
 // Returns how many bytes a connection should read at a time: `most`, or INPUT_FREE while more than half of its part of

@@ -130,6 +130,7 @@ void conn_reply_stream(struct conn *conn, const char *type, struct str headers) 
 
 void conn_reply_upgrade(struct conn *conn, struct str headers) {
     conn->talks = true;
+    conn->doomed |= conn->input_lost;
     conn_reply(conn, &(struct http_reply){.status = 101, .headers = headers});
 }
 
@@ -240,7 +241,15 @@ static void identify_client(struct conn *conn) {
     conn->from = client;
 }
 
+static void refuse_evicted(struct conn *conn) {
+    conn_write_problem(conn, true, PROBLEM_BUSY, CONNECTION_EVICTED, NULL, STR("Retry-After: 1\r\n"));
+}
+
 void conn_admit(struct conn *conn, size_t body_max) {
+    if (conn->input_lost) {
+        refuse_evicted(conn);
+        return;
+    }
     conn->body_max = body_max;
     if (http_admit(&conn->http, body_max) && http_write_continue(conn_out(conn)) != 0) conn->doomed = true;
 }
@@ -377,7 +386,8 @@ static int conn_arm(struct conn *conn) {
                                            .idle_timeout_ms = settings->idle_timeout_ms,
                                            .read = conn_may_read(conn),
                                            .unfinished = http_unfinished_size(&conn->http),
-                                           .client = is_authenticated(conn) ? &conn->from : NULL};
+                                           .client = &conn->from,
+                                           .authenticated = is_authenticated(conn)};
     if (conn->talks && conn->follow != NULL) interest.unfinished = conn->ops->unfinished(conn);
     if (conn->body != NULL && conn->body->stall_ms > 0 && conn->body->stall_ms < interest.idle_timeout_ms)
         interest.idle_timeout_ms = conn->body->stall_ms;
@@ -424,8 +434,14 @@ void conn_evict(struct connection *transport) {
     // The rest of a large body is discarded, so that a client that is still sending gets the status.
     bool discards = arriving && conn->checked;
     buf_wipe(&transport->held);
+    if (conn->call != NULL) { // The request may already have had an effect, so it still gets its response.
+        conn->input_lost = true;
+        conn->body_max = 0;
+        conn->http.request.keep_alive = false;
+        return;
+    }
     if (discards) {
-        conn_write_problem(conn, true, PROBLEM_BUSY, CONNECTION_EVICTED, NULL, STR("Retry-After: 1\r\n"));
+        refuse_evicted(conn);
     } else if (arriving) {
         (void)http_broken(&conn->http, 503, CONNECTION_EVICTED);
         conn_fault(conn);

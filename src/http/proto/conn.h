@@ -38,6 +38,7 @@ struct conn {
     size_t body_max; // After a refusal, a body of up to this size is discarded before the response is sent.
     struct buf refusal; // the response that waits for the end of that body
     bool checked;       // The credentials of the current request or WebSocket were accepted before its data.
+    bool input_lost;    // An eviction has dropped the input that waited behind `call`.
     struct call *call;
     const struct route *route;       // of the request that is arriving
     struct str params[ROUTE_PARAMS]; // of its path, still encoded; in the request's memory

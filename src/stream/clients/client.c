@@ -475,6 +475,7 @@ static void client_ask(struct client *client, enum request_kind kind, struct str
                        struct str secret) {
     struct shard *shard = client->shard;
     client->request = request_new(kind, &client->from, username, secret);
+    client->resets |= client->request == NULL;
     if (client->request == NULL)
         shard_doom(shard, client, CLOSE_MEMORY);
     else

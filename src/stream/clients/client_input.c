@@ -21,8 +21,8 @@ void client_charge_input(struct client *client) {
     if (client->phase != CLIENT_OPEN) framer_fini(&client->framer);
     size_t bytes = client->framer.held.cap + client->stalled.cap;
     if (client->veil != NULL) bytes += veil_unfinished_size(client->veil);
-    input_charge_update(&client->charge, &shard->input_owner, bytes,
-                        is_authenticated(client) ? &client->from : NULL, loop_now(shard->loop));
+    input_charge_update(&client->charge, &shard->input_owner, bytes, &client->from, is_authenticated(client),
+                        loop_now(shard->loop));
 }
 
 // Clients take a normal close for success and INVALID_MESSAGE for a permanent error. After a reset they try again.

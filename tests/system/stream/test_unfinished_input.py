@@ -4,9 +4,10 @@ import json
 import select
 
 import pytest
-from herald_harness import Veil, eventually, frozen
+from herald_harness import Http, Veil, eventually, frozen, new_secret
 from herald_harness.clock import patience
 from herald_harness.connection import wait_for
+from herald_harness.http import basic
 from herald_harness.stalled import (MAX_MESSAGE, PATIENT, PROTOCOLS, StalledHttp, StalledLdap, StalledTcp, activity_line,
                                     add_users, await_all_read, padded)
 
@@ -69,6 +70,22 @@ def test_a_connection_that_keeps_sending_outlasts_newer_stalled_ones(start):
     stalled.expect_eviction()
     slow.send(line[-5:] + b"\n")
     slow.hear()
+
+
+def test_a_request_in_progress_gets_its_response_when_the_input_behind_it_is_evicted(start):
+    server = start(**PATIENT)
+    [user] = add_users(server, "ann")
+    write, upload = start.keep(Http(server)), start.keep(Http(server))
+    account = json.dumps({"login": "bob", "password": new_secret()})
+    head = "HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\nContent-Length:"
+    with frozen(server, "worker"):  # Both requests wait for a password hash.
+        write.send(f"POST /v1/identities {head} {len(account)}\r\n\r\n{account}GET /{'x' * 12000}")
+        upload.send(f"POST /v1/activities {head} 500000\r\nAuthorization: {basic(user)}\r\n\r\n{' ' * 12000}")
+        flood(server, 18)
+    for http, status in (write, 201), (upload, 503):
+        response = http.answer()
+        assert (response.status, response.header("connection")) == (status, "close")
+        http.ends()
 
 
 def test_unfinished_tls_records_count(start):

@@ -37,12 +37,16 @@ static int close_owner(void **state) {
     return 0;
 }
 
+static void update(int index, size_t bytes, const char *host, bool authenticated, uint64_t now_ms) {
+    struct address address;
+    assert_true(address_parse(host, 1, &address));
+    input_charge_update(&charges[index], &owner, bytes, &address, authenticated, now_ms);
+}
+
 // A connection has received data and now holds `bytes`. `host` is NULL if it is unauthenticated.
 static void receive(int index, size_t bytes, const char *host, uint64_t now_ms) {
-    struct address address;
-    if (host != NULL) assert_true(address_parse(host, 1, &address));
     charges[index].received = true;
-    input_charge_update(&charges[index], &owner, bytes, host != NULL ? &address : NULL, now_ms);
+    update(index, bytes, host != NULL ? host : "10.0.0.9", host != NULL, now_ms);
 }
 
 static unsigned take_evictions(void) {
@@ -67,7 +71,7 @@ static void only_received_data_counts_as_activity(void **state) {
     (void)state;
     receive(0, 8 * MIB, NULL, 1);
     receive(1, 8 * MIB, NULL, 2);
-    input_charge_update(&charges[0], &owner, 7 * MIB, NULL, 3);
+    update(0, 7 * MIB, "10.0.0.9", false, 3);
     receive(2, 2 * MIB, NULL, 4);
     assert_int_equal(take_evictions(), 1U << 0);
 }
@@ -87,6 +91,15 @@ static void the_address_with_the_most_loses_unless_another_has_stalled(void **st
     assert_int_equal(take_evictions(), 1U << 1);
     receive(4, 15 * MIB, "10.0.0.2", 1 + INPUT_STALLED_MS);
     assert_int_equal(take_evictions(), 1U << 0);
+}
+
+static void an_unauthenticated_flood_spares_a_client_that_is_about_to_sign_in(void **state) {
+    (void)state;
+    receive(0, 30 * MIB, "10.0.0.1", 1);
+    update(1, 2 * INPUT_FREE, "10.0.0.1", false, 1);
+    receive(2, 8 * MIB, NULL, 2);
+    receive(3, 8 * MIB, NULL, 3);
+    assert_int_equal(take_evictions(), 1U << 2);
 }
 
 static void older_unauthenticated_input_makes_way_for_users(void **state) {
@@ -149,6 +162,7 @@ int main(void) {
         TEST(only_received_data_counts_as_activity),
         TEST(a_login_moves_the_charge_out_of_the_quarter),
         TEST(the_address_with_the_most_loses_unless_another_has_stalled),
+        TEST(an_unauthenticated_flood_spares_a_client_that_is_about_to_sign_in),
         TEST(older_unauthenticated_input_makes_way_for_users),
         TEST(a_message_of_the_maximum_size_always_fits),
         TEST(a_connection_that_finishes_in_time_is_not_evicted),
