@@ -17,7 +17,8 @@ OTHER_COMMANDS = {TESTS / "packaging": "scripts/test packages", TESTS / "soak": 
 # These folders of tests/system mostly test JavaScript or Python, or start short processes, which cost three times the CPU
 # with sanitizers. The default run tests them with the gcc build, except for the files that stress the handling of memory.
 PLAIN_FOLDERS = {"accounts", "clients", "docs", "server", "tools", "upgrades", "web"}
-ALWAYS_SANITIZED = {"test_attacks.py", "test_chat.py", "test_going_on.py", "test_library.py", "test_limits.py", "test_tls.py"}
+ALWAYS_SANITIZED = {"test_attacks.py", "test_chat.py", "test_going_on.py", "test_import_thread.py", "test_library.py",
+                    "test_limits.py", "test_tls.py"}
 
 
 def is_inside(path: Path, folders: list[Path]) -> bool:

@@ -12,7 +12,7 @@ from herald_harness.openid import Provider
 
 def test_every_operation_responds_as_documented_to_valid_and_invalid_requests(start, tmp_path):
     with network(0):
-        for operation in operations(Site(start, tmp_path), new_dice()):
+        for operation in operations(Site(start, tmp_path), new_dice(1)):
             operation.check(invalid=5, valid=6, damaged=2)
 
 

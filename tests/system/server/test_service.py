@@ -130,8 +130,8 @@ def test_the_health_command_needs_a_running_server(start):
     assert health_command(server) == (3, "")
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("period_s", [1, 3600])  # With the long period, only the recovery causes a second ping.
+# With the long period, only the recovery causes a second ping.
+@pytest.mark.parametrize("period_s", [1, pytest.param(3600, marks=pytest.mark.long)])
 def test_a_hung_worker_fails_the_watchdog_and_the_health_checks(start, tmp_path, period_s):
     manager = start.keep(Manager(str(tmp_path / "notify")))
     server = start(env={**manager.env, "WATCHDOG_USEC": f"{period_s}000000"})
