@@ -54,6 +54,12 @@ def shows_documented_output(step: Step, output: str) -> bool:
     return seen("\n".join(["…", *step.shows, "…"]), output.splitlines())
 
 
+def check_confined(log: str) -> None:
+    """An outer sandbox could refuse the server's own filter, and the server would then start without it."""
+    line = re.findall(r"msg=confined .*", log)[-1]
+    assert {"no_new_privs", "capabilities", "seccomp", "no_exec"} <= set(re.findall(r"\w+", line.partition(" inactive=")[0]))
+
+
 def copy_packages(machine: Machine, packages: Path) -> None:
     """Puts the packages where scripts/package would have left them."""
     machine.path(f"{CLONE}/build/packages").mkdir(parents=True)

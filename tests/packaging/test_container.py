@@ -17,7 +17,7 @@ from herald_harness.command import herald_run
 from herald_harness.demonstrations import Reader, sections
 from herald_harness.machine import debian
 from herald_harness.network import HOME, network
-from herald_harness.production import Visitor, numbered_steps, page_sections, shows_documented_output
+from herald_harness.production import Visitor, check_confined, numbered_steps, page_sections, shows_documented_output
 from herald_harness.proxies import replaced
 from herald_harness.server import ROOT
 
@@ -97,6 +97,7 @@ def test_it_runs_as_any_user_with_a_volume_as_it_is(podman, run, tmp_path, user)
     assert json.loads(podman("inspect", name))[0]["State"]["Status"] == "running"
     done = herald_run(tmp_path, "create", "alice", "-p", "wonder", HERALD_SERVERS=url)
     assert done.returncode == 0, done.stderr
+    check_confined(podman.logs(name))
     podman("healthcheck", "run", name)
     assert "/#link=" in podman("exec", name, "herald", "admin", "link")
     podman("exec", name, "herald", "app", "list")

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 from herald_harness import eventually
+from herald_harness.production import check_confined
 from herald_harness.server import ROOT
 
 
@@ -26,6 +27,7 @@ def test_the_service_runs_when_it_is_installed(machine):
     now = status(machine)
     journal = machine.run("journalctl", "-u", "herald").stdout
     assert (now["ActiveState"], now["SubState"], now["User"]) == ("active", "running", "herald"), journal
+    check_confined(journal)
     done = machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
     assert re.match("created alice: ", done.stdout)
     assert machine.run("stat", "-c", "%U %a", "/var/lib/herald", "/var/lib/herald/state.db").stdout == "herald 700\nherald 600\n"
