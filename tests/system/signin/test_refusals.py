@@ -13,6 +13,7 @@ from herald_harness.factors import ADDRESS, Passkey, credentials_of, refusal
 from herald_harness.http import encode_request
 from herald_harness.lifetimes import Sessions, full_disk
 from herald_harness.openid import SAME_ORIGIN, b64, unb64
+from herald_harness.preload import preload
 from herald_harness.websocket import WebSocket
 
 ALLOWED_ORIGIN = "https://app.example"
@@ -231,6 +232,45 @@ def test_full_queues_refuse_logins_instead_of_skipping_their_checks(start, dial)
     # A wrong password must now wait as long as the imported hash took, and there is no place to wait.
     site.manage("POST", "/v1/identities", {"login": "imported", "password_hash": "$2b$08$" + "." * 53})
     assert not server.lets_in("imported", "wrong") and is_overloaded(cem.login, "wrong")
+
+
+def test_parallel_guesses_at_many_logins_stop_at_the_limit_of_their_address(start):
+    server = start(login_failures=1, login_delay="1h", login_delay_max="1h", shards=1)
+    with frozen(server, "worker"):
+        for number in range(15):
+            server.client().send_login(f"user{number}", "guess")
+        await_metric(server, "hash_waiting", 10)
+    await_metric(server, "logins_delayed_total", 5)
+    await_metric(server, "logins_failed_total", 10)
+
+
+# The event loops' time is an hour ahead once the file LATER exists.
+AN_HOUR_LATER = """
+#include <dlfcn.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+uint64_t uv_now(const uv_loop_t *loop) {
+    return ((typeof(uv_now) *)dlsym(RTLD_NEXT, "uv_now"))(loop) + (access(getenv("LATER"), F_OK) == 0 ? 3600000 : 0);
+}
+"""
+
+
+def test_an_ldap_applications_address_is_throttled_again_after_an_hour_without_it(start, tmp_path):
+    env = preload(tmp_path, AN_HOUR_LATER) | {"LATER": str(tmp_path / "later")}
+    site = Sessions(start(login_failures=1, login_delay="1h", login_delay_max="1h", env=env, **OPTIONS))
+    user, app = site.add_user(), site.control("app_add", body={"name": "mail", "directory": True, "everyone": True})
+    assert start.keep(Ldap(site.server)).bind(app["bind_dn"], app["client_secret"]) == 0
+
+    def binds_after_ten_guesses():
+        with closing(Ldap(site.server)) as ldap:
+            for _ in range(10):
+                assert ldap.bind(user_dn(new_name()), "guess") != 0
+            return ldap.bind(user_dn(user.login), user.password) == 0
+    assert binds_after_ten_guesses()
+    (tmp_path / "later").touch()
+    assert not binds_after_ten_guesses()
 
 
 # --- database failures --------------------------------------------------------------------------------------
