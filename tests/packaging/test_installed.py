@@ -27,7 +27,6 @@ def test_the_service_runs_when_it_is_installed(machine):
     now = status(machine)
     journal = machine.run("journalctl", "-u", "herald").stdout
     assert (now["ActiveState"], now["SubState"], now["User"]) == ("active", "running", "herald"), journal
-    check_confined(journal)
     done = machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
     assert re.match("created alice: ", done.stdout)
     assert machine.run("stat", "-c", "%U %a", "/var/lib/herald", "/var/lib/herald/state.db").stdout == "herald 700\nherald 600\n"
@@ -142,8 +141,7 @@ def test_a_server_that_hangs_is_replaced(machine):
 
 
 def test_the_server_confines_itself_inside_the_sandbox(machine):
-    journal = machine.run("journalctl", "-u", "herald").stdout
-    assert re.search(r"msg=confined active=no_new_privs,capabilities,\S*seccomp,no_exec", journal), journal
+    check_confined(machine.run("journalctl", "-u", "herald").stdout)
 
 
 def test_the_manuals_command_resolves_a_crash(machine, packages):
