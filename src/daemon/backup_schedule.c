@@ -133,15 +133,19 @@ static int anchor(const char *data, struct round *round) {
     return 0;
 }
 
-// After the loss of the data directory, a backup of the new, empty database would look like the best one to
-// restore. If the database cannot be read, the backup reports that.
-static bool is_empty(const char *data) {
+// Sets round->empty, because after the loss of the data directory, a backup of the new database would look like the
+// best one to restore. A backup of another epoch would not count for the schedule, and so be repeated without end.
+// If the database cannot be read, the backup reports that.
+static int check_database(const char *data, struct round *round) {
     struct store_meta meta;
     struct err err;
     struct store *store = store_open_reader(data, &err);
-    bool empty = store != NULL && store_meta(store, &meta, &err) == 0 && meta.accounts == 0;
+    bool readable = store != NULL && store_meta(store, &meta, &err) == 0;
     store_close(store);
-    return empty;
+    round->empty = readable && meta.accounts == 0;
+    if (!readable || round->empty || meta.epoch == round->series.epoch) return 0;
+    return err_set(&round->err, ERR_SYSTEM,
+                   "the data directory now holds another database; see the problem writes");
 }
 
 static int back_up(struct backup_schedule *schedule, struct round *round) {
@@ -157,7 +161,7 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .stop = &schedule->stop,
                                        .watch = &schedule->watch,
                                        .is_extra = began_ms < due_ms(round)};
-    round->empty = is_empty(schedule->data);
+    if (check_database(schedule->data, round) != 0) return -1;
     if (round->empty) return 0;
     if (backup_files_add(&round->series, &order, &added, &round->err) != 0) {
         if (!atomic_load(&schedule->stop)) return -1;

@@ -348,6 +348,18 @@ def test_a_missing_directory_is_reported_until_it_is_there(start, tmp_path):
     assert run("--check", backup_dir=folder).stderr == ""
 
 
+def test_a_database_that_replaces_the_servers_own_gets_no_backups(start, folder, tmp_path):
+    other = inhabited(start(data=tmp_path / "other"))
+    other.stop()
+    (link := tmp_path / "data").symlink_to("own")
+    (tmp_path / "own").mkdir(0o700)
+    server = start(data=link, backup_dir=folder)
+    (tmp_path / "next").symlink_to("other")
+    (tmp_path / "next").replace(link)
+    eventually(lambda: any(folder.iterdir()) or server.count_log("holds another database"), "the server looks at the database")
+    assert names(folder) == []
+
+
 def test_an_empty_mount_point_gets_no_backup(start, folder, tmp_path):
     def restart(server, directory):
         return start.restart(server, backup_dir=directory, under=namespace.under)
