@@ -49,8 +49,8 @@ int client_note_subscription(struct client *client, const struct message *login,
 bool client_subscribe(struct client *client);
 
 // --- in client_input.c
-#define LOGIN_LINE_MAX                                                                                       \
-    16384u // the longest line before a login on a private server; a LOGIN with a cursor fits
+// The longest line before a login on a private server. A LOGIN with a cursor fits.
+#define LOGIN_LINE_MAX 16384u
 size_t client_read_size(const struct client *client);
 size_t client_line_max(const struct client *client);
 void client_charge_input(struct client *client); // Counts the input that it holds now (serve/input_budget.h).
