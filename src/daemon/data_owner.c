@@ -60,8 +60,8 @@ static int check_access(const char *data, struct err *err) {
     if (errno != ENOENT || !str_copy(str_of(data), parent, sizeof parent)) return 0;
     if (faccessat(AT_FDCWD, dirname(parent), W_OK, AT_EACCESS) == 0 || errno != EACCES) return 0;
     return err_set(err, ERR_SYSTEM,
-                   "cannot create the data directory %s: Permission denied; mount its disk, or create the "
-                   "directory and run chown %u on it",
+                   "cannot create the data directory %s: Permission denied; mount its disk; for a new, "
+                   "empty server, create the directory and run chown %u on it",
                    data, (unsigned)geteuid());
 }
 

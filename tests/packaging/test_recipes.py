@@ -180,7 +180,8 @@ def test_a_visitor_does_not_start_the_server_during_maintenance(host):
 
 
 def test_systemd_passes_a_password_that_only_root_can_read(host):
-    configure(host, "address = https://herald.localhost", "smtp = smtps://herald@127.0.0.1", "mail_from = herald@example.org")
+    configure(host, "address = https://herald.localhost", "smtp = smtps://herald@127.0.0.1", "mail_from = herald@example.org",
+              "smtp_password_file = /etc/herald/smtp_password")
     shell(host, "umask 077; echo password > /etc/herald/smtp_password")
     assert "configuration ok" in shell(host, code_block("reference/configuration.md", "sh", "printf"))
     host.reboot()

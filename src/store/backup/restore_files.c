@@ -43,6 +43,11 @@ static int create_folders(struct restore_files *files, struct err *err) {
     files->created = mkdirat(files->directory, FILES_FOLDER, 0700) == 0;
     if (files->created || errno == EEXIST)
         files->folder = openat(files->directory, FILES_FOLDER, DIRECTORY | (files->created ? O_NOFOLLOW : 0));
+    if (files->folder < 0 && errno == ENOENT)
+        return err_set(err, ERR_SYSTEM,
+                       "the target of the link " FILES_FOLDER
+                       " is missing; mount or create it, or delete the link (%s)",
+                       files->how->directory);
     if (files->folder >= 0 && (!files->created || give_to_owner(files, files->folder) == 0) &&
         mkdirat(files->folder, STAGED, 0700) == 0)
         open_existing(files);

@@ -146,12 +146,14 @@ def test_uploads_work_after_a_restore_has_replaced_a_lost_volume(start, home, tm
     assert herald_run(home, "backup", home / "backup", "--server", url(server), "--token-file", home / "token").returncode == 0
     server.stop()
     target.rename(tmp_path / "lost")
+    for path in list(server.directory.glob("state.db*")):
+        path.unlink()
+    refused = herald_run(home, "restore", home / "backup", "--data", server.directory)
+    assert refused.returncode != 0 and "the target of the link files is missing" in refused.stderr
     if has_new_volume:
         target.mkdir()
     else:
         (server.directory / "files").unlink()
-    for path in list(server.directory.glob("state.db*")):
-        path.unlink()
     restore(home, home / "backup", server.directory)
     ann = ann.at(start(data=server.directory))
     assert ann.create(1).status == 201 and ann.download(file).body == DATA
