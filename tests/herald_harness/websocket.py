@@ -16,7 +16,8 @@ class WebSocket:
     """answer: the status and the headers of the upgrade. With 101 it speaks frames from there on."""
 
     def __init__(self, server, query="", port=None, tls=None, source=None, **headers):
-        self.socket = socket.create_connection(("127.0.0.1", port or server.http_port), Deadline().seconds, source and (source, 0))
+        self.socket = socket.create_connection(("127.0.0.1", port or server.http_port), Deadline().seconds,
+                                               source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if tls:
             self.socket = tls.wrap_socket(self.socket)

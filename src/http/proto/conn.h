@@ -73,7 +73,7 @@ struct conn_ops {
     void (*unfollow)(struct conn *conn); // forgets conn->follow; fine when there is none
     // conn->talks: takes what has come, all of it or until conn->rests.
     void (*talk)(struct conn *conn, struct str *input);
-    void (*part)(struct conn *conn);               // conn->talks: tells the client that the server is stopping
+    void (*part)(struct conn *conn);               // conn->talks: announces that the server is stopping
     size_t (*unfinished)(const struct conn *conn); // conn->talks: returns the memory of its input
     void (*evict)(struct conn *conn); // conn->talks: tells the client that its input has lost its memory
     void (*gone)(struct conn *conn);  // it is closed, and in no list any more: frees it
