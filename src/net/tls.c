@@ -147,6 +147,8 @@ static int tls_break(struct tls *tls, struct err *err) {
         err_set(err, ERR_INVALID, "TLS: the peer does not speak TLS");
     else if (reason == SSL_R_UNSUPPORTED_PROTOCOL)
         err_set(err, ERR_INVALID, "TLS: the peer does not support version 1.3");
+    else if (code == 0 && (SSL_get_shutdown(tls->ssl) & SSL_RECEIVED_SHUTDOWN) != 0)
+        err_set(err, ERR_INVALID, "TLS: the peer closed the connection during the handshake");
     else
         tls_error(err, "TLS");
     ERR_clear_error();
