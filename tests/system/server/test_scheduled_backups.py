@@ -354,6 +354,7 @@ def test_a_database_that_replaces_the_servers_own_gets_no_backups(start, folder,
     (link := tmp_path / "data").symlink_to("own")
     (tmp_path / "own").mkdir(0o700)
     server = start(data=link, backup_dir=folder)
+    eventually((link / "node.id").exists, "the schedule has started")
     (tmp_path / "next").symlink_to("other")
     (tmp_path / "next").replace(link)
     eventually(lambda: any(folder.iterdir()) or server.count_log("holds another database"), "the server looks at the database")
