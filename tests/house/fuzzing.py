@@ -15,7 +15,7 @@ from pathlib import Path
 from sources import ROOT
 
 SOURCES = ROOT / "fuzz"
-LIMITS = ["-timeout=30", "-rss_limit_mb=2048"]  # libFuzzer reports an input that takes more seconds or memory.
+LIMITS = ["-timeout=10", "-rss_limit_mb=1024"]  # libFuzzer reports an input that takes more seconds or memory.
 GRACE_SECONDS = 600  # A fuzzer is killed this long after it should have ended.
 
 
