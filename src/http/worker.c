@@ -20,8 +20,6 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define WORKER_DEPTH 8u // maximum JSON nesting depth in a request body
-
 int worker_init(struct http_worker *worker, const char *directory, struct err *err) {
     worker->date_s = -1;
     worker->parser = parser_open(WORKER_INPUT, WORKER_DEPTH);

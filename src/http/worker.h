@@ -16,6 +16,7 @@
 #include "wire/message.h"
 
 #define WORKER_INPUT   CONNECTION_INPUT // most bytes that the JSON parser takes at a time
+#define WORKER_DEPTH   8u               // maximum JSON nesting depth in a request body
 #define WORKER_TICK_MS 250u             // interval between deadline checks
 
 struct http_server;

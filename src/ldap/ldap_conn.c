@@ -263,6 +263,10 @@ static struct str receive(struct ldap_conn *conn) {
 
 // --- the event loop ---------------------------------------------------------------------------------------
 
+static bool has_valid_bind(const struct ldap_conn *conn) {
+    return bind_is_present(conn) && !conn->revoked;
+}
+
 // A connection that has yielded asks for a writable socket, which brings it back in the next iteration.
 // An idle connection has no deadline, because many clients never reconnect. TCP keepalive detects dead peers.
 static int arm(struct ldap_conn *conn) {
@@ -271,7 +275,7 @@ static int arm(struct ldap_conn *conn) {
                                            .idle_timeout_ms = LDAP_UNREAD_MS,
                                            .read = wants_input(conn),
                                            .write = conn->yielded,
-                                           .authenticated = bind_is_present(conn) && !conn->revoked};
+                                           .authenticated = has_valid_bind(conn)};
     if (conn->yielded) // The socket stays unwritable if the client does not read.
         interest.wait = CONNECTION_WAIT_IDLE;
     else if (conn->bind == NULL && conn->transport.held.len > 0)
@@ -280,7 +284,7 @@ static int arm(struct ldap_conn *conn) {
 }
 
 static void update_place(struct ldap_conn *conn) {
-    bool keeps = conn->bind != NULL || (bind_is_present(conn) && !conn->revoked);
+    bool keeps = conn->bind != NULL || has_valid_bind(conn);
     if (keeps != conn->keeps_place) (void)evictable_set(&conn->place, !keeps);
     conn->keeps_place = keeps;
 }

@@ -6,6 +6,7 @@ import socket
 import subprocess
 
 from .clock import eventually, patience
+from .connection import wait_for
 from .directory import BASE, Directory, Ldap, element, ldap_port, search_request, user_dn
 from .http import Http, basic
 from .names import new_id
@@ -54,9 +55,7 @@ class Stalled:
         self.expect_success()
 
     def has_response(self):
-        poll = select.poll()
-        poll.register(self.sock, select.POLLIN)
-        return bool(poll.poll(0))
+        return wait_for(self.sock, select.POLLIN, 0)
 
     def close(self):
         self.link.close()

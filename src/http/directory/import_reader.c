@@ -10,7 +10,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define JSON_DEPTH  8u // of one record
 #define BATCH_MS    20u
 #define BATCH_BYTES (256u * 1024)
 
@@ -24,7 +23,7 @@ struct import_thread {
 
 struct import_thread *import_thread_open(const char *directory, struct err *err) {
     struct import_thread *thread = calloc(1, sizeof *thread);
-    if (thread != NULL) thread->parser = parser_open(WORKER_INPUT, JSON_DEPTH);
+    if (thread != NULL) thread->parser = parser_open(WORKER_INPUT, WORKER_DEPTH);
     if (thread == NULL || thread->parser == NULL) {
         err_set(err, ERR_MEMORY, "out of memory");
     } else {
