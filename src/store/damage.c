@@ -94,6 +94,7 @@ bool store_suspend_failed_cleanup(struct store *writer) {
         [CLEANUP_REQUESTS] = "removing old idempotency keys",
         [CLEANUP_FILES] = "removing expired files",
         [CLEANUP_SIGNUPS] = "removing expired sign-up requests",
+        [CLEANUP_ACCOUNT_HISTORY] = "removing expired events of accounts",
     };
     enum cleanup which = writer->failed_cleanup;
     writer->failed_cleanup = CLEANUP_NONE;

@@ -20,6 +20,7 @@ enum cleanup {
     CLEANUP_REQUESTS,
     CLEANUP_FILES,
     CLEANUP_SIGNUPS,
+    CLEANUP_ACCOUNT_HISTORY,
     CLEANUP_COUNT
 };
 bool cleanup_is_suspended(const struct store *store, enum cleanup which);

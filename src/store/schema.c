@@ -366,6 +366,8 @@ static const struct {
     {21, UNIX_MIGRATION},
     // The column behind batch level 19.
     {22, SIGNUP_AGEING_MIGRATION},
+    // The tables behind batch level 20.
+    {23, ACCOUNT_HISTORY_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -1,6 +1,7 @@
 // The list of all prepared SQL statements, and the columns of an account. Only rows.h includes this file.
 #pragma once
 
+#include "store/directory/account_history_sql.h"
 #include "store/directory/attributes_sql.h"
 #include "store/directory/erasure_sql.h"
 #include "store/directory/groups_sql.h"
@@ -66,6 +67,7 @@ enum {
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
     UNIX_STATEMENTS(X)                                                                                       \
+    ACCOUNT_HISTORY_STATEMENTS(X)                                                                            \
     ERASURE_STATEMENTS(X)                                                                                    \
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \

@@ -5,7 +5,7 @@
 //   3 | kind | flags | time | [expected] | [admin] | [scope, key, fingerprint] | who | [person] | [link] | what the kind has, and more
 //
 // Only what the first form cannot say is written in the second (change_is_later). So one change has one encoding, and
-// replicas that hold the same changes hold the same bytes.
+// replicas that hold the same changes hold the same bytes. Either form can end with an extension (change_extension.h).
 #include "wire/change.h"
 
 #include "wire/avatar_change.h"
@@ -25,6 +25,7 @@
 
 #define CHANGE_VERSION 2 // 1 had accounts only, and was never written to a log
 #define CHANGE_LATER   3
+#define EXTENDED       0x80u // This bit of the version byte announces change.extension.
 
 enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_STRICT = 4, WHO_LINK = 8, WHO_REVISED = 16 };
 enum { WHO_PRIVACY = 32 }; // The last byte is change.creator or change.may_open.
@@ -438,9 +439,14 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
         code_kind_with_event(coder, change, secret, later);
 }
 
+static unsigned version_of(const struct change *change) {
+    return (change_is_later(change) ? CHANGE_LATER : CHANGE_VERSION) |
+           (change_extension_level(&change->extension) > 0 ? EXTENDED : 0u);
+}
+
 static void fields(struct coder *coder, struct change *change) {
-    uint64_t version =
-        code_natural(coder, coder->out && change_is_later(change) ? CHANGE_LATER : CHANGE_VERSION, 1);
+    unsigned first = (unsigned)code_natural(coder, coder->out ? version_of(change) : 0, 1);
+    unsigned version = first & ~EXTENDED;
     bool later = version == CHANGE_LATER;
     coder_require(coder, later || version == CHANGE_VERSION);
     change->kind = (enum change_kind)code_natural(coder, (uint64_t)change->kind, 1);
@@ -477,6 +483,7 @@ static void fields(struct coder *coder, struct change *change) {
     if (flags & FLAG_MODERATION) moderation_change_code(coder, change);
     if (who & WHO_PRIVACY) code_privacy(coder, change);
     code_attributes(coder, change, flags & FLAG_ATTRIBUTES);
+    if (first & EXTENDED) change_extension_code(coder, change);
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets);
     coder_require(coder, coder->status != 0 || later == change_is_later(change));
 }
@@ -502,5 +509,6 @@ bool change_form_known(struct str bytes) {
     if (bytes.len < 2) return false;
     enum change_kind kind = (enum change_kind)(uint8_t)bytes.ptr[1];
     if (!change_kind_name(kind)) return false;
-    return bytes.ptr[0] == CHANGE_LATER || (bytes.ptr[0] == CHANGE_VERSION && !needs_later_form(kind));
+    unsigned version = (uint8_t)bytes.ptr[0] & ~EXTENDED;
+    return version == CHANGE_LATER || (version == CHANGE_VERSION && !needs_later_form(kind));
 }

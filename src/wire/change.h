@@ -6,6 +6,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/uuid.h"
+#include "wire/change_extension.h"
 #include "wire/change_kinds.h"
 #include "wire/email.h"
 #include "wire/message_change.h"
@@ -39,7 +40,6 @@ enum outcome {
 const char *outcome_name(enum outcome outcome);
 
 #define CHANGE_NAME_MAX    256 // real name, bytes
-#define CHANGE_ADDRESS_MAX 64  // a numeric address
 #define CHANGE_SETTING_MAX 255 // key of a setting, bytes
 #define CHANGE_VALUE_MAX   (64 * 1024)
 #define CHANGE_LABEL_MAX   128 // of an admin token, bytes
@@ -170,6 +170,7 @@ struct change {
     struct room_change room;       // GROUP_ADD, GROUP_MODIFY, MEMBER_ADD
     struct signin_fields signin;   // See signin_change.h.
     struct moderation_fields moderation;
+    struct change_extension extension;
 };
 
 // Does it have what a Herald before groups could not read? Those are written in another form, all others as ever.

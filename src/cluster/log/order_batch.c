@@ -11,9 +11,10 @@
 #define BATCH_FORMAT 1
 // Maximum encoded size of a change, not counting a setting's value: in the format that predates groups, and
 // in the later format.
-#define FIXED   2048
-#define LATER   3072
-#define MESSAGE 1024 // the same for a room message, not counting its body
+#define FIXED     2048
+#define LATER     3072
+#define EXTENSION 128  // the same for change.extension
+#define MESSAGE   1024 // the same for a room message, not counting its body
 
 // Flags in a batch's header. An older release treats any flag as ASKS (a request to sync the disk and confirm
 // it), which is harmless.
@@ -27,7 +28,7 @@ size_t batch_room(const struct proposal *proposal) {
     if (proposal_is_mark(proposal)) return 0;
     if (change_is_of_messages(proposal->change.kind)) return MESSAGE + proposal->change.value.len;
     return (change_is_later(&proposal->change) ? LATER : FIXED) + proposal->change.value.len +
-           proposal->change.attributes.len;
+           proposal->change.attributes.len + EXTENSION;
 }
 
 #define LEVEL_CHECK(kind, byte, name, family, level, queue, audience, traits)                                \
@@ -50,6 +51,18 @@ bool batch_enforces_moderation(const struct change *change, uint8_t level) {
            (level >= BATCH_MODERATION || change->kind == CHANGE_GROUP_MODIFY);
 }
 
+void batch_choose_rules(struct change *change, uint8_t level) {
+    change->strict = level >= BATCH_STRICT && change_has_strict_rules(change);
+    change->revised = level >= batch_revised_level(change->kind) && change_has_revised_rules(change);
+    change->moderation.enforced = batch_enforces_moderation(change, level);
+    if (change_is_of_lifetime_setting(change)) change->signin.lifetimes = level >= BATCH_LIFETIMES;
+    if (level < BATCH_JOINING && change->creator == CREATOR_LINK) change->creator = CREATOR_SELF;
+    if (level < BATCH_PRIVACY) change->creator = CREATOR_UNKNOWN;
+    // An older node would store the setting without enforcing it, so this write is refused instead.
+    change->guarded = change_is_of_private_setting(change);
+    change->extension.recorded = level >= BATCH_HISTORY && change_can_be_recorded(change);
+}
+
 static bool uses_site_passwords(const struct change *change) {
     struct uuid app;
     if (change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY)
@@ -66,6 +79,8 @@ static bool uses_ssh_keys(const struct change *change) {
 // Returns the level that introduced the newest optional field that the change uses.
 static uint8_t level_of_fields(const struct change *change) {
     static_assert(USER_ATTRIBUTE_COUNT == 2, "a list with the new user attribute needs a new batch level");
+    uint8_t of_extension = change_extension_level(&change->extension);
+    if (of_extension > 0) return of_extension;
     bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
     if (has_app_settings && app_encoding_has_flags(change->value, APP_UNIX)) return BATCH_UNIX;
     if (uses_ssh_keys(change)) return BATCH_UNIX;

@@ -16,7 +16,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   19             // highest feature level that this node can apply
+#define BATCH_LEVEL   20             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -70,6 +70,7 @@ bool batch_only_reads(const struct proposal *first);
 //  17  sign-up links
 //  18  Unix accounts and groups, applications for Linux logins, and SSH keys
 //  19  sign-up requests expire by elapsed time. Every batch has this level once all nodes support it.
+//  20  the extension of a change, and the history and last activity of accounts
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7
@@ -85,11 +86,15 @@ bool batch_only_reads(const struct proposal *first);
 #define BATCH_JOINING        17
 #define BATCH_UNIX           18
 #define BATCH_SIGNUP_AGEING  19
+#define BATCH_HISTORY        20
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 uint8_t batch_level_of(enum change_kind kind);      // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
 // Returns the value of moderation.enforced for a change that is proposed while every node has `level`.
 bool batch_enforces_moderation(const struct change *change, uint8_t level);
+// Sets the flags that select the newest rules that every node knows at `level`. While an older node is present, the
+// change keeps its earlier encoding and effect on every node.
+void batch_choose_rules(struct change *change, uint8_t level);
 uint8_t batch_level(const struct proposal *first); // the feature level that the whole list needs
 
 struct batch_header {

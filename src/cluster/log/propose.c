@@ -529,19 +529,7 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     proposal->next = NULL;
     proposal->err = (struct err){0};
     proposal->proposed_us = now_us();
-    // While an older node is present, the change keeps its earlier encoding and effect on every node.
-    uint8_t level = atomic_load(&proposer->level);
-    proposal->change.strict = level >= BATCH_STRICT && change_has_strict_rules(&proposal->change);
-    proposal->change.revised =
-        level >= batch_revised_level(proposal->change.kind) && change_has_revised_rules(&proposal->change);
-    proposal->change.moderation.enforced = batch_enforces_moderation(&proposal->change, level);
-    if (change_is_of_lifetime_setting(&proposal->change))
-        proposal->change.signin.lifetimes = level >= BATCH_LIFETIMES;
-    if (level < BATCH_JOINING && proposal->change.creator == CREATOR_LINK)
-        proposal->change.creator = CREATOR_SELF;
-    if (level < BATCH_PRIVACY) proposal->change.creator = CREATOR_UNKNOWN;
-    // An older node would store the setting without enforcing it, so this write is refused instead.
-    proposal->change.guarded = change_is_of_private_setting(&proposal->change);
+    batch_choose_rules(&proposal->change, atomic_load(&proposer->level));
     if (refuse_later(proposer, proposal)) return;
     pthread_mutex_lock(&proposer->mutex);
     assert(!proposer->closing);

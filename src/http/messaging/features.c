@@ -23,7 +23,8 @@ static const struct {
                 {"mentions", BATCH_JOINING},
                 {"signups", BATCH_JOINING},
                 {"unix", BATCH_UNIX},
-                {"own_avatar", BATCH_JOINING}};
+                {"own_avatar", BATCH_JOINING},
+                {"account_history", BATCH_HISTORY}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -86,6 +87,8 @@ static const struct route routes[] = {
               "`mentions` stands for the parameters `mentions` and `by` of the history. "
               "`signups` stands for sign-up links. "
               "`unix` stands for Unix accounts, applications with `unix`, and SSH keys. "
+              "`account_history` stands for the history and last activity of accounts, and for the filters "
+              "and order of their list. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -107,7 +110,7 @@ static const char *const schemas[] = {
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
      "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
-     "own_avatar]}"),
+     "own_avatar, account_history]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

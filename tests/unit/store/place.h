@@ -130,7 +130,12 @@ static inline void request(struct change *change, unsigned scope, const char *ke
 }
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_22(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE account_history", NULL), 0);
+}
+
 static inline void undo_migrations_after_21(struct store *store) {
+    undo_migrations_after_22(store);
     const char *sql = "DROP INDEX signup_requests_until; ALTER TABLE signup_requests DROP COLUMN until_ms";
     assert_int_equal(store_exec(store, sql, NULL), 0);
 }

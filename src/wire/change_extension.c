@@ -1,0 +1,59 @@
+// Encodes the extension of a change. See change_extension.h.
+#include "wire/change.h"
+#include "wire/coder.h"
+
+enum {
+#define EXTENSION_BIT(flag, level) BIT_##flag,
+    CHANGE_EXTENSIONS(EXTENSION_BIT)
+#undef EXTENSION_BIT
+        BIT_COUNT
+};
+
+bool change_can_be_recorded(const struct change *change) {
+    switch (change->kind) {
+    case CHANGE_CREATE:
+    case CHANGE_MODIFY:
+    case CHANGE_SIGNUP_USE:
+    case CHANGE_SIGNUP_APPROVE:
+    case CHANGE_SESSION_ADD:
+    case CHANGE_GRANT_ADD:
+    case CHANGE_CREDENTIAL_ADD:
+    case CHANGE_CREDENTIAL_REMOVE:
+    case CHANGE_CREDENTIAL_RESET:
+    case CHANGE_MEMBER_ADD:
+    case CHANGE_MEMBER_REMOVE:
+    case CHANGE_GROUP_DELETE: return true;
+    default: return false;
+    }
+}
+
+uint8_t change_extension_level(const struct change_extension *extension) {
+    uint8_t needed = 0;
+#define EXTENSION_LEVEL(flag, level)                                                                         \
+    if (extension->flag && needed < (level)) needed = (level);
+    CHANGE_EXTENSIONS(EXTENSION_LEVEL)
+#undef EXTENSION_LEVEL
+    return needed;
+}
+
+static void code_flags(struct coder *coder, struct change_extension *extension) {
+    uint64_t bits = 0;
+#define EXTENSION_WRITE(flag, level) bits |= (uint64_t)extension->flag << BIT_##flag;
+    CHANGE_EXTENSIONS(EXTENSION_WRITE)
+#undef EXTENSION_WRITE
+    bits = code_natural(coder, bits, 4);
+    coder_require(coder, coder->status != 0 || (bits != 0 && bits >> BIT_COUNT == 0));
+#define EXTENSION_READ(flag, level) extension->flag = bits >> BIT_##flag & 1;
+    CHANGE_EXTENSIONS(EXTENSION_READ)
+#undef EXTENSION_READ
+}
+
+void change_extension_code(struct coder *coder, struct change *change) {
+    struct change_extension *extension = &change->extension;
+    code_flags(coder, extension);
+    if (extension->recorded) {
+        coder_require(coder, change_can_be_recorded(change));
+        extension->merged = code_flag(coder, extension->merged);
+        CODE_TEXT(coder, extension->address, 0);
+    }
+}

@@ -1,0 +1,37 @@
+// The fields that any kind of change can carry from batch level 20 on. change.h includes this file.
+//
+// The flag bytes of a change are full, so all further flags and fields belong here. A change that uses one sets the
+// highest bit of its version byte, and ends with:
+//
+//   a 32-bit set of flags | the fields of the flags that are set, in the order of their bits
+//
+// A new flag needs a row at the end of the table, and its field needs a line in change_extension_code.
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CHANGE_ADDRESS_MAX 64 // a numeric address
+
+// Each row has a flag and the batch level that it needs.
+//   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). propose()
+//             sets it once every node has the level. Its fields are `address` and `merged`.
+#define CHANGE_EXTENSIONS(X) X(recorded, 20)
+
+struct change_extension {
+#define EXTENSION_FLAG(flag, level) bool flag;
+    CHANGE_EXTENSIONS(EXTENSION_FLAG)
+#undef EXTENSION_FLAG
+    bool merged;                          // The change repeats one from the other side of a split.
+    char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
+};
+
+struct change;
+struct coder;
+
+// Returns whether `recorded` can alter the effect of this change.
+bool change_can_be_recorded(const struct change *change);
+// Returns the batch level that the flags need, or 0 if no flag is set.
+uint8_t change_extension_level(const struct change_extension *extension);
+// For change.c: encodes or decodes an extension that has at least one flag.
+void change_extension_code(struct coder *coder, struct change *change);
