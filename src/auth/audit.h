@@ -1,4 +1,4 @@
-// The audit log: failed logins and privileged actions, each with its actor, its target and what changed.
+// The audit log: sign-ins, failed logins and privileged actions, with their actors and targets.
 // Programs select lines by `event`. The address comes before every field that a client can choose, so a
 // pattern that is anchored at the start of the line (examples/fail2ban/herald.conf) cannot be misled by a
 // login.
@@ -14,6 +14,7 @@
 
 // Each row has the `event` name and the `msg` text of a log line.
 #define AUDIT_EVENTS(X)                                                                                      \
+    X(signed_in, "signed in")                                                                                \
     X(login_failed, "login failed")                                                                          \
     X(token_refused, "admin token refused")                                                                  \
     X(token_used, "admin token used")                                                                        \
@@ -114,6 +115,6 @@ void audit(enum audit_event event, const struct audit *what);
 void audit_from(enum audit_event event, const struct address *from,
                 struct audit what); // Fills in the address.
 // Writes an audit line for an applied change to the account database. `what` has the address and the actor,
-// and for a password link also the login. Kinds of change that are not privileged, such as signing in, are
+// and for a password link also the login. Kinds of change that are not privileged, such as reacting, are
 // not logged. Passwords and values of applications' settings never are.
 void audit_change(const struct change *change, const struct answer *answer, struct audit what);

@@ -7,6 +7,7 @@
 //                   │                  │                │         request are noted
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
+#include "store/directory/last_active.h"
 #include "store/files/files_private.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
@@ -39,6 +40,7 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_PIN:
     case CHANGE_UNPIN: return apply_annotation;
     case CHANGE_WEBHOOK_POST: return apply_webhook_post;
+    case CHANGE_LAST_ACTIVE: return apply_last_active;
     case CHANGE_SEND_PROGRESS: return apply_send_progress;
     case CHANGE_GRANT_ADD: return apply_grant_add;
     case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
@@ -112,6 +114,7 @@ static apply_function *function_of(enum change_kind kind) {
 static int note_done(struct store *store, const struct change *change, struct answer *answer,
                      struct err *err) {
     struct store_meta *meta = &store->meta;
+    if (last_active_follow(store, change, err) != 0) return -1;
     store->changed = true;
     answer->at_ms = change->at_ms;
     if (change_is_silent(change->kind)) { // no event: nobody follows it

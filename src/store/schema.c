@@ -368,6 +368,7 @@ static const struct {
     {22, SIGNUP_AGEING_MIGRATION},
     // The tables behind batch level 20.
     {23, ACCOUNT_HISTORY_MIGRATION},
+    {23, LAST_ACTIVE_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

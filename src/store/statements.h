@@ -5,6 +5,7 @@
 #include "store/directory/attributes_sql.h"
 #include "store/directory/erasure_sql.h"
 #include "store/directory/groups_sql.h"
+#include "store/directory/last_active_sql.h"
 #include "store/directory/privacy_sql.h"
 #include "store/directory/unix_sql.h"
 #include "store/files/avatars_sql.h"
@@ -66,6 +67,7 @@ enum {
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
+    LAST_ACTIVE_STATEMENTS(X)                                                                                \
     UNIX_STATEMENTS(X)                                                                                       \
     ACCOUNT_HISTORY_STATEMENTS(X)                                                                            \
     ERASURE_STATEMENTS(X)                                                                                    \

@@ -101,6 +101,8 @@
     X(LOGIN_RELEASE,     41, "login_release",     LOGIN,       6, ACCOUNTS, ADMINS,   PLAIN)                 \
     /* Saves the cursors of webhooks and push notifications (send_cursor.h). */                              \
     X(SEND_PROGRESS,     65, "send_progress",     CURSOR,     11, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* last_active_change.h describes this kind. */                                                          \
+    X(LAST_ACTIVE,       66, "last_active",       CURSOR,     20, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* user_room_change.h describes the next seven kinds. */                                                 \
     X(USER_ROOM_ADD,      50, "user_room_add",      USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
     X(USER_ROOM_MODIFY,   51, "user_room_modify",   USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
@@ -150,7 +152,7 @@ enum change_family {
     FAMILY_UNIX,        // a Unix account or group
     // The families from here on have no events.
     FAMILY_RESERVATION,
-    FAMILY_CURSOR, // a position of the sender, on which no permission depends
+    FAMILY_CURSOR, // a position of the sender or a last activity, on which no permission depends
     FAMILY_SESSION,
     FAMILY_PUSH,
     FAMILY_MESSAGE,

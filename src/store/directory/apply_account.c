@@ -1,6 +1,7 @@
 // What changes of accounts do.
 #include "base/imported_hash.h"
 #include "store/directory/attributes.h"
+#include "store/directory/last_active.h"
 #include "store/messages/room_joins.h"
 #include "store/messages/webhooks_private.h"
 #include "store/signin/signin_private.h"
@@ -305,9 +306,10 @@ out:
 static int drop_account(struct store *store, const struct account *account, struct err *err) {
     uint64_t created = account->created;
     if (attributes_write(store, created, account->attributes, "", err) != 0 ||
-        search_drop(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
-        sessions_end(store, created, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
-        unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
+        last_active_drop(store, created, err) != 0 || search_drop(store, created, err) != 0 ||
+        groups_leave(store, created, err) != 0 || sessions_end(store, created, err) != 0 ||
+        credentials_drop_all(store, created, err) != 0 || unix_entry_end(store, created, err) != 0 ||
+        room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;
     struct row row = row_begin(store, STATEMENT_DELETE);
     row_put_natural(&row, created);
