@@ -89,7 +89,7 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of users in order of creation, optionally filtered by `begins` or `email`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `inactive`, `without` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: begins
@@ -124,6 +124,26 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include password hashes, for migration to another server. Requires an admin token."
+        - name: app
+          in: query
+          schema: {type: string}
+          description: "Return only the users who can open the application with this name. Admins only."
+        - name: inactive
+          in: query
+          schema: {type: string, pattern: '^[0-9]{1,5}d$'}
+          description: "Return only users with no recorded activity today or in this many days before, such as `90d`. Admins only."
+        - name: without
+          in: query
+          schema: {type: string}
+          description: "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, separated by commas. Admins only."
+        - name: order
+          in: query
+          schema: {type: string, enum: [created, login]}
+          description: "Sort by the time of creation, which is the default, or by login, ignoring case. Admins only."
+        - name: activity
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Include the user's last activity and second factors. Admins only."
         - name: If-None-Match
           in: header
           schema: {type: string}
@@ -281,6 +301,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include whether the user has a password. Admins only."
+        - name: activity
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Include the user's last activity and second factors. Admins only."
         - name: If-None-Match
           in: header
           schema: {type: string}
@@ -2307,6 +2331,10 @@ paths:
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
           description: "The UUID of the user or group."
+        - name: all
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Also return the applications without an address, whose `url` is empty. Admins only."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -7268,6 +7296,18 @@ components:
         bot: {const: true, description: "Incoming webhooks can post as this account."}
         groups: {type: array, items: {type: string}, description: "The names of the user's groups. Present if the `groups` parameter is true."}
         has_password: {type: boolean, description: Present if the `has_password` parameter is true.}
+        last_active:
+          type: [string, 'null']
+          format: date
+          description: The day in UTC, or null if none is recorded. Present if `activity` is true.
+        not_active_since:
+          type: string
+          format: date
+          description: The day on which recording began, if the user is older and `last_active` is null.
+        second_factors:
+          type: array
+          items: {type: string, x-extensible-enum: [totp, passkey]}
+          description: Present if `activity` is true.
         password_hash:
           type: [string, 'null']
           description: "Present if the `secrets` parameter is true. Null if the user has no password."
@@ -7776,7 +7816,11 @@ components:
               url: {type: string, description: The address at which users open the application.}
               second_factor: {type: boolean, description: It refuses password-only sessions.}
               app_passwords: {const: true, description: The user can create app passwords for it.}
-              name: {type: string, description: Present with app_passwords.}
+              name: {type: string, description: Present with app_passwords or all.}
+              lacks:
+                type: string
+                x-extensible-enum: [second_factor, unix_account]
+                description: What the user still needs to open it. Present only with all.
         public_messages:
           type: boolean
           description: Present if the public stream has messages. The web UI then starts in the chat.

@@ -56,6 +56,18 @@ const struct openapi_parameter core_parameters[] = {
      "Return only these members, in one page: up to 100 logins or UUIDs, separated by spaces."},
     {"has_password", "query", "{type: boolean, default: false}",
      "Include whether the user has a password. Admins only."},
+    {"activity", "query", "{type: boolean, default: false}",
+     "Include the user's last activity and second factors. Admins only."},
+    {"app", "query", "{type: string}",
+     "Return only the users who can open the application with this name. Admins only."},
+    {"inactive", "query", "{type: string, pattern: '^[0-9]{1,5}d$'}",
+     "Return only users with no recorded activity today or in this many days before, such as `90d`. "
+     "Admins only."},
+    {"without", "query", "{type: string}",
+     "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, "
+     "separated by commas. Admins only."},
+    {"order", "query", "{type: string, enum: [created, login]}",
+     "Sort by the time of creation, which is the default, or by login, ignoring case. Admins only."},
     {"preview", "query", "{type: boolean, default: false}",
      "Report what the import would do, without changing anything."},
     {"secrets", "query", "{type: boolean, default: false}",

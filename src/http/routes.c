@@ -59,10 +59,14 @@ static const struct route routes[] = {
          "With `signup`, the link replaces all credentials, and the status is 202 if an admin must approve.",
      .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
-     .scopes = TOKEN_SCOPE_ACT_AS, .query = "begins email groups has_password login limit after secrets",
+     .scopes = TOKEN_SCOPE_ACT_AS,
+     .query =
+         "begins email groups has_password login limit after secrets app inactive without order activity",
      .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
      .summary = "List or search users",
-     .about = "Returns a page of users in order of creation, optionally filtered by `begins` or `email`. "
+     .about = "Returns a page of the users who match all given filters. With `app`, `inactive`, `without` or "
+              "`order`, a page can be short or empty although `next` is not null. These parameters and "
+              "`activity` need the feature `account_history`. "
               "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
               "only look up its own users with `login`.",
      .gives = "200 IdentityOrPage,304,404"},
@@ -79,7 +83,7 @@ static const struct route routes[] = {
      .body = "Value", .gives = "200 Import"},
 
     {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
-     .query = "groups has_password", .headers = "If-None-Match", .operation = "getIdentity",
+     .query = "groups has_password activity", .headers = "If-None-Match", .operation = "getIdentity",
      .tag = "identities", .summary = "Get a user", .about = "Returns one user account.",
      .gives = "200 Identity,304,404"},
     {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,

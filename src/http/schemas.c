@@ -46,6 +46,19 @@ const char *const core_schemas[] = {
     ("        groups: {type: array, items: {type: string}, description: \"The names of the user's groups. "
      "Present if the `groups` parameter is true.\"}"),
     "        has_password: {type: boolean, description: Present if the `has_password` parameter is true.}",
+    "        last_active:",
+    "          type: [string, 'null']",
+    "          format: date",
+    "          description: The day in UTC, or null if none is recorded. Present if `activity` is true.",
+    "        not_active_since:",
+    "          type: string",
+    "          format: date",
+    "          description: The day on which recording began, if the user is older and `last_active` is "
+    "null.",
+    "        second_factors:",
+    "          type: array",
+    "          items: {type: string, x-extensible-enum: [totp, passkey]}",
+    "          description: Present if `activity` is true.",
     "        password_hash:",
     "          type: [string, 'null']",
     ("          description: \"Present if the `secrets` parameter is true. Null if the user has no "

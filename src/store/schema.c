@@ -369,6 +369,7 @@ static const struct {
     // The tables behind batch level 20.
     {23, ACCOUNT_HISTORY_MIGRATION},
     {23, LAST_ACTIVE_MIGRATION},
+    {23, "CREATE INDEX IF NOT EXISTS accounts_passwordless ON accounts (created) WHERE secret_hash IS NULL;"},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
+#include "http/directory/identity_query.h"
 #include "http/oauth/oauth_routes.h"
 #include "oauth/scope.h"
 #include "store/signin/apps.h"
@@ -16,32 +17,41 @@ struct app_listing {
     struct store *store;
     struct account account;
     struct err err;
-    bool failed;
+    bool all, failed;
 };
 
-// Any user can read the entry, so it has only what a link or a new app password needs.
+static bool put_unmet_requirement(struct app_listing *listing, const struct app *app) {
+    int met = store_meets_requirement(listing->store, app, &listing->account, &listing->err);
+    if (met == 0)
+        json_put_text(&listing->json, "lacks",
+                      app_requirement(app) == REQUIRES_SECOND_FACTOR ? "second_factor" : "unix_account");
+    return met >= 0;
+}
+
+// Without `all`, any user can read the entry, so it has only what a link or a new app password needs.
 static bool put_app(const struct app *app, void *context) {
     struct app_listing *listing = context;
     struct json_writer *json = &listing->json;
     const char *address = app_address(app);
-    int admits =
-        address[0] != '\0' ? store_app_admits(listing->store, app, &listing->account, &listing->err) : 0;
+    int admits = listing->all || address[0] != '\0'
+                     ? store_app_admits(listing->store, app, &listing->account, &listing->err)
+                     : 0;
     listing->failed = admits < 0;
     if (admits != 1) return !listing->failed;
     json_begin_object(json, NULL);
     json_put_text(json, "display_name", app_title(app));
     json_put_text(json, "url", address);
     json_put_bool(json, "second_factor", (app->settings.flags & APP_SECOND_FACTOR) != 0);
-    if (app->settings.flags & APP_PASSWORDS) {
-        json_put_text(json, "name", app->name);
-        json_put_bool(json, "app_passwords", true);
-    }
+    if (listing->all || app->settings.flags & APP_PASSWORDS) json_put_text(json, "name", app->name);
+    if (app->settings.flags & APP_PASSWORDS) json_put_bool(json, "app_passwords", true);
+    listing->failed = listing->all && !put_unmet_requirement(listing, app);
     json_end_object(json);
-    return true;
+    return !listing->failed;
 }
 
 void user_apps_list(struct call *call) {
     struct app_listing listing = {.store = worker_store(call->worker)};
+    if (!identity_admin_switch(call, "all", &listing.all)) return;
     int found = store_find_uuid(listing.store, &call->target, &listing.account, NULL, &listing.err);
     if (found == 0) {
         call_problem(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted", NULL);

@@ -57,7 +57,8 @@ static const struct route routes[] = {
      .body = "AuthorizationRequest", .gives = "200 Authorization,422"},
 
     {METHOD_GET, "/v1/identities/{uuid}/apps", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = user_apps_list,
-     .operation = "listUserApps", .tag = "applications", .summary = "List a user's applications",
+     .query = "all", .operation = "listUserApps", .tag = "applications",
+     .summary = "List a user's applications",
      .about = "Returns all applications that admit the user and have an address, in order of creation.",
      .gives = "200 UserApps,404"},
     {METHOD_GET, GRANTS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = grants_list, .operation = "listGrants",
@@ -94,6 +95,8 @@ static const struct route routes[] = {
 
 static const struct openapi_parameter parameters[] = {
     {"grant", "path", "{$ref: '#/components/schemas/Uuid'}", "The `id` of the grant."},
+    {"all", "query", "{type: boolean, default: false}",
+     "Also return the applications without an address, whose `url` is empty. Admins only."},
     {"destination", "query", "{type: boolean, default: false}", "Add the field `destination`."},
     {NULL},
 };
@@ -137,7 +140,11 @@ static const char *const schemas[] = {
     "              url: {type: string, description: The address at which users open the application.}",
     "              second_factor: {type: boolean, description: It refuses password-only sessions.}",
     "              app_passwords: {const: true, description: The user can create app passwords for it.}",
-    "              name: {type: string, description: Present with app_passwords.}",
+    "              name: {type: string, description: Present with app_passwords or all.}",
+    "              lacks:",
+    "                type: string",
+    "                x-extensible-enum: [second_factor, unix_account]",
+    "                description: What the user still needs to open it. Present only with all.",
     "        public_messages:",
     "          type: boolean",
     "          description: Present if the public stream has messages. The web UI then starts in the chat.",

@@ -3,12 +3,13 @@
 
 #include "base/clock.h"
 #include "base/hash_text.h"
+#include "store/directory/last_active.h"
 #include "wire/value.h"
 
 #include <assert.h>
 #include <inttypes.h>
 
-static int put_time(struct buf *out, const char *name, const char text[CLOCK_RFC3339_SIZE]) {
+static int put_time(struct buf *out, const char *name, const char *text) {
     return buf_append_text(out, ",\"") | buf_append_text(out, name) | buf_append_text(out, "\":\"") |
            buf_append_text(out, text) | buf_append_text(out, "\"");
 }
@@ -37,6 +38,19 @@ static int put_own(struct buf *out, const struct account *account) {
     return account->admin ? rc | buf_append_text(out, ",\"admin\":true") : rc;
 }
 
+static int put_activity(struct buf *out, const struct last_active *last, int factors) {
+    char day[DAY_TEXT_SIZE];
+    day_format(last->is_known ? last->day : last->start_day, day);
+    int rc =
+        last->is_known ? put_time(out, "last_active", day) : buf_append_text(out, ",\"last_active\":null");
+    if (!last->is_known && last->is_older) rc |= put_time(out, "not_active_since", day);
+    rc |= buf_append_text(out, ",\"second_factors\":[");
+    if (factors & FACTOR_TOTP)
+        rc |= buf_append_text(out, factors & FACTOR_PASSKEY ? "\"totp\"," : "\"totp\"");
+    if (factors & FACTOR_PASSKEY) rc |= buf_append_text(out, "\"passkey\"");
+    return rc | buf_append_text(out, "]");
+}
+
 int identity_write(struct buf *out, const struct account *account, const struct identity_more *more) {
     char uuid[UUID_TEXT_SIZE], time[CLOCK_RFC3339_SIZE];
     uuid_format(&account->uuid, uuid);
@@ -59,6 +73,7 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
     if (more->has_password)
         rc |= buf_printf(out, ",\"has_password\":%s", account->has_secret ? "true" : "false");
+    if (more->last_active) rc |= put_activity(out, more->last_active, more->factors);
     if (more->credential) rc |= put_credential(out, more->credential);
     return rc | buf_append_text(out, "}");
 }

@@ -13,6 +13,7 @@
 //
 // The boundary depends only on the revision, so it is the same on every node of a cluster.
 #include "base/glyph.h"
+#include "store/directory/account_list.h"
 #include "store/internal.h"
 #include "store/messages/room_members.h"
 
@@ -318,15 +319,29 @@ static bool email_fits(struct question *question, const struct account *account)
     return fits;
 }
 
-static bool give_fitting(const struct account *account, void *context) {
-    struct question *question = context;
+static bool account_fits(struct question *question, const struct account *account) {
     struct buf words = {0};
     bool fits = true;
     question->rc = write_words(str_of(account->login), str_of(account->name), &words);
     for (unsigned i = 0; i < question->count && question->rc == 0 && fits; i++)
         fits = one_begins(buf_str(&words), question->words[i]);
     buf_free(&words);
-    fits = fits || email_fits(question, account);
+    return fits || email_fits(question, account);
+}
+
+int search_matches(struct str begins, const struct account *account) {
+    struct question question = {0};
+    if (!text_is_utf8(begins)) return 0;
+    question.rc = question_read(&question, begins) | question_read_email(&question, begins);
+    bool fits = question.rc == 0 && question.count > 0 && account_fits(&question, account);
+    buf_free(&question.plain);
+    buf_free(&question.email);
+    return question.rc != 0 ? -1 : fits;
+}
+
+static bool give_fitting(const struct account *account, void *context) {
+    struct question *question = context;
+    bool fits = account_fits(question, account);
     if (fits && question->room != NULL) {
         int found =
             store_member_of(question->store, question->room, account, &(struct membership){0}, question->err);

@@ -1,0 +1,147 @@
+// Parses the query parameters of the routes that read accounts. See identity_query.h.
+#include "http/directory/identity_query.h"
+
+#include "base/clock.h"
+#include "cluster/log/order_batch.h"
+#include "http/apps/app_admin.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/cursor.h"
+#include "http/messaging/features.h"
+#include "http/signin/credentials.h"
+#include "store/directory/last_active.h"
+
+#include <string.h>
+
+#define INACTIVE_DAYS_MAX 36500
+
+static bool refuse(struct call *call, const char *name, const char *detail) {
+    call_problem(call, PROBLEM_PARAMETER, detail, name);
+    return false;
+}
+
+static bool require_admin(struct call *call, const char *name) {
+    if (call_is_admins(call)) return true;
+    call_problem(call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
+                 "only admins may use this parameter; omit it, or send an admin token (Bearer)", name);
+    return false;
+}
+
+// While an older node is in the cluster, no activity is recorded, so every user would look inactive.
+static bool require_recording(struct call *call) {
+    return features_require_level(call, BATCH_HISTORY);
+}
+
+bool identity_admin_switch(struct call *call, const char *name, bool *on) {
+    return call_switch(call, name, on) && (!*on || require_admin(call, name));
+}
+
+bool identity_fields_read(struct call *call, struct identity_fields *fields) {
+    return identity_admin_switch(call, "secrets", &fields->secrets) &&
+           identity_admin_switch(call, "groups", &fields->groups) &&
+           identity_admin_switch(call, "has_password", &fields->has_password) &&
+           identity_admin_switch(call, "activity", &fields->activity) &&
+           (!fields->activity || require_recording(call));
+}
+
+static bool read_order(struct call *call, struct str value, struct identity_query *query) {
+    query->ordered = true;
+    query->cursor.by_login = str_equal_text(value, "login");
+    return query->cursor.by_login || str_equal_text(value, "created") ||
+           refuse(call, "order", "order must be login or created");
+}
+
+static bool read_after(struct call *call, struct str value, struct identity_query *query) {
+    struct account_cursor *cursor = &query->cursor;
+    query->resumes = true;
+    return (cursor->by_login ? cursor_parse_key(value, cursor->fold, sizeof cursor->fold)
+                             : cursor_parse(value, &cursor->created)) ||
+           refuse(call, "after", "after must be the \"next\" value of the previous page, in the same order");
+}
+
+static bool read_email(struct call *call, struct str value, struct identity_query *query) {
+    struct err err;
+    query->filter.email = query->email.fold;
+    return email_parse_stored(value, &query->email, &err) == 0 || refuse(call, "email", err.text);
+}
+
+static bool read_app(struct call *call, struct str value, struct identity_query *query) {
+    struct app_refusal refusal;
+    query->filter.app = &query->app;
+    if (app_find(worker_store(call->worker), value, &query->app, &refusal)) return true;
+    if (call_saw_all(call)) call_problem(call, refusal.problem, refusal.detail, "app");
+    return false;
+}
+
+static bool read_inactive(struct call *call, struct str value, struct identity_query *query) {
+    uint64_t days;
+    if (value.len == 0 || value.ptr[value.len - 1] != 'd' ||
+        !text_parse_u64((struct str){value.ptr, value.len - 1}, &days) || days > INACTIVE_DAYS_MAX)
+        return refuse(call, "inactive", "inactive must be a number of days up to 36500, such as 90d");
+    query->filter.inactive = true;
+    query->filter.inactive_since = utc_day(clock_wall_ms()) - (int64_t)days;
+    return true;
+}
+
+static bool read_without(struct call *call, struct str value, struct identity_query *query) {
+    struct account_filter *filter = &query->filter;
+    for (size_t start = 0, end = 0; start <= value.len; start = ++end) {
+        while (end < value.len && value.ptr[end] != ',') end++;
+        struct str word = end > start ? (struct str){value.ptr + start, end - start} : STR("");
+        if (str_equal_text(word, "password")) {
+            filter->without_password = true;
+        } else if (str_equal_text(word, "second_factor")) {
+            filter->without_second_factor = true;
+        } else if (str_equal_text(word, "activity")) {
+            filter->inactive = true;
+            filter->inactive_since = 0;
+        } else {
+            return refuse(
+                call, "without",
+                "without must be password, second_factor or activity; separate several with commas");
+        }
+    }
+    return true;
+}
+
+static bool read_begins(struct call *call, struct str value, struct identity_query *query) {
+    (void)call;
+    query->begins = value;
+    query->filter.begins = &query->begins;
+    return true;
+}
+
+// The order matters: `after` depends on `order`, `without` can tighten `inactive`, and `begins` keeps its buffer.
+static const struct {
+    const char *name;
+    bool for_admins;
+    bool (*read)(struct call *call, struct str value, struct identity_query *query);
+} parameters[] = {{"order", true, read_order},       {"after", false, read_after},
+                  {"email", true, read_email},       {"app", true, read_app},
+                  {"inactive", true, read_inactive}, {"without", true, read_without},
+                  {"begins", false, read_begins}};
+
+bool identity_query_read(struct call *call, struct identity_query *query) {
+    *query = (struct identity_query){0};
+    if (!call_limit(call, &query->limit)) return false;
+    for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++) {
+        struct str value;
+        bool found;
+        if (!call_parameter(call, parameters[i].name, &found, &value)) return false;
+        if (!found) continue;
+        if (parameters[i].for_admins && !require_admin(call, parameters[i].name)) return false;
+        if (!parameters[i].read(call, value, query)) return false;
+    }
+    return !query->filter.inactive || require_recording(call);
+}
+
+bool identity_query_refuse_filters(struct call *call) {
+    struct str rest = call->request->query, name, value;
+    while (http_parameter(&rest, &name, &value))
+        for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
+            if (parameters[i].read != read_after && str_equal_text(name, parameters[i].name))
+                return refuse(
+                    call, parameters[i].name,
+                    "this parameter applies to a list, but login returns one user; omit one of them");
+    return true;
+}
