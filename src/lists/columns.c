@@ -71,6 +71,8 @@ static const char id_logins[] = IDS;
 static const char partial_names[] = "name, nom, nombre";
 // These columns hold an account status in some products and a state or province in others.
 static const char loose_statuses[] = "state, estado";
+// Herald's exports can have these columns. An import cannot set them, and skips them without a remark.
+static const char read_only[] = "last_active has_password second_factors";
 
 #define NAME_MAX_BYTES 128 // a longer heading matches no column
 
@@ -425,6 +427,7 @@ static void settle_standing(const struct columns_choice *args, const struct head
 static void find_suspects(const struct columns_choice *args, const struct headings *all,
                           struct column_places *columns) {
     for (size_t i = 0; i < all->count && columns->suspect_count < COLUMN_MORE; i++) {
+        if (text_has(read_only, all->texts[i])) continue;
         enum column is =
             columns_is(columns, i) ? COLUMN_COUNT : account_status_suspect(all->forms[i][0].text);
         if (is != COLUMN_COUNT && !args->given[is])
@@ -520,7 +523,8 @@ int columns_tell(const struct column_places *columns, const struct str *names, s
     size_t told = 0;
     int status = tell_found(columns, names, &found);
     for (size_t i = 0; i < count && !status; i++) {
-        if (columns_is(columns, i) || fold(names[i]).text[0] == '\0') continue;
+        if (columns_is(columns, i) || text_has(read_only, names[i]) || fold(names[i]).text[0] == '\0')
+            continue;
         if (told++ < TOLD_MOST)
             status = buf_printf(&unused, "%s\"%.*s\"", told > 1 ? ", " : "", (int)names[i].len, names[i].ptr);
     }
