@@ -45,6 +45,7 @@
     X(client_refused, "application's credentials refused")                                                   \
     X(grant_made, "user signed in to an application")                                                        \
     X(oauth_refused, "OAuth request refused")                                                                \
+    X(refresh_retried, "application repeated a refresh")                                                     \
     X(grant_ended, "grant ended")                                                                            \
     X(access_token_made, "access token created for a user")                                                  \
     X(keys_made, "keys created")                                                                             \

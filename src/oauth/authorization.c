@@ -207,13 +207,16 @@ struct oauth_error oauth_code_check(const struct oauth_code *code, const struct 
     return no_error;
 }
 
-enum oauth_refresh oauth_refresh_decide(bool is_public, uint64_t presented, uint64_t current,
-                                        int64_t age_ms) {
-    if (presented > current) return OAUTH_REFRESH_UNKNOWN;
+enum oauth_refresh oauth_refresh_decide(const struct oauth_generations *grant, uint64_t presented) {
+    if (presented > grant->current) return OAUTH_REFRESH_UNKNOWN;
+    if (presented == grant->current) {
+        if (grant->rotates) return OAUTH_REFRESH_ROTATE;
+        return grant->age_ms >= OAUTH_GRANT_EXTEND_MS ? OAUTH_REFRESH_EXTEND : OAUTH_REFRESH_AS_IS;
+    }
+    if (presented != grant->spent || grant->spent_age_ms > OAUTH_REFRESH_RETRY_MS)
+        return OAUTH_REFRESH_REUSED;
     // Two browser tabs may refresh at the same time. The later tab gets the generation that the first created.
-    if (presented < current)
-        return presented + 1 == current && age_ms <= OAUTH_REFRESH_GRACE_MS ? OAUTH_REFRESH_AS_IS
-                                                                            : OAUTH_REFRESH_REUSED;
-    if (is_public) return OAUTH_REFRESH_ROTATE;
-    return age_ms >= OAUTH_GRANT_EXTEND_MS ? OAUTH_REFRESH_EXTEND : OAUTH_REFRESH_AS_IS;
+    if (grant->age_ms <= OAUTH_REFRESH_GRACE_MS) return OAUTH_REFRESH_AS_IS;
+    // If a thief is retrying, the client still has the replaced successor, whose next use ends the grant.
+    return grant->rotates && grant->allows_retry ? OAUTH_REFRESH_RETRY : OAUTH_REFRESH_REUSED;
 }

@@ -56,18 +56,30 @@ bool oauth_code_is_for(const struct oauth_code *code, const struct uuid *app, st
 struct oauth_error oauth_code_check(const struct oauth_code *code, const struct uuid *app,
                                     const struct oauth_form *form);
 
-#define OAUTH_GRANT_MS         (30 * 24 * 3600 * INT64_C(1000)) // A grant expires if it is unused for so long.
-#define OAUTH_GRANT_EXTEND_MS  (24 * 3600 * INT64_C(1000))      // Using a grant extends it at most so often.
-#define OAUTH_REFRESH_GRACE_MS (30 * INT64_C(1000)) // A rotated refresh token still works so long.
+#define OAUTH_GRANT_MS        (30 * 24 * 3600 * INT64_C(1000)) // A grant expires if it is unused for so long.
+#define OAUTH_GRANT_EXTEND_MS (24 * 3600 * INT64_C(1000))      // Using a grant extends it at most so often.
+#define OAUTH_REFRESH_GRACE_MS                                                                               \
+    (30 * INT64_C(1000)) // For so long, a repeated refresh gets the same successor.
+#define OAUTH_REFRESH_RETRY_MS                                                                               \
+    (24 * 3600 * INT64_C(1000)) // A refresh token works so long after its first use.
 
 enum oauth_refresh {
     OAUTH_REFRESH_AS_IS, // Issue tokens without a write.
     OAUTH_REFRESH_EXTEND,
     OAUTH_REFRESH_ROTATE,
+    OAUTH_REFRESH_RETRY,   // The response may have been lost, so a new successor replaces the unused one.
     OAUTH_REFRESH_UNKNOWN, // The token is newer than this node's copy of the grant.
     OAUTH_REFRESH_REUSED,  // The token was replaced and may have been stolen, so the grant must end.
 };
 
-// Decides what a refresh token of the generation `presented` does. The grant has the generation `current`, and
-// was last written `age_ms` ago.
-enum oauth_refresh oauth_refresh_decide(bool is_public, uint64_t presented, uint64_t current, int64_t age_ms);
+// The state of a grant's refresh tokens.
+struct oauth_generations {
+    bool rotates;            // The client is public.
+    bool allows_retry;       // Every node can apply OAUTH_REFRESH_RETRY.
+    uint64_t current, spent; // the generations of the newest token and of the last used one
+    int64_t age_ms;          // since the grant was last written
+    int64_t spent_age_ms;    // since the first use of `spent`
+};
+
+// Decides what a refresh token of the generation `presented` does.
+enum oauth_refresh oauth_refresh_decide(const struct oauth_generations *grant, uint64_t presented);

@@ -52,7 +52,7 @@ bool oauth_id_token_split(struct str token, struct str *signed_part, struct str 
 
 // What the server needs from an ID token that an application presents as id_token_hint.
 struct oauth_hint {
-    struct uuid subject, session;
+    struct uuid subject, session; // `sub` and `sid`
     char client_id[APP_NAME_MAX + 1];
 };
 

@@ -370,6 +370,7 @@ static const struct {
     {23, ACCOUNT_HISTORY_MIGRATION},
     {23, LAST_ACTIVE_MIGRATION},
     {23, "CREATE INDEX IF NOT EXISTS accounts_passwordless ON accounts (created) WHERE secret_hash IS NULL;"},
+    {23, STABLE_SIGNINS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -51,6 +51,7 @@ static void code_flags(struct coder *coder, struct change_extension *extension) 
 void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
+    coder_require(coder, !extension->keeps_spent || change->kind == CHANGE_GRANT_REFRESH);
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

@@ -16,7 +16,8 @@
 // Each row has a flag and the batch level that it needs.
 //   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). propose()
 //             sets it once every node has the level. Its fields are `address` and `merged`.
-#define CHANGE_EXTENSIONS(X) X(recorded, 20)
+//   keeps_spent  A GRANT_REFRESH does not change which refresh token was used last, or when (signin_change.h).
+#define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20)
 
 struct change_extension {
 #define EXTENSION_FLAG(flag, level) bool flag;

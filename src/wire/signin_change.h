@@ -44,7 +44,8 @@
 //               proposes SESSION_END for it. CREDENTIAL: the session has ended, the password has changed, or
 //               the application does not admit the account.
 //   GRANT_REFRESH  uuid, .generation (the expected one), .rotates. Restarts the grant's lifetime, and with
-//               .rotates advances its generation. VERSION: the generation differs.
+//               .rotates advances its generation. VERSION: the generation differs. The expected generation becomes the
+//               grant's spent one, unless extension.keeps_spent is set.
 //
 //   LOGIN_RELEASE  login. Frees a login that is reserved for its former owner. Needs an admin.
 //
@@ -78,6 +79,7 @@
 //   SESSION_EXTEND  uuid. Records a use of a kept session at `at_ms`. ABSENT: the session had ended by then.
 //               VERSION: no extension is due.
 //   SESSION_ADD (browser) with .lifetimes  .kept. The settings decide the lifetime, instead of lasts_ms.
+//               With extension.recorded, it also keeps the `sid` of .session if that is the same user's and live.
 //   GRANT_ADD with .lifetimes  The grant is for a protected site, and lasts as long as its browser session.
 //   SETTING_PUT, SETTING_DELETE of a lifetime with .lifetimes, which propose() sets  Shortens the sessions that
 //               exceed the settings. FORBIDDEN: the lifetime would rise although .only_lowers is set.

@@ -259,6 +259,10 @@ def key_id(id_token):
     return json.loads(unb64(id_token.split(".")[0]))["kid"]
 
 
+def sid_of(tokens):
+    return json.loads(unb64(tokens["id_token"].split(".")[1]))["sid"]
+
+
 def tampered(text):
     """Changes one character near the end of a token."""
     return text[:-5] + ("A" if text[-5] != "A" else "B") + text[-4:]

@@ -27,6 +27,7 @@ struct oauth_call {
     struct grant grant;
     bool for_site;                  // `code` has arrived at the callback of a protected site.
     bool refreshes;                 // `token` is a refresh token, and was not taken from `code`.
+    enum oauth_refresh refresh;     // what that refresh token does
     const char *end_reason;         // why the grant is being ended, for the audit log
     unsigned refresh_scopes;        // the scopes that the presented refresh token may ask for
     struct buf groups, rule_claims; // the texts that oauth_load_user lends

@@ -95,7 +95,7 @@ static enum step_result step_read_logout(struct call *call) {
     // The tokens of a deleted application cannot end a session whose cookie the request lacks.
     if (!uuid_is_nil(&oauth_call_of(call)->request.app)) oauth_call_of(call)->hint = hint;
     bool is_current =
-        call->credentials.kind == CREDENTIALS_COOKIE && uuid_equal(&hint.session, &call->session.id);
+        call->credentials.kind == CREDENTIALS_COOKIE && uuid_equal(&hint.session, &call->session.sid);
     return is_current ? STEP_JUMP : STEP_DONE;
 }
 
@@ -132,13 +132,13 @@ static const struct step confirm_steps[] = {STEP(step_needs_confirmation), STEP(
 // --- a session whose cookie is gone -----------------------------------------------------------------------
 
 struct grant_search {
-    const struct uuid *session;
+    const struct uuid *sid;
     struct uuid found;
 };
 
 static bool match_grant(const struct grant *grant, void *context) {
     struct grant_search *search = context;
-    if ((grant->scopes & SCOPE_OFFLINE) == 0 && uuid_equal(&grant->session, search->session))
+    if ((grant->scopes & SCOPE_OFFLINE) == 0 && uuid_equal(&grant->sid, search->sid))
         search->found = grant->id;
     return uuid_is_nil(&search->found);
 }
@@ -147,11 +147,11 @@ static bool match_grant(const struct grant *grant, void *context) {
 // those grants, but the grants of an expired session must be ended one by one. Returns 1, 0 if nothing is left, or -1.
 static int find_remainder(struct store *store, const struct oauth_hint *hint, struct uuid *id,
                           struct err *err) {
-    struct grant_search search = {.session = &hint->session};
+    struct grant_search search = {.sid = &hint->session};
     struct stored_session session;
     struct account account;
-    *id = hint->session;
-    int found = store_session(store, id, &session, &account, err);
+    int found = store_session_by_sid(store, &hint->session, &session, &account, err);
+    if (found == 1) *id = session.id;
     if (found != 0) return found;
     if (store_grants(store, &hint->subject, match_grant, &search, err) < 0) return -1;
     *id = search.found;

@@ -2,6 +2,7 @@
 #include "http/oauth/redeem.h"
 
 #include "base/clock.h"
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/oauth/endpoint.h"
@@ -91,6 +92,21 @@ enum step_result step_load_grant(struct call *call) {
     if (found != 0) return step_done_if(found == 1);
     return redeem_refuse(call,
                          "the grant has ended, or the application no longer admits the user; sign in again");
+}
+
+enum oauth_refresh redeem_decide_refresh(const struct call *call) {
+    const struct oauth_call *state = oauth_call_of(call);
+    struct proposer *proposer = call->worker->proposer;
+    int64_t now_ms = clock_wall_ms();
+    // A node that has just started must not end the grant. Its write fails instead, and the client gets 503.
+    bool allows_retry = !proposer_knows_level(proposer) || proposer_level(proposer) >= BATCH_HISTORY;
+    const struct oauth_generations grant = {.rotates = (state->app.settings.flags & APP_PUBLIC) != 0,
+                                            .allows_retry = allows_retry,
+                                            .current = state->grant.generation,
+                                            .spent = state->grant.spent_generation,
+                                            .age_ms = now_ms - state->grant.refreshed_ms,
+                                            .spent_age_ms = now_ms - state->grant.spent_ms};
+    return oauth_refresh_decide(&grant, state->token.contents.source_version);
 }
 
 // Either the client or a thief has used the code or token before. The server cannot tell which, so both lose it.

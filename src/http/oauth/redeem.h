@@ -6,6 +6,7 @@
 #pragma once
 
 #include "http/steps.h"
+#include "oauth/authorization.h"
 
 // Refuses a code or a refresh token, with invalid_grant or, at the callback of a protected site, with 403.
 enum step_result redeem_refuse(struct call *call, const char *description);
@@ -23,3 +24,6 @@ step_function step_audit_grant;
 
 // Ends the grant of a code or refresh token that was used twice, and refuses the request.
 extern const struct step redeem_reuse_steps[];
+
+// Decides what the state's `token`, a refresh token, does with the state's `grant`.
+enum oauth_refresh redeem_decide_refresh(const struct call *call);

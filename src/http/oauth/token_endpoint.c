@@ -5,8 +5,9 @@
 //   refresh_token        decrypt ──► check the grant ──► GRANT_REFRESH, if needed ──► tokens
 //                                        └── replaced before ──► end the grant ──► invalid_grant
 //   client_credentials   look up the account ──► access token, without any write
-#include "base/clock.h"
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
+#include "http/call_audit.h"
 #include "http/oauth/endpoint.h"
 #include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
@@ -28,7 +29,7 @@ static int write_id_token(struct call *call, const struct oauth_token *access, s
     struct oauth_user user;
     if (key == NULL) return -1;
     const struct oauth_id_token token = {.key = key->id,
-                                         .session = state->grant.session,
+                                         .session = state->grant.sid,
                                          .issuer = provider_issuer(call->worker),
                                          .client_id = state->app.name,
                                          .nonce = state->code.nonce,
@@ -143,18 +144,12 @@ static enum step_result step_open_refresh_token(struct call *call) {
         call, 400, oauth_error("invalid_scope", "a refresh cannot add scopes; start a new sign-in for them"));
 }
 
-static enum oauth_refresh decide_refresh(const struct call *call) {
-    const struct oauth_call *state = oauth_call_of(call);
-    return oauth_refresh_decide((state->app.settings.flags & APP_PUBLIC) != 0,
-                                state->token.contents.source_version, state->grant.generation,
-                                clock_wall_ms() - state->grant.refreshed_ms);
-}
-
 // Loads the grant. Jumps if the token has been replaced by a newer generation.
 static enum step_result step_check_generation(struct call *call) {
     enum step_result result = step_load_grant(call);
     if (result != STEP_DONE) return result;
-    enum oauth_refresh refresh = decide_refresh(call);
+    enum oauth_refresh refresh = redeem_decide_refresh(call);
+    oauth_call_of(call)->refresh = refresh;
     if (refresh != OAUTH_REFRESH_UNKNOWN) return refresh == OAUTH_REFRESH_REUSED ? STEP_JUMP : STEP_DONE;
     result = steps_confirm_absence(call);
     return result == STEP_DONE ? redeem_refuse(call, "the refresh token does not match its grant") : result;
@@ -163,15 +158,28 @@ static enum step_result step_check_generation(struct call *call) {
 // Prepares the write that extends or rotates the grant. Jumps if no write is needed.
 static enum step_result step_new_refresh(struct call *call) {
     const struct grant *grant = &oauth_call_of(call)->grant;
-    enum oauth_refresh refresh = decide_refresh(call);
-    if (refresh != OAUTH_REFRESH_ROTATE && (refresh != OAUTH_REFRESH_EXTEND || steps_lack_quorum(call)))
+    enum oauth_refresh refresh = oauth_call_of(call)->refresh;
+    if (refresh == OAUTH_REFRESH_AS_IS || (refresh == OAUTH_REFRESH_EXTEND && steps_lack_quorum(call)))
         return STEP_JUMP;
     struct change *change = oauth_new_change(call, CHANGE_GRANT_REFRESH);
     if (change == NULL) return STEP_OVER;
     change->uuid = grant->id;
     change->signin.generation = grant->generation;
-    change->signin.rotates = refresh == OAUTH_REFRESH_ROTATE;
+    change->signin.rotates = refresh != OAUTH_REFRESH_EXTEND;
+    // An extension must not revive a token from the time when the client was public.
+    change->extension.keeps_spent =
+        refresh == OAUTH_REFRESH_RETRY ||
+        (refresh == OAUTH_REFRESH_EXTEND && proposer_level(call->worker->proposer) >= BATCH_HISTORY);
     return STEP_DONE;
+}
+
+static void audit_retry(struct call *call) {
+    const struct oauth_call *state = oauth_call_of(call);
+    const struct account *user = &state->token.account;
+    call_audit(call, AUDIT_refresh_retried,
+               (struct audit){.login = str_of(user->login),
+                              .uuid = &user->uuid,
+                              .details = {L_STR("app", state->app.name)}});
 }
 
 // Jumps if another request has changed or ended the grant first.
@@ -183,6 +191,7 @@ static enum step_result step_refreshed(struct call *call) {
     if (!oauth_write_decided(call)) return STEP_OVER;
     if (outcome != OUTCOME_DONE) return redeem_refuse(call, "the grant has ended; sign in again");
     oauth_call_of(call)->grant.generation++;
+    if (oauth_call_of(call)->refresh == OAUTH_REFRESH_RETRY) audit_retry(call);
     return STEP_DONE;
 }
 

@@ -1,10 +1,10 @@
 // The endpoints that take an existing token: userinfo, introspection (RFC 7662) and revocation (RFC 7009).
-#include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/oauth/endpoint.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
+#include "http/oauth/redeem.h"
 #include "http/signin/credentials.h"
 #include "oauth/scope.h"
 
@@ -89,8 +89,7 @@ static enum step_result step_check_active(struct call *call) {
     if (valid && state->refreshes)
         valid = store_grant(worker_store(call->worker), &contents->source, &state->grant,
                             &state->token.account, NULL) == 1 &&
-                oauth_refresh_decide(false, contents->source_version, state->grant.generation,
-                                     clock_wall_ms() - state->grant.refreshed_ms) != OAUTH_REFRESH_REUSED;
+                redeem_decide_refresh(call) != OAUTH_REFRESH_REUSED;
     return valid ? STEP_DONE : STEP_JUMP;
 }
 
@@ -99,6 +98,8 @@ static enum step_result step_send_active(struct call *call) {
     const struct oauth_token *contents = &state->token.contents;
     int64_t expires_ms =
         state->refreshes ? state->grant.refreshed_ms + state->grant.lasts_ms : contents->expires_ms;
+    if (state->refreshes && contents->source_version < state->grant.generation)
+        expires_ms = state->grant.spent_ms + OAUTH_REFRESH_RETRY_MS;
     char scope[OAUTH_SCOPE_TEXT_SIZE];
     oauth_scope_format(state->refreshes ? oauth_scope_granted(&state->app.settings, state->grant.scopes)
                                         : contents->scopes,

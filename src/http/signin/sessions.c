@@ -127,7 +127,9 @@ static enum step_result step_replace_session(struct call *call) {
     int found = store_find_session(worker_store(worker), &token, &previous, &owner, &err);
     if (found < 0) call_broken(call, &err);
     if (found == 0 && steps_catch_up(call)) return STEP_WAITING;
-    if (found == 1 && previous.kind == SESSION_BROWSER)
+    // A session whose sign-out is still to be written has ended, and passes nothing on.
+    if (found == 1 && previous.kind == SESSION_BROWSER &&
+        !signed_in_has_left(worker->server->signed_in, &previous.id))
         call->edit->proposal.change.signin.session = previous.id;
     return step_done_if(found >= 0);
 }

@@ -123,6 +123,9 @@ int store_groups_of(struct store *store, const struct uuid *account, uint64_t af
 
 struct stored_session {
     struct uuid id;
+    // What applications know the session by: its `id`, or the `sid` of the same user's live session that it replaced.
+    // It is nil for a session that is held in memory, which no application knows.
+    struct uuid sid;
     enum session_kind kind;
     struct uuid account;
     // For a session, the name of the browser. For a password reset link, its issuer: the UUID of a token or

@@ -49,10 +49,13 @@ static int next_grant(struct row *row, struct grant *grant, struct account *acco
                             .auth_ms = row_number(row, ACCOUNT_END + 6),
                             .made_ms = row_number(row, ACCOUNT_END + 7),
                             .refreshed_ms = row_number(row, ACCOUNT_END + 8),
-                            .lasts_ms = row_number(row, ACCOUNT_END + 9)};
+                            .lasts_ms = row_number(row, ACCOUNT_END + 9),
+                            .spent_generation = (uint32_t)row_natural(row, ACCOUNT_END + 12),
+                            .spent_ms = row_number(row, ACCOUNT_END + 13)};
     bool whole = row_account(row, account) && row_id(row, ACCOUNT_END, &grant->id) &&
                  row_id(row, ACCOUNT_END + 1, &grant->app) && row_id(row, ACCOUNT_END + 2, &grant->session) &&
-                 row_text(row, ACCOUNT_END + 10, grant->address, sizeof grant->address);
+                 row_text(row, ACCOUNT_END + 10, grant->address, sizeof grant->address) &&
+                 row_id(row, ACCOUNT_END + 11, &grant->sid);
     return whole ? 1 : row_damaged(row, err);
 }
 
@@ -105,7 +108,8 @@ int grants_inherit(struct store *store, const struct uuid *from, const struct uu
 }
 
 // Returns 1 if the browser session that the code came from may still sign in to the application, 0 if not, and
-// -1 on error.
+// -1 on error. A session with the same `sid` does not count, because a code from a stolen cookie would then get the
+// time and the second factor of the user's new sign-in.
 static int authorizes(struct store *store, const struct change *change, struct stored_session *session,
                       struct account *account, struct app *app, struct err *err) {
     int found = store_session(store, &change->signin.session, session, account, err);
@@ -176,5 +180,6 @@ enum outcome apply_grant_refresh(struct store *store, const struct change *chang
     row_put_id(&row, &change->uuid);
     row_put_natural(&row, grant.generation + change->signin.rotates);
     row_put_number(&row, change->at_ms);
+    row_put_number(&row, change->extension.keeps_spent);
     return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

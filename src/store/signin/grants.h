@@ -15,9 +15,13 @@
 struct grant {
     struct uuid id, app;
     struct uuid session;      // the browser session, which may have expired
+    struct uuid sid;          // that session's `sid`
     unsigned scopes, factors; // SCOPE_..., FACTOR_...
     uint32_t generation;      // 0 at first; each rotation adds 1
-    int64_t auth_ms;          // when the user signed in to the browser session that created the grant
+    // The last refresh token that was exchanged for a successor, and its first use. Both are meaningless at generation 0.
+    uint32_t spent_generation;
+    int64_t spent_ms;
+    int64_t auth_ms; // when the user signed in to the browser session that created the grant
     int64_t made_ms;
     // The time of the last GRANT_REFRESH, or made_ms. Callers must reject a grant once refreshed_ms + lasts_ms
     // has passed, for the reason given at struct stored_session.
@@ -38,3 +42,6 @@ int store_was_used(struct store *store, const struct uuid *id, struct err *err);
 // Finds a browser session by its ID, like store_find_session.
 int store_session(struct store *store, const struct uuid *id, struct stored_session *session,
                   struct account *account, struct err *err);
+// Does the same by its `sid`, which at most one browser session has.
+int store_session_by_sid(struct store *store, const struct uuid *sid, struct stored_session *session,
+                         struct account *account, struct err *err);

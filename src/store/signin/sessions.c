@@ -2,6 +2,7 @@
 //
 // They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
 // They expire in the same way as username reservations (reserved.c).
+#include "store/signin/grants.h"
 #include "store/signin/lifetimes.h"
 #include "store/signin/signups_private.h"
 
@@ -21,6 +22,7 @@ static bool copy_session(struct row *row, struct stored_session *session, struct
     if (!row_account(row, account)) return false;
     session->account = account->uuid;
     return row_bytes(row, ACCOUNT_END, session->id.bytes, sizeof session->id.bytes) &&
+           row_id(row, ACCOUNT_END + 12, &session->sid) &&
            row_text(row, ACCOUNT_END + 2, session->client, sizeof session->client) &&
            row_text(row, ACCOUNT_END + 3, session->address, sizeof session->address);
 }
@@ -36,14 +38,22 @@ int store_find_session(struct store *store, const struct secret_digest *secret,
                                                        : found;
 }
 
-int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,
-                  struct account *account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SESSION_BY_ID);
-    row_put_id(&row, id);
+static int read_session(struct row row, struct stored_session *session, struct account *account,
+                        struct err *err) {
     int found = row_next(&row, err);
     if (found == 1 && !copy_session(&row, session, account)) found = row_damaged(&row, err);
     row_end(&row);
     return found;
+}
+
+int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,
+                  struct account *account, struct err *err) {
+    return read_session(row_begin_with_id(store, STATEMENT_SESSION_BY_ID, id), session, account, err);
+}
+
+int store_session_by_sid(struct store *store, const struct uuid *sid, struct stored_session *session,
+                         struct account *account, struct err *err) {
+    return read_session(row_begin_with_id(store, STATEMENT_SESSION_BY_SID, sid), session, account, err);
 }
 
 int session_owner(struct store *store, const struct uuid *id, bool *of_admin, struct err *err) {
@@ -150,8 +160,14 @@ int session_note(struct store *store, const struct uuid *id, unsigned factors, c
     return row_run(&row, err);
 }
 
-// Moves the replaced session's grants to the new session, or ends them if they are another user's. Nothing is taken
-// over from an ended session, because that would revive the cookies of protected sites.
+static int set_sid(struct store *store, const struct uuid *id, const struct uuid *sid, struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_SESSION_SID, id);
+    row_put_id(&row, sid);
+    return row_run(&row, err);
+}
+
+// Moves the replaced session's `sid` and grants to the new session, or ends the grants if they are another user's.
+// Nothing is taken over from an ended session, because that would revive the cookies of protected sites.
 static int hand_over_grants(struct store *store, const struct change *change, uint64_t account,
                             struct err *err) {
     const struct uuid *replaced = &change->signin.session;
@@ -161,6 +177,9 @@ static int hand_over_grants(struct store *store, const struct change *change, ui
         int found = session_by_id(store, replaced, &session, &owner, err);
         if (found != 1) return found;
         if (owner.created == account && change->at_ms >= session_ends_at(&session)) return 0;
+        if (owner.created == account && change->extension.recorded &&
+            set_sid(store, &change->uuid, &session.sid, err) != 0)
+            return -1;
     }
     if (grants_inherit(store, replaced, &change->uuid, account, err) != 0 ||
         site_grants_follow(store, &change->uuid, change->at_ms, err) != 0)

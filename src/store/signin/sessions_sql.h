@@ -24,7 +24,7 @@
 
 #define SESSION_ROW                                                                                          \
     ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number, "        \
-                    "factors, mailed_to IS NOT NULL, kept, keep_ms, " SESSION_USED " "                       \
+                    "factors, mailed_to IS NOT NULL, kept, keep_ms, " SESSION_USED ", coalesce(sid, id) "    \
                     "FROM sessions JOIN accounts ON created = account "
 
 #define SESSION_STATEMENTS(X)                                                                                      \

@@ -74,6 +74,13 @@
 #define SITE_PASSWORDS_MIGRATION                                                                             \
     "CREATE INDEX credentials_app ON credentials (data) WHERE " CREDENTIAL_IS_FOR_APP ";"
 
+// All three columns are NULL until a change of batch level 20 needs them. SESSION_ROW and GRANT_ROW have the defaults.
+#define STABLE_SIGNINS_MIGRATION                                                                             \
+    "ALTER TABLE sessions ADD COLUMN sid BLOB;"                                                              \
+    "ALTER TABLE sessions ADD COLUMN spent_generation INTEGER;"                                              \
+    "ALTER TABLE sessions ADD COLUMN spent_ms INTEGER;"                                                      \
+    "CREATE INDEX sessions_sid ON sessions (sid) WHERE sid IS NOT NULL;"
+
 #define SIGNIN_DIGEST_QUERIES                                                                                \
     "SELECT * FROM apps ORDER BY created", "SELECT * FROM keys ORDER BY created, kind",                      \
         "SELECT * FROM credentials ORDER BY number", "SELECT * FROM token_scopes ORDER BY token",            \
@@ -84,10 +91,13 @@
 #define CREDENTIAL_ROW                                                                                       \
     "id, uuid, kind, label, lookup, revision, added_ms, data, suspended FROM credentials "                   \
     "JOIN accounts ON created = account "
+#define GRANT_SPENT_GENERATION "coalesce(spent_generation, max(generation - 1, 0))"
+#define GRANT_SPENT_MS         "coalesce(spent_ms, refreshed_ms)"
 #define GRANT_ROW                                                                                            \
     ACCOUNT_COLUMNS                                                                                          \
     "secret_hash IS NOT NULL, id, app, parent, scopes, factors, generation, auth_ms, "                       \
-    "made_ms, refreshed_ms, lasts_ms, address FROM sessions JOIN accounts ON created = account "
+    "made_ms, refreshed_ms, lasts_ms, address, coalesce(sid, parent), " GRANT_SPENT_GENERATION               \
+    ", " GRANT_SPENT_MS " FROM sessions JOIN accounts ON created = account "
 
 // Each row has a name, whether read-only connections prepare the statement, and the SQL.
 #define SIGNIN_STATEMENTS(X)                                                                                 \
@@ -159,17 +169,25 @@
     X(GRANTS, true, "SELECT " GRANT_ROW "WHERE uuid = ?1 AND +app IS NOT NULL ORDER BY number")              \
     X(GRANT_ADD, false,                                                                                      \
       "INSERT INTO sessions (id, secret, kind, account, client, address, made_ms, refreshed_ms, lasts_ms, "  \
-      "app, parent, scopes, factors, auth_ms, for_site, generation, passkey) "                               \
+      "app, parent, scopes, factors, auth_ms, for_site, generation, passkey, sid) "                          \
       "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, 0, "                         \
-      "(SELECT passkey FROM sessions WHERE id = ?10)) ON CONFLICT DO NOTHING")                               \
+      "(SELECT passkey FROM sessions WHERE id = ?10), (SELECT sid FROM sessions WHERE id = ?10)) "           \
+      "ON CONFLICT DO NOTHING")                                                                              \
     X(GRANT_REFRESH, false,                                                                                  \
-      "UPDATE sessions SET generation = ?2, refreshed_ms = ?3, until_ms = NULL WHERE id = ?1")               \
+      "UPDATE sessions SET generation = ?2, refreshed_ms = ?3, until_ms = NULL, "                            \
+      "spent_generation = iif(?4, " GRANT_SPENT_GENERATION ", NULL), "                                       \
+      "spent_ms = iif(?4, " GRANT_SPENT_MS ", NULL) WHERE id = ?1")                                          \
     X(GRANTS_MOST, false,                                                                                    \
       "DELETE FROM sessions WHERE number IN (SELECT number FROM sessions WHERE account = ?1 AND +app = ?2 "  \
       "AND id <> ?3 ORDER BY refreshed_ms DESC, number DESC LIMIT -1 OFFSET ?4)")                            \
     X(GRANTS_OF_APP_END, false, "DELETE FROM sessions WHERE app = ?1")                                       \
     X(GRANTS_SIGN_OUT, false, "DELETE FROM sessions WHERE parent = ?1 AND NOT scopes & ?2")                  \
-    X(GRANTS_INHERIT, false, "UPDATE sessions SET parent = ?2 WHERE parent = ?1 AND account = ?3")           \
+    X(GRANTS_INHERIT, false,                                                                                 \
+      "UPDATE sessions SET parent = ?2, sid = (SELECT sid FROM sessions WHERE id = ?2) "                     \
+      "WHERE parent = ?1 AND account = ?3")                                                                  \
+    X(SESSION_SID, false, "UPDATE sessions SET sid = ?2 WHERE id = ?1")                                      \
+    X(SESSION_BY_SID, true,                                                                                  \
+      "SELECT " SESSION_ROW "WHERE (id = ?1 OR sid = ?1) AND kind = 1 AND NOT disabled")                     \
     X(SESSION_BY_ID, true, "SELECT " SESSION_ROW "WHERE id = ?1 AND NOT disabled")                           \
     X(SESSION_DETAILS, false, "UPDATE sessions SET factors = factors | ?2, mailed_to = ?3 WHERE id = ?1")    \
     X(SESSIONS_END_OTHERS, false, "DELETE FROM sessions WHERE account = ?1 AND id <> ?2")                    \

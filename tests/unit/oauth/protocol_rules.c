@@ -88,15 +88,30 @@ static void a_new_sign_in_counts_even_at_a_node_whose_clock_is_late(void **state
     assert_int_equal(decide(recent, NOW_MS - 5001, NOW_MS - 5001), OAUTH_NEEDS_SIGN_IN);
 }
 
-static void only_the_previous_generation_is_tolerated_and_only_for_30_seconds(void **state) {
+static void only_the_last_used_token_works_again_and_only_for_a_day(void **state) {
     (void)state;
-    assert_int_equal(oauth_refresh_decide(true, 5, 5, 0), OAUTH_REFRESH_ROTATE);
-    assert_int_equal(oauth_refresh_decide(true, 4, 5, 30000), OAUTH_REFRESH_AS_IS);
-    assert_int_equal(oauth_refresh_decide(true, 4, 5, 30001), OAUTH_REFRESH_REUSED);
-    assert_int_equal(oauth_refresh_decide(true, 3, 5, 0), OAUTH_REFRESH_REUSED);
-    assert_int_equal(oauth_refresh_decide(true, 6, 5, 0), OAUTH_REFRESH_UNKNOWN);
-    assert_int_equal(oauth_refresh_decide(false, 0, 0, OAUTH_GRANT_EXTEND_MS - 1), OAUTH_REFRESH_AS_IS);
-    assert_int_equal(oauth_refresh_decide(false, 0, 0, OAUTH_GRANT_EXTEND_MS), OAUTH_REFRESH_EXTEND);
+    const int64_t day_ms = 86400000;
+    const struct {
+        struct oauth_generations grant;
+        uint64_t presented;
+        enum oauth_refresh expected;
+    } cases[] = {
+        {{true, true, 5, 4, 0, 0}, 5, OAUTH_REFRESH_ROTATE},
+        {{true, true, 5, 4, 0, 0}, 3, OAUTH_REFRESH_REUSED},
+        {{true, true, 5, 4, 0, 0}, 6, OAUTH_REFRESH_UNKNOWN},
+        {{true, true, 5, 4, 30000, 30000}, 4, OAUTH_REFRESH_AS_IS},
+        {{true, true, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_RETRY},
+        {{true, true, 5, 2, 30001, day_ms}, 2, OAUTH_REFRESH_RETRY},
+        {{true, true, 5, 2, 0, day_ms + 1}, 2, OAUTH_REFRESH_REUSED},
+        {{true, true, 5, 2, 0, 90000}, 4, OAUTH_REFRESH_REUSED},
+        {{true, false, 5, 4, 30000, 30000}, 4, OAUTH_REFRESH_AS_IS},
+        {{true, false, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_REUSED},
+        {{false, true, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_REUSED},
+        {{.age_ms = OAUTH_GRANT_EXTEND_MS - 1}, 0, OAUTH_REFRESH_AS_IS},
+        {{.age_ms = OAUTH_GRANT_EXTEND_MS}, 0, OAUTH_REFRESH_EXTEND},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(oauth_refresh_decide(&cases[i].grant, cases[i].presented), cases[i].expected);
 }
 
 static void the_newest_key_that_is_due_signs(void **state) {
@@ -157,7 +172,7 @@ int main(void) {
         cmocka_unit_test(a_form_is_decoded_and_its_first_bad_parameter_is_named),
         cmocka_unit_test(origins_and_local_uris_are_recognized),
         cmocka_unit_test(a_new_sign_in_counts_even_at_a_node_whose_clock_is_late),
-        cmocka_unit_test(only_the_previous_generation_is_tolerated_and_only_for_30_seconds),
+        cmocka_unit_test(only_the_last_used_token_works_again_and_only_for_a_day),
         cmocka_unit_test(the_newest_key_that_is_due_signs),
         cmocka_unit_test(a_public_client_may_vary_only_a_valid_port_of_a_loopback_uri),
         cmocka_unit_test(a_redirect_uri_that_a_request_would_truncate_is_refused),

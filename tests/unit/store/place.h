@@ -131,6 +131,10 @@ static inline void request(struct change *change, unsigned scope, const char *ke
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_22(struct store *store) {
+    const char *of_sessions = "DROP INDEX sessions_sid; ALTER TABLE sessions DROP COLUMN sid;"
+                              "ALTER TABLE sessions DROP COLUMN spent_generation;"
+                              "ALTER TABLE sessions DROP COLUMN spent_ms";
+    assert_int_equal(store_exec(store, of_sessions, NULL), 0);
     assert_int_equal(store_exec(store, "DROP TABLE account_history", NULL), 0);
     assert_int_equal(store_exec(store, "DROP TABLE last_active; DROP TABLE last_active_start", NULL), 0);
 }
