@@ -366,7 +366,10 @@ static bool matches(const char *pattern, struct str path, struct str params[ROUT
         } else if (!str_equal(wanted, found)) {
             return false;
         }
-        if (left.len == 0) return path.len == 0 && path.ptr[-1] != '/';
+        // Some applications append a slash to the OAuth endpoints.
+        if (left.len == 0)
+            return path.len == 0 &&
+                   (path.ptr[-1] != '/' || strncmp(pattern, "/oauth/", strlen("/oauth/")) == 0);
     }
     return false;
 }

@@ -61,6 +61,7 @@ struct oauth_request {
     int64_t expires_ms;
     char redirect_uri[OAUTH_URI_MAX + 1]; // It may be empty for a logout.
     char state[OAUTH_STATE_MAX + 1];
+    char unregistered_uri[OAUTH_URI_MAX + 1]; // for the error page after a logout, or empty
 
     // The remaining fields are only for signing in.
     unsigned scopes;

@@ -16,6 +16,7 @@
 #include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
+#include "http/oauth/unregistered.h"
 #include "oauth/scope.h"
 
 #include <string.h>
@@ -129,57 +130,13 @@ static enum step_result step_quorum(struct call *call) {
 
 // --- GET /oauth/authorize ---------------------------------------------------------------------------------
 
-// Appends one argument of a shell command. An admin may paste the command, and anybody can choose the text.
-static int append_argument(struct buf *out, struct str text) {
-    bool is_plain = text.len > 0;
-    for (size_t i = 0; i < text.len; i++)
-        is_plain &= strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._/:%=",
-                           text.ptr[i]) != NULL;
-    int rc = buf_append_text(out, is_plain ? " " : " '");
-    for (size_t i = 0; i < text.len; i++)
-        rc |= text.ptr[i] == '\'' ? buf_append_text(out, "'\\''") : buf_append(out, &text.ptr[i], 1);
-    return is_plain ? rc : rc | buf_append_text(out, "'");
-}
-
-// Writes the command that registers what the request has sent. `app` is NULL for an unknown client.
-static int write_remedy(const struct oauth_form *form, const struct app *app, struct buf *out) {
-    struct str registered = str_of(app != NULL ? app->settings.redirects : ""), uri;
-    int rc = buf_printf(out, "herald app %s", app != NULL ? "modify" : "add");
-    rc |= append_argument(out, app_name_valid(form->client_id) ? form->client_id : STR("NAME"));
-    while (text_line(&registered, &uri)) { // The command replaces the whole list.
-        rc |= buf_append_text(out, " --redirect");
-        rc |= append_argument(out, uri);
-    }
-    rc |= buf_append_text(out, " --redirect");
-    rc |= append_argument(out, form->redirect_uri);
-    return app != NULL ? rc : rc | buf_append_text(out, " --group GROUP");
-}
-
-// Redirecting to an unregistered URI would make this server an open redirector, so it shows a page instead.
 static enum step_result refuse_unregistered(struct call *call, const struct app *app) {
-    const struct oauth_form *form = &oauth_call_of(call)->form;
-    struct buf command = {0};
     oauth_log_refusal(call,
                       oauth_error("invalid_request", "the %s is not registered",
                                   app != NULL ? "redirect URI" : "client ID"),
-                      form->redirect_uri);
-    const struct placeholder values[] = {{"id", form->client_id}, {"uri", form->redirect_uri}, {0}};
-    const char *text = app != NULL
-                           ? TRANSLATABLE("The application sent the client ID \"{id}\" and the redirect URI "
-                                          "\"{uri}\", but this redirect URI is not registered. If you are an "
-                                          "admin and you have just set up this application, register it with "
-                                          "this command. Never register an address that you do not know.")
-                           : TRANSLATABLE("The application sent the client ID \"{id}\" and the redirect URI "
-                                          "\"{uri}\", but this client ID is not registered. If you are an "
-                                          "admin and you have just set up this application, register it with "
-                                          "this command. Never register an address that you do not know.");
-    if (write_remedy(form, app, &command) != 0) call->conn->doomed = true;
+                      oauth_call_of(call)->form.redirect_uri);
     call_fresh(call);
-    (void)oauth_send_page(
-        call, 400, app != NULL ? TRANSLATABLE("Unknown redirect URI") : TRANSLATABLE("Unknown application"),
-        text, values, buf_str(&command));
-    buf_free(&command);
-    return STEP_OVER;
+    return unregistered_send_page(call, app);
 }
 
 static enum step_result step_find_client(struct call *call) {
@@ -429,7 +386,7 @@ static enum step_result step_continue_logout(struct call *call) {
     struct buf location = {0};
     if (call->credentials.kind == CREDENTIALS_COOKIE)
         return send_address(call, "sign_out", state->cancelled ? oauth_app_address(state) : STR(""));
-    int rc = oauth_logout_location(&state->request, &location);
+    int rc = oauth_logout_location(call, &location);
     return send_location(call, rc, &location);
 }
 

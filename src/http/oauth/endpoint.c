@@ -98,11 +98,19 @@ enum step_result oauth_send_to_login_page(struct call *call) {
     return oauth_send_redirect(call, rc, &location);
 }
 
+// Returns the relative URL of the web UI. It is not absolute, because a reverse proxy may serve Herald under a path.
+static const char *root_of(const struct call *call) {
+    struct str path = call->request->path;
+    return path.len > 0 && path.ptr[path.len - 1] == '/' ? "../../" : "../";
+}
+
 static struct page begin_page(struct call *call, const char *title, const char *text,
                               const struct placeholder *values) {
     struct page page = page_begin(call);
-    page.rc |= buf_append_text(page.out, "<link rel=\"stylesheet\" href=\"../web/herald.css\">\n"
-                                         "<link rel=\"stylesheet\" href=\"../web/authorize.css\">\n");
+    page.rc |= buf_printf(page.out,
+                          "<link rel=\"stylesheet\" href=\"%sweb/herald.css\">\n"
+                          "<link rel=\"stylesheet\" href=\"%sweb/authorize.css\">\n",
+                          root_of(call), root_of(call));
     page_put(&page, "<title>", title, "</title>\n");
     page_put(&page, "<main class=\"gate\"><div class=\"form notice\"><h1>", title, "</h1>\n");
     page_format(&page, page_paragraph_tag(&page, text), text, values, "</p>\n");
@@ -129,8 +137,9 @@ static void put_links(struct call *call, struct page *page) {
         page->rc |= oauth_html_append(page->out, "<a href=\"", oauth_app_address(state), "\">");
         page_format(page, "", TRANSLATABLE("Open {application}"), values, "</a>\n");
     }
-    if (call->worker->settings.web == WEB_YES)
-        page_put(page, "<a href=\"../#my-apps\">", TRANSLATABLE("My applications"), "</a>\n");
+    if (call->worker->settings.web != WEB_YES) return;
+    page->rc |= buf_printf(page->out, "<a href=\"%s#my-apps\">", root_of(call));
+    page_put(page, "", TRANSLATABLE("My applications"), "</a>\n");
 }
 
 // Appends a script, and the policy that allows it.

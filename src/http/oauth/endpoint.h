@@ -19,6 +19,7 @@ struct oauth_call {
     bool may_redirect;         // The redirect URI is registered, so errors go there.
     bool confirmed, cancelled; // The user has pressed Continue or Cancel on the login page.
     bool wants_destination;    // The login page has asked for the redirect URI.
+    bool unregistered;         // The application of a logout has not registered its after-logout URI.
     struct oauth_hint hint;    // the verified ID token of a logout, or all zero
 
     // For the endpoints that a client calls.
@@ -70,7 +71,7 @@ int oauth_request_location(struct call *call, const char *path, struct buf *loca
 // Returns the OAuth error that corresponds to an HTTP status.
 struct oauth_error oauth_error_of_status(unsigned status, const char *detail);
 // Builds the address to which the browser returns after a logout, if there is one. Returns -1 if out of memory.
-int oauth_logout_location(const struct oauth_request *request, struct buf *location);
+int oauth_logout_location(const struct call *call, struct buf *location);
 
 // --- responses. Each function frees the call and returns STEP_OVER ----------------------------------------
 // Starts a JSON response that nobody may cache. oauth_send_json sends it.

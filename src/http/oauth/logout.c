@@ -8,15 +8,24 @@
 #include "auth/audit.h"
 #include "base/clock.h"
 #include "base/translatable.h"
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/handlers.h"
 #include "http/oauth/endpoint.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
+#include "http/oauth/unregistered.h"
 #include "http/signin/sessions.h"
 
-int oauth_logout_location(const struct oauth_request *request, struct buf *location) {
+int oauth_logout_location(const struct call *call, struct buf *location) {
+    const struct oauth_call *state = oauth_call_of(call);
+    const struct oauth_request *request = &state->request;
+    if (request->unregistered_uri[0] != '\0') { // The browser has signed out, so this shows the error page.
+        int rc = buf_printf(location, "%s/oauth/logout?client_id=%s", provider_issuer(call->worker),
+                            state->app.name);
+        return rc | oauth_uri_add(location, "post_logout_redirect_uri", str_of(request->unregistered_uri));
+    }
     if (request->redirect_uri[0] == '\0') return 0;
     if (buf_append_text(location, request->redirect_uri) != 0) return -1;
     return oauth_uri_add(location, "state", str_of(request->state));
@@ -24,8 +33,10 @@ int oauth_logout_location(const struct oauth_request *request, struct buf *locat
 
 // Keeps the headers in worker->header, which may delete the cookie.
 static enum step_result send_signed_out(struct call *call) {
+    const struct oauth_call *state = oauth_call_of(call);
     struct buf location = {0};
-    int rc = oauth_logout_location(&oauth_call_of(call)->request, &location);
+    if (state->unregistered) return unregistered_send_page(call, &state->app);
+    int rc = oauth_logout_location(call, &location);
     if (rc != 0 || location.len > 0) return oauth_send_redirect(call, rc, &location);
     return oauth_send_page(call, 200, TRANSLATABLE("Signed out"),
                            TRANSLATABLE("You are signed out. You can close this page."), NULL,
@@ -64,11 +75,17 @@ static enum step_result find_return_address(struct call *call, struct str client
     // Another node may have just registered the application or the address.
     if (client_id.len > 0 && (found == 0 || refuses_uri) && steps_catch_up(call)) return STEP_WAITING;
     if (client_id.len > 0 && refuses_uri)
-        oauth_log_refusal(call, oauth_error("invalid_request", "the after-logout URI is not registered"),
+        oauth_log_refusal(call,
+                          oauth_error("invalid_request", "the %s is not registered",
+                                      found == 1 ? "after-logout URI" : "client ID"),
                           uri);
     oauth_request_init(&state->request, found == 1 ? &state->app.uuid : &(struct uuid){0},
                        returns ? uri : STR(""), state->form.state, clock_wall_ms());
     state->request.logout = true;
+    state->unregistered = found == 1 && refuses_uri;
+    if (state->unregistered && uri.len <= OAUTH_URI_MAX &&
+        proposer_level(call->worker->proposer) >= BATCH_HISTORY)
+        (void)str_copy(uri, state->request.unregistered_uri, sizeof state->request.unregistered_uri);
     return STEP_DONE;
 }
 
@@ -91,6 +108,12 @@ static enum step_result step_read_logout(struct call *call) {
                               : oauth_error("invalid_request",
                                             "id_token_hint is not an ID token of this server and client"),
                           STR(""));
+    else if (!trusted && form->client_id.len == 0 && form->post_logout_redirect_uri.len > 0)
+        oauth_log_refusal(
+            call,
+            oauth_error("invalid_request", "post_logout_redirect_uri needs client_id or id_token_hint; "
+                                           "configure the application to send one of them"),
+            form->post_logout_redirect_uri);
     if (!trusted) return STEP_DONE;
     // The tokens of a deleted application cannot end a session whose cookie the request lacks.
     if (!uuid_is_nil(&oauth_call_of(call)->request.app)) oauth_call_of(call)->hint = hint;

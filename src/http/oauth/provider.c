@@ -193,7 +193,10 @@ const char *provider_origins(struct conn *conn) {
     struct str origin;
     if (conn->route != NULL && conn->route->relayed) return "";
     if (request->work == NULL || http_header(request, "origin", &origin) != 1) return configured;
-    if (text_has("/.well-known/openid-configuration /oauth/jwks", request->path)) return "*";
+    if (text_has("/.well-known/openid-configuration /.well-known/oauth-authorization-server "
+                 "/oauth/jwks /oauth/jwks/",
+                 request->path))
+        return "*";
     if (origin.len == 0 || cors_allows(configured, origin)) return configured;
     const char *of_apps = app_origins(conn->worker);
     return cors_allows(of_apps, origin) ? of_apps : configured;

@@ -7,6 +7,7 @@ import shlex
 import sqlite3
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from urllib.parse import urljoin
 
 import pytest
 from herald_harness.openid import (AFTER_LOGOUT, CROSS_SITE, FORM, REDIRECT, SAME_ORIGIN, VERIFIER, Provider, error_of, key_id,
@@ -85,6 +86,18 @@ def test_an_issuer_with_plain_http_is_refused_except_on_loopback(start):
     for response in (provider.request("GET", "/.well-known/openid-configuration"), provider.post("/oauth/token"),
                      provider.visit("/oauth/authorize")):
         assert response.status == 503 and b"needs HTTPS" in response.body
+
+
+def test_discovery_has_two_paths_and_the_endpoints_ignore_a_final_slash(provider, app, user, cookie):
+    assert provider.visit("/.well-known/oauth-authorization-server").json == provider.visit("/.well-known/openid-configuration").json
+    authorized = provider.visit("/oauth/authorize/", cookie, response_type="code", client_id=app.name, redirect_uri=REDIRECT)
+    tokens = provider.post("/oauth/token/", app, grant_type="authorization_code", redirect_uri=REDIRECT,
+                           code=provider.returned(app, authorized, None)["code"]).json
+    assert provider.request("GET", "/oauth/userinfo/", token=tokens["access_token"]).json["sub"] == user.uuid
+    assert [provider.visit(path).status for path in ("/oauth/token/", "/oauth/jwks//", "/oauth/", "/signin/")] == [405, 404, 404, 404]
+    for path in "/oauth/logout", "/oauth/logout/":
+        links = re.findall('href="(.*?)"', provider.visit(path).body.decode())
+        assert [urljoin(f"/id{path}", link) for link in links] == ["/id/web/herald.css", "/id/web/authorize.css", "/id/#my-apps"]
 
 
 def test_a_built_in_client_id_with_capitals_is_compared_exactly(provider, cookie):
@@ -507,12 +520,32 @@ def test_logout_without_a_cookie_is_audited_and_needs_an_existing_application(pr
     provider.server.wait_log(f"event=sessions_ended.*app={kept.name}")
 
 
-def test_logout_never_redirects_to_an_unregistered_address(provider, app, user):
-    cookie = provider.sign_in(user)
-    response = provider.visit("/oauth/logout", cookie, id_token_hint=provider.tokens(app, cookie)["id_token"],
-                              post_logout_redirect_uri=REDIRECT)
-    assert (response.status, response.header("location")) == (200, None) and b"signed out" in response.body
-    assert not provider.is_signed_in(cookie)
+@pytest.mark.parametrize("way", ["with the cookie", "without the cookie", "after a question"])
+def test_logout_with_an_unregistered_address_signs_out_and_shows_the_command(provider, app, user, way):
+    cookie, uri = provider.sign_in(user), f"{REDIRECT}?<b>&a='$(b)"
+    tokens = provider.tokens(app, cookie)
+    if way == "after a question":
+        request = provider.pending(provider.visit("/oauth/logout", cookie, client_id=app.name, post_logout_redirect_uri=uri))
+        provider.sign_out(cookie)
+        location = provider.proceed(request)["location"]
+        assert location.startswith(f"{provider.issuer}/oauth/logout?")
+        response = provider.visit("/oauth/logout", **query_of(location))
+    else:
+        response = provider.visit("/oauth/logout", cookie if way == "with the cookie" else None,
+                                  id_token_hint=tokens["id_token"], post_logout_redirect_uri=uri)
+    page = response.body.decode()
+    assert (response.status, response.header("location")) == (400, None) and "Signed out" in page and "<b>" not in page
+    assert shlex.split(html.unescape(re.search("<pre>(.*)</pre>", page)[1])) == [
+        "herald", "app", "modify", app.name, "--after-logout", AFTER_LOGOUT, "--after-logout", uri]
+    assert way != "with the cookie" or "Max-Age=0" in response.header("set-cookie")
+    assert not provider.is_signed_in(cookie) and not provider.accepts(tokens)
+
+
+def test_the_log_explains_a_logout_address_that_has_no_application(timed):
+    timed.add_app()
+    for client_id, reason in (None, "needs client_id or id_token_hint"), ("unknown", "the client ID is not registered"):
+        assert timed.visit("/oauth/logout", client_id=client_id, post_logout_redirect_uri=AFTER_LOGOUT).status == 200
+        timed.server.wait_log(f"event=oauth_refused.*{reason}.*{AFTER_LOGOUT}")
 
 
 def test_any_other_logout_asks_first_and_a_bad_hint_never_redirects(provider, app, public, user, cookie):
@@ -564,7 +597,7 @@ def test_cors_is_open_for_metadata_and_otherwise_only_for_browser_applications(p
         assert response.header("access-control-allow-credentials") is None
         return response.header("access-control-allow-origin")
 
-    for path in ("/.well-known/openid-configuration", "/oauth/jwks"):
+    for path in ("/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/oauth/jwks", "/oauth/jwks/"):
         assert allowed("https://anywhere.example", "GET", path) == "*"
     chat = provider.add_app("https://chat.example:443/", stream=True)
     provider.add_app("https://wiki.example/")
