@@ -4965,7 +4965,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `own_avatar` is listed while users may change their avatar, even if the server is private.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `own_avatar` is listed while users may change their avatar, even if the server is private.
       security: []
       responses:
         "200":
@@ -7901,6 +7901,7 @@ components:
         forward: {type: [string, 'null'], description: "The origin of the site that forward authentication protects."}
         app_passwords: {type: boolean, description: "The site admits its own app passwords."}
         unix: {type: boolean, description: "May read Unix accounts over LDAP."}
+        groups_from_rules: {type: boolean, description: "Gets only the groups that rules give."}
         allow_origin: {type: array, items: {type: string}, description: "Other origins that may send unsafe requests to the site."}
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
@@ -7950,6 +7951,7 @@ components:
         forward: {type: [string, 'null'], description: "The origin of the site that forward authentication protects."}
         app_passwords: {type: boolean, description: "The site admits its own app passwords."}
         unix: {type: boolean, description: "May read Unix accounts over LDAP."}
+        groups_from_rules: {type: boolean, description: "Gets only the groups that rules give."}
         allow_origin: {type: array, items: {type: string}, description: "Other origins that may send unsafe requests to the site."}
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
@@ -8291,7 +8293,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object

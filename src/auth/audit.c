@@ -227,6 +227,7 @@ static void audit_app(enum audit_event event, const struct change *change, const
         if (settings.forward[0] != '\0') add_detail(&what, L_STR("forward", settings.forward));
         if (settings.flags & APP_PASSWORDS) add_detail(&what, flag_field("app_passwords", true));
         if (settings.flags & APP_UNIX) add_detail(&what, flag_field("unix", true));
+        if (settings.flags & APP_GROUPS_FROM_RULES) add_detail(&what, flag_field("groups_from_rules", true));
         add_lines(&what, "redirect_uris", settings.redirects);
         add_lines(&what, "allow_origin", settings.allowed_origins);
         add_lines(&what, "claims", claims);

@@ -18,6 +18,8 @@
     X(app_scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(app),                                                 \
       "always grant profile, email or groups; repeat it, or use commas or spaces")                           \
     X(claim_from, "--from", NULL, "SOURCE", ONE, CLI_IN(app), "use the user's login, name, email or groups") \
+    X(groups_from_rules, "--groups-from-rules", NULL, NULL, NONE, CLI_IN(app),                               \
+      "send only the groups that claim rules give")                                                          \
     X(app_group, "--group", NULL, "GROUP", ONE, CLI_IN(app),                                                 \
       "admit the members of GROUP (repeatable), or limit a claim rule to them")                              \
     X(everyone, "--everyone", NULL, NULL, NONE, CLI_IN(app), "admit all enabled users")                      \

@@ -108,6 +108,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_redirect] =
         "The URI must match exactly, and can use https, http on loopback, or the application's own scheme.",
     [CLI_OPTION_app_group] = "A claim rule is removed when its group is deleted.",
+    [CLI_OPTION_groups_from_rules] =
+        "A rule for the claim `groups` turns it on, and only --unset turns it off.",
     [CLI_OPTION_forward] =
         "The URL has a scheme, a host and perhaps a port, but no path. It must use https, or http on "
         "loopback. Except on loopback, its host name must differ from Herald's own.",

@@ -18,7 +18,8 @@ static void find_matches(const struct app_claims *claims, const bool is_member[A
     matches->count = 0;
     for (size_t i = 0; i < APP_CLAIMS_MAX && app_claim_next(&rest, &rule); i++) {
         // A node of another release may have accepted a name that this release issues itself.
-        if (!is_member[i] || app_claim_name_reserved(str_of(rule.name))) continue;
+        bool may_replace = strcmp(rule.name, GROUPS_CLAIM) == 0 || app_claim_gives_username(&rule);
+        if (!is_member[i] || (app_claim_name_reserved(str_of(rule.name)) && !may_replace)) continue;
         if (rule.source == APP_CLAIM_EMAIL && user->verified_email == NULL) continue;
         if (rule.source == APP_CLAIM_GROUPS) rule.value = user->groups;
         matches->rules[matches->count++] = rule;
@@ -50,9 +51,9 @@ static void put_new_elements(struct json_writer *json, struct parser *parser, st
 }
 
 static void put_merged(struct json_writer *json, struct parser *parser, const struct matches *matches,
-                       const char *name) {
+                       const char *name, const char *field) {
     struct buf seen = {0};
-    json_begin_array(json, name);
+    json_begin_array(json, field);
     for (const struct app_claim *rule = matches->rules; rule < matches->rules + matches->count; rule++)
         if (is_array(rule) && strcmp(rule->name, name) == 0)
             put_new_elements(json, parser, rule->value, &seen);
@@ -72,9 +73,9 @@ int oauth_claim_rules_write(const struct app_claims *claims, const bool is_membe
     struct matches matches;
     find_matches(claims, is_member, user, &matches);
     for (const struct app_claim *rule = matches.rules; rule < matches.rules + matches.count; rule++) {
-        if (!is_first_with_its_name(&matches, rule)) continue;
+        if (!is_first_with_its_name(&matches, rule) || strcmp(rule->name, GROUPS_CLAIM) == 0) continue;
         if (is_array(rule))
-            put_merged(&json, parser, &matches, rule->name);
+            put_merged(&json, parser, &matches, rule->name, rule->name);
         else if (rule->source == APP_CLAIM_LOGIN)
             oauth_put_username(&json, rule->name, user->login);
         else if (rule->source == APP_CLAIM_NAME)
@@ -84,5 +85,14 @@ int oauth_claim_rules_write(const struct app_claims *claims, const bool is_membe
         else
             json_put_raw(&json, rule->name, rule->value);
     }
+    return json.failed ? -1 : 0;
+}
+
+int oauth_claim_rules_groups(const struct app_claims *claims, const bool is_member[APP_CLAIMS_MAX],
+                             struct str all_groups, struct parser *parser, struct buf *out) {
+    struct json_writer json = {.out = out};
+    struct matches matches;
+    find_matches(claims, is_member, &(struct oauth_user){.groups = all_groups}, &matches);
+    put_merged(&json, parser, &matches, GROUPS_CLAIM, NULL);
     return json.failed ? -1 : 0;
 }

@@ -10,3 +10,7 @@
 // user belongs to the rule's group, and is true if there is no group. Returns -1 on failure.
 int oauth_claim_rules_write(const struct app_claims *claims, const bool is_member[APP_CLAIMS_MAX],
                             const struct oauth_user *user, struct parser *parser, struct buf *out);
+// Appends the array that the rules for `groups` give, which the function above leaves out. `all_groups` is the JSON array
+// of the user's groups, for a rule that copies it. Returns -1 on failure.
+int oauth_claim_rules_groups(const struct app_claims *claims, const bool is_member[APP_CLAIMS_MAX],
+                             struct str all_groups, struct parser *parser, struct buf *out);

@@ -32,7 +32,7 @@ void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *us
     json_put_uuid(json, "sub", &user->uuid);
     if ((scopes & SCOPE_PROFILE) != 0) {
         json_put_text(json, "name", oauth_full_name(user));
-        oauth_put_username(json, "preferred_username", user->login);
+        if (!user->username_from_rules) oauth_put_username(json, USERNAME_CLAIM, user->login);
         put_attributes(json, user);
     }
     // Many applications link accounts by address without reading email_verified.
@@ -40,7 +40,8 @@ void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *us
         json_put_text(json, "email", user->verified_email);
         json_put_bool(json, "email_verified", true);
     }
-    if ((scopes & SCOPE_GROUPS) != 0) json_put_raw(json, "groups", user->groups);
+    if ((scopes & SCOPE_GROUPS) != 0 || user->groups_from_rules)
+        json_put_raw(json, GROUPS_CLAIM, user->groups);
     if (user->rule_claims.len > 0) json_put_raw(json, NULL, user->rule_claims);
 }
 

@@ -24,6 +24,10 @@ struct oauth_user {
     const char *verified_email; // NULL if the user has no verified address
     struct str groups;      // a JSON array of names; needed only with SCOPE_GROUPS or a rule that copies it
     struct str rule_claims; // the result of the application's claim rules (claim_rules.h), or empty
+    bool groups_from_rules; // `groups` is the result of rules, and so needs no scope.
+    // A rule decides `preferred_username`. The login does not stand in for a missing address, because the application
+    // would take the user for somebody else.
+    bool username_from_rules;
 };
 
 // Returns the full name, or else the login.

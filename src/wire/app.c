@@ -182,3 +182,9 @@ bool app_encoding_has_flags(struct str bytes, unsigned flags) {
     struct app_settings settings;
     return app_settings_decode(bytes, &settings) == 0 && (settings.flags & flags) != 0;
 }
+
+bool app_encoding_replaces_claims(struct str bytes) {
+    struct app_settings settings;
+    return app_settings_decode(bytes, &settings) == 0 && ((settings.flags & APP_GROUPS_FROM_RULES) != 0 ||
+                                                          app_claims_have(&settings.claims, USERNAME_CLAIM));
+}

@@ -23,7 +23,10 @@ enum {
     APP_SECOND_FACTOR = 64, // It refuses sessions that were opened with only a password.
     APP_PASSWORDS = 128,    // Its protected site admits the app passwords that were created for it.
     APP_UNIX = 256,         // It may bind to the LDAP server, and read the Unix accounts that it admits.
-    APP_FLAGS_ALL = 511,
+    // It learns only the groups that its claim rules give. The flag outlives those rules, so that deleting a group
+    // does not reveal all others.
+    APP_GROUPS_FROM_RULES = 512,
+    APP_FLAGS_ALL = 1023,
 };
 
 struct app_settings {
@@ -64,3 +67,5 @@ int app_settings_decode(struct str bytes, struct app_settings *settings);
 bool app_encoding_is_extended(struct str bytes);
 // Returns whether encoded settings have one of these flags.
 bool app_encoding_has_flags(struct str bytes, unsigned flags);
+// Returns whether encoded settings choose the claim `groups` or `preferred_username`, which needs batch level 20.
+bool app_encoding_replaces_claims(struct str bytes);

@@ -62,6 +62,18 @@ bool app_claim_next(struct str *rules, struct app_claim *rule) {
     return true;
 }
 
+bool app_claims_have(const struct app_claims *claims, const char *name) {
+    struct str rules = app_claims_rules(claims);
+    for (struct app_claim rule; app_claim_next(&rules, &rule);)
+        if (strcmp(rule.name, name) == 0) return true;
+    return false;
+}
+
+bool app_claim_gives_username(const struct app_claim *rule) {
+    return strcmp(rule->name, USERNAME_CLAIM) == 0 &&
+           (rule->source == APP_CLAIM_LOGIN || rule->source == APP_CLAIM_EMAIL);
+}
+
 static bool is_valid(const struct app_claim *rule) {
     for (size_t i = 0; i < rule->value.len; i++)
         if ((unsigned char)rule->value.ptr[i] < ' ') return false;

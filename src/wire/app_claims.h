@@ -12,6 +12,10 @@
 #define APP_CLAIM_NAME_MAX  128  // bytes
 #define APP_CLAIM_DEPTH_MAX 5    // levels of arrays and objects in a value
 
+// The two reserved claims that rules may replace, in exactly this spelling.
+#define GROUPS_CLAIM   "groups"
+#define USERNAME_CLAIM "preferred_username"
+
 enum app_claim_source {
     APP_CLAIM_VALUE, // The rule has a fixed value.
     APP_CLAIM_LOGIN,
@@ -38,6 +42,10 @@ struct app_claims {
 struct str app_claims_rules(const struct app_claims *claims);
 // Takes the next rule off `rules`, into which its value points. Returns false if there is none.
 bool app_claim_next(struct str *rules, struct app_claim *rule);
+// Returns whether any rule is for this claim.
+bool app_claims_have(const struct app_claims *claims, const char *name);
+// Returns whether the rule gives USERNAME_CLAIM a value that identifies the user: the login or the verified address.
+bool app_claim_gives_username(const struct app_claim *rule);
 
 // Appends a rule that has a valid name. Returns false, and changes nothing, if it would exceed a limit.
 bool app_claims_add(struct app_claims *claims, const struct app_claim *rule);

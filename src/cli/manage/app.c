@@ -246,7 +246,9 @@ static bool show_rule_added(struct result *result) {
 }
 
 static bool show_rules_removed(struct result *result) {
-    return output_done(result->args, "removed", claim_name(result->args)) == EXIT_DONE;
+    bool shown = output_done(result->args, "removed", claim_name(result->args)) == EXIT_DONE;
+    if (strcmp(claim_name(result->args), GROUPS_CLAIM) == 0) say_warnings(result->value);
+    return shown;
 }
 
 static bool show_rotated(struct result *result) {
@@ -489,7 +491,7 @@ static enum exits app_run(struct args *args) {
 #define APP_OPTIONS                                                                                          \
     "--redirect --after-logout --group --everyone --account --public --stream --directory --require-pkce "   \
     "--allow-http --second-factor --forward --app-passwords --allow-origin --display-name --url --scope "    \
-    "--unix"
+    "--unix --groups-from-rules"
 
 static const struct cli_row subcommands[] = {
     {"add", "NAME", 1, 1, "register an application or a protected site",
@@ -526,7 +528,7 @@ static const struct cli_row subcommands[] = {
              "Matching arrays are merged. For other values, the first matching rule wins.\n" CHANGES_APP,
      .manual = "The claim is added to ID tokens and userinfo responses. A string needs its double quotes, as "
                "in `'\"admin\"'`, and a negative number must follow `--`. The names of registered JWT claims "
-               "and of Herald's own claims are refused."},
+               "and of Herald's own claims are refused, except for `groups` and `preferred_username`."},
     {"claim list", "APP", 1, 1, "list an application's claim rules",
      .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_rules}},
     {"claim remove", "APP CLAIM", 2, 2, "remove the rules for a claim",

@@ -30,6 +30,7 @@ static const struct app_field {
     {CLI_OPTION_allow_http, FIELD_FLAG, "allow_http"},
     {CLI_OPTION_second_factor, FIELD_FLAG, "second_factor"},
     {CLI_OPTION_app_passwords, FIELD_FLAG, "app_passwords"},
+    {CLI_OPTION_groups_from_rules, FIELD_FLAG, "groups_from_rules"},
 };
 #define FIELDS (sizeof fields / sizeof *fields)
 
@@ -83,7 +84,7 @@ static void put_field(struct json_writer *json, const struct args *args, const s
 }
 
 int app_fields_add_label(struct buf *out, const char *label) {
-    return buf_printf(out, "%s%-15s", out->len > 0 ? "\n" : "", label);
+    return buf_printf(out, "%s%-14s ", out->len > 0 ? "\n" : "", label);
 }
 
 int app_fields_add_row(struct buf *out, const char *label, struct str value) {

@@ -18,6 +18,18 @@ static void begin_change(const struct logged *logged, struct change *change) {
 
 // --- applications ------------------------------------------------------------------------------------------
 
+// Both sides have changed the settings. The cluster's settings stay, but must not reveal more groups (rule 6).
+static int resolve_settings(const struct app *had, const struct app *has, struct change *change,
+                            struct buf *value, struct err *err) {
+    struct app_settings settings = has->settings;
+    settings.flags |= had->settings.flags & APP_GROUPS_FROM_RULES;
+    if (settings.flags == has->settings.flags) return MERGE_CONFLICT;
+    buf_truncate(value, 0);
+    if (app_settings_encode(&settings, value) != 0) return out_of_memory(err);
+    change->value = buf_str(value);
+    return MERGE_PARTLY;
+}
+
 // Proposes the settings that the application has in the abandoned database. `has` is NULL if the cluster lacks it.
 static int propose_settings(const struct merge *merge, const struct app *had, const struct app *has,
                             struct change *change, struct buf *value, struct err *err) {
@@ -34,7 +46,9 @@ static int propose_settings(const struct merge *merge, const struct app *had, co
     change->expects = true;
     change->expected = has->version;
     // The version cannot decide this, because a new secret raises it too and does not conflict with new settings.
-    return merge_has_event(&merge->ends, CHANGE_APP_MODIFY, &had->uuid) ? MERGE_CONFLICT : MERGE_PROPOSE;
+    return merge_has_event(&merge->ends, CHANGE_APP_MODIFY, &had->uuid)
+               ? resolve_settings(had, has, change, value, err)
+               : MERGE_PROPOSE;
 }
 
 int merge_advise_app(const struct merge *merge, const struct logged *logged, struct change *change,

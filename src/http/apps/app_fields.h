@@ -18,6 +18,7 @@ static const struct {
     {"second_factor", APP_SECOND_FACTOR},
     {"app_passwords", APP_PASSWORDS, true},
     {"unix", APP_UNIX, true},
+    {"groups_from_rules", APP_GROUPS_FROM_RULES, true},
 };
 
 static const struct {

@@ -50,5 +50,7 @@ bool app_replace_secret(const struct app_request *request, struct app_edit *edit
 bool app_read_rules(const struct app_reading *reading, const struct value *list);
 // Adding a rule that the application already has changes nothing.
 bool app_add_rule(const struct app_reading *reading, const struct value *object);
+// Sets APP_GROUPS_FROM_RULES if there are rules for `groups`, and then refuses a body that turns it off. `body` may be NULL.
+bool app_follow_group_rules(const struct app_reading *reading, const struct value *body);
 bool app_remove_rules(const struct app_reading *reading, const struct app_request *request);
 bool app_drop_rules_of_deleted_groups(const struct app_reading *reading);

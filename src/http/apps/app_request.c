@@ -308,7 +308,8 @@ bool app_prepare(const struct app_server *server, const struct app_request *requ
     if (change->kind == CHANGE_APP_DELETE) return true;
     if (change->kind == CHANGE_APP_SECRET) return app_replace_secret(request, edit, change, refusal);
     struct app_reading reading = {server, request->parser, app, refusal, ""};
-    if (!read_request(&reading, request, adds)) return false;
+    if (!read_request(&reading, request, adds) || !app_follow_group_rules(&reading, request->body))
+        return false;
     if (app_settings_encode(&app->settings, &edit->encoded) != 0)
         return app_refuse(refusal, PROBLEM_BUSY, "", "the server is out of memory; try again later");
     change->value = buf_str(&edit->encoded);
@@ -358,7 +359,12 @@ bool app_explain(const struct answer *answer, struct app_refusal *refusal) {
 void app_explain_version(const struct change *change, struct err *err) {
     struct err cause = *err;
     if (err->code != ERR_VERSION || change_family(change->kind) != FAMILY_APP) return;
-    if (app_encoding_has_flags(change->value, APP_UNIX))
+    if (app_encoding_replaces_claims(change->value))
+        (void)err_set(
+            err, ERR_VERSION,
+            "rules for groups and preferred_username need a newer Herald than 0.3.0 on every node; %s",
+            cause.text);
+    else if (app_encoding_has_flags(change->value, APP_UNIX))
         (void)err_set(err, ERR_VERSION, "--unix needs a newer Herald than 0.2.0 on every node; %s",
                       cause.text);
     else if (app_encoding_has_flags(change->value, APP_PASSWORDS))

@@ -50,14 +50,18 @@ static bool next_rule(struct json_writer *json, struct store *store, struct str 
     return false;
 }
 
-// Returns whether there are any rules.
-static bool put_rules(struct json_writer *json, struct store *store, const struct app_claims *claims) {
+enum { RULES_FOR_GROUPS = 1, RULES_FOR_OTHERS = 2 };
+
+// Returns the claims that have rules, as RULES_FOR_...
+static unsigned put_rules(struct json_writer *json, struct store *store, const struct app_claims *claims) {
     struct str rules = app_claims_rules(claims);
     struct app_claim rule;
     struct group group;
-    if (!next_rule(json, store, &rules, &rule, &group)) return false;
+    unsigned found = 0;
+    if (!next_rule(json, store, &rules, &rule, &group)) return 0;
     json_begin_array(json, "claims");
     do {
+        found |= strcmp(rule.name, GROUPS_CLAIM) == 0 ? RULES_FOR_GROUPS : RULES_FOR_OTHERS;
         json_begin_object(json, NULL);
         json_put_text(json, "name", rule.name);
         if (rule.source == APP_CLAIM_VALUE)
@@ -68,7 +72,7 @@ static bool put_rules(struct json_writer *json, struct store *store, const struc
         json_end_object(json);
     } while (next_rule(json, store, &rules, &rule, &group));
     json_end_array(json);
-    return true;
+    return found;
 }
 
 static void put_scopes(struct json_writer *json, unsigned scopes) {
@@ -234,7 +238,8 @@ static void warn_of_overridden_rule(struct json_writer *json, struct store *stor
 }
 
 static void warn_of_settings(struct json_writer *json, const struct app_settings *settings, bool admits_any,
-                             bool has_rules) {
+                             unsigned rules) {
+    bool has_token_rules = settings->forward[0] != '\0' ? (rules & RULES_FOR_OTHERS) != 0 : rules != 0;
     bool gets_tokens = settings->redirects[0] != '\0' || !uuid_is_nil(&settings->account);
     bool has_other_use = settings->forward[0] != '\0' || settings->flags & (APP_DIRECTORY | APP_UNIX);
     bool directory = (settings->flags & APP_DIRECTORY) != 0, everyone = (settings->flags & APP_EVERYONE) != 0;
@@ -244,7 +249,7 @@ static void warn_of_settings(struct json_writer *json, const struct app_settings
         "directly, it also accepts the users of other LDAP applications");
     warn_if(json, !gets_tokens && !has_other_use,
             "nobody can sign in yet, because the application has no redirect URI");
-    warn_if(json, !gets_tokens && has_other_use && (has_rules || settings->scopes != 0),
+    warn_if(json, !gets_tokens && has_other_use && (has_token_rules || settings->scopes != 0),
             "claim rules and scopes apply only to OpenID Connect; remove them, or add a redirect URI");
     warn_if(json, strchr(settings->redirects, '*') != NULL || strchr(settings->after_logout, '*') != NULL,
             "* is not a wildcard, because redirect and after-logout URIs must match exactly; register each "
@@ -252,6 +257,17 @@ static void warn_of_settings(struct json_writer *json, const struct app_settings
     warn_if(json, !everyone && !admits_any,
             "the application admits nobody, because its groups or its account were deleted; use --group "
             "GROUP, --everyone or --account LOGIN");
+}
+
+static void warn_of_chosen_groups(struct json_writer *json, const struct app_settings *settings,
+                                  unsigned rules) {
+    warn_if(json, (rules & RULES_FOR_GROUPS) == 0,
+            "the application gets no groups, because it has no rule for the claim groups; add a rule, or "
+            "send all groups by turning off \"Groups only from rules\" in the web UI or with herald app "
+            "modify NAME --unset groups-from-rules");
+    warn_if(json, (settings->flags & (APP_DIRECTORY | APP_UNIX | APP_STREAM)) != 0,
+            "rules for the claim groups do not hide groups in LDAP or the messaging API; turn off that "
+            "access if the application must not see them");
 }
 
 struct site_search {
@@ -300,12 +316,13 @@ static void put_app(struct json_writer *json, const struct app_server *server, c
     }
     put_site(json, settings);
     if (settings->scopes != 0) put_scopes(json, settings->scopes);
-    bool has_rules = put_rules(json, server->store, &settings->claims);
+    unsigned rules = put_rules(json, server->store, &settings->claims);
     json_put_time(json, "created_at", app->created_ms);
     json_put_time(json, "modified_at", app->modified_ms);
     json_begin_array(json, "warnings");
     warn_of_server(json, server, app);
-    warn_of_settings(json, settings, admits_any, has_rules);
+    warn_of_settings(json, settings, admits_any, rules);
+    if (settings->flags & APP_GROUPS_FROM_RULES) warn_of_chosen_groups(json, settings, rules);
     warn_of_overridden_rule(json, server->store, &settings->claims);
     if (is_detailed) warn_of_same_site(json, server->store, app);
     if (is_detailed) warn_of_addresses(json, server->store, app);

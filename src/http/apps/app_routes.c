@@ -352,6 +352,8 @@ static const struct openapi_parameter parameters[] = {
         "        forward: " TEXT "\"The origin of the site that forward authentication protects.\"}",        \
         "        app_passwords: {type: boolean, description: \"The site admits its own app passwords.\"}",   \
         "        unix: {type: boolean, description: \"May read Unix accounts over LDAP.\"}",                 \
+        "        groups_from_rules: {type: boolean, description: \"Gets only the groups that rules "         \
+        "give.\"}",                                                                                          \
         "        allow_origin: " STRINGS "\"Other origins that may send unsafe requests to the site.\"}",    \
         "        display_name: " TEXT "\"What users see instead of the name.\"}",                            \
         "        url: " TEXT "\"Where users open the application. The default is forward.\"}",               \

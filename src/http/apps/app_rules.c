@@ -33,7 +33,7 @@ static bool read_name(const struct app_reading *reading, const struct value *val
         return app_refuse_field(reading,
                                 "a claim's name must have 1 to 128 ASCII characters, without spaces, "
                                 "quotes or backslashes");
-    if (app_claim_name_reserved(name))
+    if (app_claim_name_reserved(name) && !text_has(GROUPS_CLAIM " " USERNAME_CLAIM, name))
         return app_refuse_value(reading, name,
                                 "this claim is reserved, because Herald issues it or applications verify it; "
                                 "choose another name");
@@ -91,6 +91,24 @@ static bool read_source(const struct app_reading *reading, const struct value *o
     return true;
 }
 
+static bool is_list_of_names(const struct value *value) {
+    struct value_walk walk = value_walk(value);
+    for (const struct value *item; (item = value_next(&walk)) != NULL;)
+        if (value_kind(item) != VALUE_TEXT || value_text(item).len == 0) return false;
+    return value_kind(value) == VALUE_ARRAY;
+}
+
+static bool check_standard_claim(const struct app_reading *reading, const struct value *object,
+                                 const struct app_claim *rule) {
+    if (strcmp(rule->name, USERNAME_CLAIM) == 0 && !app_claim_gives_username(rule))
+        return app_refuse_field(reading, "applications identify users by preferred_username, so it must come "
+                                         "from the login or the verified e-mail address");
+    if (strcmp(rule->name, GROUPS_CLAIM) == 0 && rule->source != APP_CLAIM_GROUPS &&
+        !is_list_of_names(value_member(object, "value")))
+        return app_refuse_field(reading, "the claim groups must be an array of names, such as [\"admin\"]");
+    return true;
+}
+
 static bool has_rule(const struct app_claims *claims, const struct app_claim *wanted) {
     struct str rules = app_claims_rules(claims);
     for (struct app_claim rule; app_claim_next(&rules, &rule);)
@@ -118,7 +136,7 @@ bool app_add_rule(const struct app_reading *reading, const struct value *object)
     struct app_claim rule = {0};
     struct buf text = {0};
     bool added = check_fields(reading, object) && read_name(reading, value_member(object, "name"), &rule) &&
-                 read_source(reading, object, &rule, &text) &&
+                 read_source(reading, object, &rule, &text) && check_standard_claim(reading, object, &rule) &&
                  read_group(reading, value_member(object, "group"), &rule) && append_rule(reading, &rule);
     buf_free(&text);
     return added;
@@ -133,6 +151,16 @@ bool app_read_rules(const struct app_reading *reading, const struct value *list)
     for (const struct value *item; (item = value_next(&walk)) != NULL;)
         if (!app_add_rule(reading, item)) return false;
     return true;
+}
+
+bool app_follow_group_rules(const struct app_reading *reading, const struct value *body) {
+    struct app_settings *settings = &reading->app->settings;
+    const struct value *choice = value_member(body, "groups_from_rules");
+    if (!app_claims_have(&settings->claims, GROUPS_CLAIM)) return true;
+    settings->flags |= APP_GROUPS_FROM_RULES;
+    return choice == NULL || value_is_true(choice) ||
+           app_refuse(reading->refusal, PROBLEM_FIELD, "groups_from_rules",
+                      "the application has rules for the claim groups; remove them before you turn this off");
 }
 
 // --- removing ----------------------------------------------------------------------------------------------

@@ -14,8 +14,10 @@
 #include "http/forward/site_password.h"
 #include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
+#include "http/oauth/user_claims.h"
 #include "http/routes.h"
 #include "http/server_private.h"
+#include "wire/value.h"
 
 // --- admitting a visitor ----------------------------------------------------------------------------------
 
@@ -33,9 +35,23 @@ static bool put_group(struct str name, void *context) {
     return true;
 }
 
+// Returns a negative number on failure.
+static int put_groups(struct http_worker *worker, const struct app *app, const struct account *account,
+                      struct group_list *list, struct err *err) {
+    struct buf json = {0};
+    if ((app->settings.flags & APP_GROUPS_FROM_RULES) == 0)
+        return store_group_names_of(worker_store(worker), account, put_group, list, err);
+    int rc = oauth_load_groups(worker, &app->settings, account, &json, err);
+    const struct value *names = rc == 0 ? value_read(worker->parser, buf_str(&json), err) : NULL, *name;
+    for (struct value_walk walk = value_walk(names); (name = value_next(&walk)) != NULL;)
+        (void)put_group(value_text(name), list);
+    buf_free(&json);
+    return names != NULL ? 0 : -1;
+}
+
 // Appends all four headers, even empty ones. For a missing header, a proxy may pass on a placeholder.
-static int write_identity(struct store *store, const struct account *account, struct buf *out,
-                          struct err *err) {
+static int write_identity(struct http_worker *worker, const struct app *app, const struct account *account,
+                          struct buf *out, struct err *err) {
     struct group_list groups = {.out = out};
     struct login login;
     bool folds = login_parse(str_of(account->login), &login, NULL) == 0;
@@ -44,7 +60,7 @@ static int write_identity(struct store *store, const struct account *account, st
                              str_of(account->name[0] != '\0' ? account->name : account->login));
     rc |= forward_put_header(out, "Remote-Email", str_of(account->verified ? account->email : ""));
     rc |= buf_append_text(out, "Remote-Groups: ");
-    if (store_group_names_of(store, account, put_group, &groups, err) < 0) return -1;
+    if (put_groups(worker, app, account, &groups, err) < 0) return -1;
     rc |= groups.rc | buf_append_text(out, "\r\nCache-Control: no-store\r\n");
     return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
@@ -55,7 +71,7 @@ static int put_identity(struct http_worker *worker, const struct app *app, const
     if (user->cached.len > 0)
         return buf_append_str(&worker->header, user->cached) == 0 ? 0
                                                                   : err_set(err, ERR_MEMORY, "out of memory");
-    if (write_identity(worker_store(worker), &user->token.account, &worker->header, err) != 0) return -1;
+    if (write_identity(worker, app, &user->token.account, &worker->header, err) != 0) return -1;
     site_cache_add_identity(worker->provider->sites, &app->uuid, user->cookie, buf_str(&worker->header),
                             user->until_ms);
     return 0;

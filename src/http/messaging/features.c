@@ -24,7 +24,8 @@ static const struct {
                 {"signups", BATCH_JOINING},
                 {"unix", BATCH_UNIX},
                 {"own_avatar", BATCH_JOINING},
-                {"account_history", BATCH_HISTORY}};
+                {"account_history", BATCH_HISTORY},
+                {"stable_signins", BATCH_HISTORY}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -89,6 +90,8 @@ static const struct route routes[] = {
               "`unix` stands for Unix accounts, applications with `unix`, and SSH keys. "
               "`account_history` stands for the history and last activity of accounts, and for the filters "
               "and order of their list. "
+              "`stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second "
+              "sign-in, and claim rules for `groups` and `preferred_username`. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -110,7 +113,7 @@ static const char *const schemas[] = {
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
      "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
-     "own_avatar, account_history]}"),
+     "own_avatar, account_history, stable_signins]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -15,7 +15,6 @@
 #include "http/routes.h"
 #include "http/signin/cookie.h"
 #include "http/signin/credentials.h"
-#include "oauth/claim_rules.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -386,49 +385,4 @@ bool oauth_grant_ended(struct call *call) {
             (struct audit){.uuid = &state->token.contents.account,
                            .details = {L_STR("app", state->app.name), L_STR("reason", state->end_reason)}});
     return true;
-}
-
-// --- claims -----------------------------------------------------------------------------------------------
-
-static bool add_group(const struct group *group, const struct membership *membership, void *context) {
-    (void)membership;
-    json_put_text(context, NULL, group->name);
-    return true;
-}
-
-static int load_groups(struct call *call, struct oauth_user *user) {
-    struct buf *groups = &oauth_call_of(call)->groups;
-    struct json_writer json = {.out = groups};
-    json_begin_array(&json, NULL);
-    int count = store_groups_of(worker_store(call->worker), &user->uuid, 0, ACCOUNT_GROUPS_MOST, add_group,
-                                &json, NULL);
-    json_end_array(&json);
-    user->groups = buf_str(groups);
-    return count < 0 || json.failed ? -1 : 0;
-}
-
-int oauth_load_user(struct call *call, unsigned scopes, struct oauth_user *user) {
-    struct oauth_call *state = oauth_call_of(call);
-    const struct account *account = &state->token.account;
-    const struct app_claims *claims = &state->app.settings.claims;
-    struct str rules = app_claims_rules(claims);
-    bool is_member[APP_CLAIMS_MAX] = {0}, needs_groups = (scopes & SCOPE_GROUPS) != 0;
-    struct app_claim rule;
-    *user = (struct oauth_user){.uuid = account->uuid,
-                                .login = account->login,
-                                .name = account->name,
-                                .attributes = account->attributes,
-                                .verified_email = account->verified ? account->email : NULL};
-    for (size_t i = 0; i < APP_CLAIMS_MAX && app_claim_next(&rules, &rule); i++) {
-        int found = uuid_is_nil(&rule.group)
-                        ? 1
-                        : store_is_member(worker_store(call->worker), &rule.group, account, NULL);
-        if (found < 0) return -1;
-        is_member[i] = found == 1;
-        needs_groups |= is_member[i] && rule.source == APP_CLAIM_GROUPS;
-    }
-    if (needs_groups && load_groups(call, user) != 0) return -1;
-    int rc = oauth_claim_rules_write(claims, is_member, user, call->worker->parser, &state->rule_claims);
-    user->rule_claims = buf_str(&state->rule_claims);
-    return rc;
 }

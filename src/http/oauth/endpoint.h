@@ -62,9 +62,6 @@ bool oauth_grant_ended(struct call *call);
 bool oauth_write_decided(struct call *call);
 // Reads id_token_hint. The caller is a step, and passes on any result other than STEP_DONE.
 enum step_result oauth_read_hint(struct call *call, struct oauth_hint *hint, bool *valid);
-// Fills the claims about the account of the state's `token`, with the rules of its `app`. `user` is valid until
-// the call ends. Returns -1 on failure.
-int oauth_load_user(struct call *call, unsigned scopes, struct oauth_user *user);
 
 // Appends the issuer, `path` and the state's sealed `request`. Returns -1 on failure.
 int oauth_request_location(struct call *call, const char *path, struct buf *location);

@@ -13,6 +13,7 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/oauth/redeem.h"
+#include "http/oauth/user_claims.h"
 #include "oauth/scope.h"
 
 static enum step_result refuse_missing(struct call *call, const char *name) {

@@ -5,6 +5,7 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/oauth/redeem.h"
+#include "http/oauth/user_claims.h"
 #include "http/signin/credentials.h"
 #include "oauth/scope.h"
 

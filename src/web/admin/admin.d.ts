@@ -109,6 +109,7 @@ interface App {
   stream: boolean;
   directory: boolean;
   require_pkce: boolean;
+  groups_from_rules?: true;
   allow_http: boolean;
   second_factor: boolean;
   app_passwords?: boolean;

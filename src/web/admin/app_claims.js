@@ -116,7 +116,7 @@ export function claimsEditor(groups) {
       make(
         "p",
         "soft small",
-        `Up to ${RULES_MAX} rules add claims, such as roles, to ID tokens and userinfo. If several rules for a claim match, arrays are merged, and otherwise the first rule wins.`,
+        `Up to ${RULES_MAX} rules add claims, such as roles, to ID tokens and userinfo. If several rules for a claim match, arrays are merged, and otherwise the first rule wins. A site behind a proxy gets only the claim “groups”.`,
       ),
       list,
       make("div", {}, add),

@@ -23,6 +23,7 @@ const OPENID = ["web", "public"];
 /** @type {AppType[]} */
 const FOR_USERS = [...OPENID, "forward", "directory"];
 const SITE = "https://app.example.org";
+const GROUPS_FROM_RULES = "Groups only from rules";
 const AS_URL = { inputMode: "url" };
 
 /** @type {[keyof App, string, string, AppType[]][]} The field, label and hint of each flag, and the types that offer it. */
@@ -51,6 +52,7 @@ export const FIELD_NAMES = {
   url: "address",
   scopes: "list of default scopes",
   claims: "list of claim rules",
+  groups_from_rules: `option “${GROUPS_FROM_RULES}”`,
   account: "account",
   everyone: "choice of who can sign in",
   groups: "list of groups",
@@ -157,7 +159,11 @@ const makeControls = (claims) => ({
     FOR_USERS,
   ],
   scopes: [defaultScopes(), OPENID],
-  claims: [claims, OPENID],
+  claims: [claims, [...OPENID, "forward"]],
+  groups_from_rules: [
+    flag("groups_from_rules", GROUPS_FROM_RULES, "Hides the user’s other groups. A rule for the claim “groups” turns this on."),
+    [...OPENID, "forward"],
+  ],
   after_logout_uris: [
     uriList("after_logout_uris", "URIs after sign-out", "Optional. Users may be sent to these after they sign out."),
     OPENID,
@@ -207,7 +213,7 @@ export function appForm(about, groups, app, send, ...more) {
     whole: make("details", { open: fields.some(hasValue) }, make("summary", {}, title), make("div", "form", ...content)),
   });
   const sections = [
-    folded("Scopes and claims", ["scopes", "claims"]),
+    folded("Scopes and claims", ["scopes", "claims", "groups_from_rules"]),
     folded(
       "Advanced",
       ["after_logout_uris", "allow_origin", ...flags],

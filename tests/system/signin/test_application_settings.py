@@ -219,7 +219,7 @@ def test_the_commands_explain_wrong_usage(here):
 def test_claims_that_herald_issues_or_clients_verify_cannot_be_replaced(server):
     name = add(server, redirect_uris=[CALLBACK])
     for claim in ("iss sub aud exp nbf iat jti auth_time nonce acr amr azp at_hash c_hash sid name given_name family_name "
-                  "preferred_username email email_verified groups SUB Email").split():
+                  "Preferred_Username email email_verified Groups SUB Email").split():
         assert "reserved" in control(server, command="app_claim_add", name=name, body={"name": claim, "value": "x"})["error"]
 
 

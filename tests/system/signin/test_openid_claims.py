@@ -3,7 +3,9 @@
 import json
 
 import pytest
-from herald_harness import new_name
+from herald_harness import control, new_name
+from herald_harness.command import DONE, REFUSED, herald_run
+from herald_harness.forward import Site, add_password, basic
 from herald_harness.openid import AFTER_LOGOUT, Provider, error_of, unb64
 
 STANDARD = {"iss", "sub", "aud", "exp", "iat", "auth_time", "sid", "amr", "at_hash"}
@@ -220,3 +222,84 @@ def test_a_refresh_follows_changed_default_scopes_and_keeps_the_requested_ones(p
         tokens = provider.refresh(app, tokens, scope=tokens["scope"] if echoes else None).json
         assert tokens["scope"] == granted
         assert set(claims_of(provider, tokens)) == {"email", "email_verified", *defaults}
+
+
+# --- rules for groups and preferred_username ----------------------------------------------------------------------
+def test_rules_for_groups_replace_the_groups_in_every_claim(provider, user, cookie):
+    staff, private, foreign = provider.add_group(user), provider.add_group(user), provider.add_group()
+    app = provider.add_app(claims=[source("teams", "groups"), rule("groups", ["admin", "user"], staff),
+                                   rule("groups", ["owner"], foreign), rule("groups", ["user", "reader"], staff)])
+    chosen = ["admin", "user", "reader"]
+    for scope in "openid", "openid groups":
+        tokens = provider.tokens(app, cookie, scope=scope)
+        assert claims_of(provider, tokens) == {"groups": chosen, "teams": chosen}
+        assert private["name"] not in provider.post("/oauth/introspect", app, token=tokens["access_token"]).body.decode()
+    provider.manage("DELETE", f"/v1/groups/{staff['uuid']}/members/{user.uuid}")
+    assert claims_of(provider, provider.refresh(app, tokens).json) == {"groups": [], "teams": []}
+    provider.change_app(app, claims=[rule("groups", ["user"]), source("groups", "groups")])
+    assert provider.userinfo(tokens).json["groups"] == ["user", private["name"]]
+
+
+def test_a_protected_site_gets_only_the_groups_of_its_rules(provider, user, cookie):
+    site, staff, _ = Site(provider, app_passwords=True), provider.add_group(user), provider.add_group(user)
+    visitor, password = site.enter(cookie), add_password(provider, user, site.name)
+
+    def headers():
+        program = site.check(headers=basic(user.login, password["password"]))
+        return {identity[3] for identity in site.identities(visitor)} | {program.header("remote-groups")}
+
+    assert all(staff["name"] in header for header in headers())
+    provider.change_app(site, claims=[rule("groups", ["admin", 'a,"b"\r\nRemote-User: root'], staff)])
+    assert headers() == {'admin,a%2C"b"%0D%0ARemote-User: root'}
+    assert not any("rule" in warning for warning in provider.control("app_show", name=site.name)["warnings"])
+    provider.manage("DELETE", f"/v1/groups/{staff['uuid']}")
+    assert headers() == {""}
+
+
+def test_groups_stay_hidden_without_rules_until_an_admin_turns_that_off(provider, user, cookie, home):
+    def command(*words, status=DONE):
+        result = herald_run(home, "app", "--data", provider.server.directory, *words)
+        assert result.returncode == status, result
+        return result.stdout + result.stderr
+
+    app, staff, private = provider.add_app(), provider.add_group(user), provider.add_group(user)
+    tokens, turn_off = provider.tokens(app, cookie, scope="openid groups"), ("modify", app.name, "--unset", "groups-from-rules")
+    command("claim", "add", app.name, "groups", '["admin"]', "--group", staff["name"])
+    provider.server.wait_log(f"event=app_changed.*app={app.name}.*groups_from_rules=yes")
+    assert "remove them before" in command(*turn_off, status=REFUSED)
+    provider.manage("DELETE", f"/v1/groups/{staff['uuid']}")
+    assert provider.userinfo(tokens).json["groups"] == []
+    assert "do not hide groups in LDAP" in command("modify", app.name, "--directory")
+    provider.change_app(app, claims=[])
+    shown = command("show", app.name)
+    assert "groups-from-rules yes" in shown and "gets no groups" in shown
+    assert "gets no groups" not in command("claim", "add", app.name, "groups", '["user"]')
+    assert "--unset groups-from-rules" in command("claim", "remove", app.name, "groups")
+    assert provider.userinfo(tokens).json["groups"] == []
+    command(*turn_off)
+    assert provider.userinfo(tokens).json["groups"] == [private["name"]]
+    assert "groups_from_rules" not in provider.control("app_show", name=app.name)
+    command("modify", app.name, "--groups-from-rules")
+    assert provider.userinfo(tokens).json["groups"] == []
+
+
+def test_the_username_can_be_the_verified_address_and_never_an_unverified_one(provider, user, cookie):
+    def username(*rules):
+        tokens = provider.tokens(provider.add_app(claims=rules), cookie, scope="openid profile")
+        return claims_of(provider, tokens).get("preferred_username")
+
+    login, by_address = user.login.lower(), source("preferred_username", "email")
+    assert username(by_address) == f"{login}@example.org"
+    assert username(source("preferred_username", "email", provider.add_group())) == login
+    provider.change_user(user, email=f"boss-{login}@example.org", email_verified=False)
+    assert username(by_address) is None
+    assert username(by_address, source("preferred_username", "login")) == login
+
+
+@pytest.mark.parametrize("refused", [
+    source("preferred_username", "name"), source("preferred_username", "groups"), rule("preferred_username", "admin"),
+    source("groups", "name"), source("groups", "login"), *(rule("groups", value) for value in ("a", None, [1], [""], {"a": "b"}))
+], ids=str)
+def test_a_standard_claim_refuses_values_of_another_kind(provider, refused):
+    result = control(provider.server, command="app_claim_add", name=provider.add_app().name, body=refused)
+    assert not result["ok"] and refused["name"] in result["error"] and " must " in result["error"], result

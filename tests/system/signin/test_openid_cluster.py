@@ -7,11 +7,14 @@ from dataclasses import replace
 import pytest
 from herald_harness import Http, binary, control, eventually, new_name
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.earlier import LEVEL_4, earlier
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import LEVEL_4, LEVEL_18, earlier
 from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
 from herald_harness.network import network
-from herald_harness.openid import SAME_ORIGIN, Provider, error_of, key_id
+from herald_harness.openid import SAME_ORIGIN, Provider, error_of, key_id, sid_of
+from herald_harness.places import WallClock
+from herald_harness.replicas import await_equal_tables
 from herald_harness.server import run
 from herald_harness.survival import Surviving
 
@@ -58,6 +61,76 @@ def test_every_node_accepts_at_once_what_another_node_has_issued(three):
     new, = nodes[0].request("POST", "/v1/keys", {"now": True}, user=(chief.login, chief.password)).json["keys"]
     tokens = nodes[1].redeem(app, nodes[0].code(app, cookie)).json
     assert key_id(tokens["id_token"]) == new["kid"] and nodes[2].verify(tokens["id_token"]) and nodes[2].accepts(tokens)
+
+
+@pytest.mark.long
+def test_any_node_repeats_a_lost_refresh_and_an_outage_does_not_end_the_grant(start, tmp_path):
+    clock = WallClock(tmp_path)
+    cluster = Cluster.of_three(lambda **options: start(address=ISSUER, env=clock.env, **options), tmp_path)
+    cluster.await_ready()
+    first = Provider(cluster.members[0], ISSUER)
+    nodes = [first.at(node) for node in cluster.members]
+    app = first.add_app(public=True)
+    tokens = first.tokens(app, first.sign_in(first.add_user()))
+    for number, node in enumerate(nodes):
+        clock.jump(35 * number)
+        assert node.refresh(app, tokens).status == 200
+    clock.jump(105)
+    with ThreadPoolExecutor(6) as pool:
+        raced = list(pool.map(lambda node: node.refresh(app, tokens).json, nodes * 2))
+    await_equal_tables(cluster)
+    assert all(first.post("/oauth/introspect", app, token=one["refresh_token"]).json["active"] for one in raced)
+    for number in range(3):
+        cluster.kill(number)
+    clock.jump(140)
+    restarted = first.at(cluster.back(0))
+    assert error_of(restarted.refresh(app, tokens), 503) == "temporarily_unavailable"
+    cluster.back(1)
+    latest, = eventually(lambda: (response := restarted.refresh(app, tokens)).status != 503 and [response], "quorum returns")
+    assert restarted.accepts(latest.json)
+    assert error_of(restarted.refresh(app, raced[0])) == "invalid_grant" and not restarted.accepts(latest.json)
+
+
+@pytest.mark.long
+def test_retries_a_lasting_sid_and_rules_for_groups_wait_for_the_last_node_of_0_3_0(start, tmp_path, monkeypatch):
+    clock, current = WallClock(tmp_path), binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
+    cluster = Cluster.of_three(lambda **options: start(address=ISSUER, env=clock.env, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    old = Provider(cluster.members[2], ISSUER)
+    app, user = old.add_app(public=True), old.add_user()
+    cookie, other_cookie = old.sign_in(user), old.sign_in(user)
+    kept, ended, moved = (old.tokens(app, one) for one in (cookie, cookie, other_cookie))
+    assert old.refresh(app, kept).status == old.refresh(app, ended).status == 200
+    new = old.at(upgrade(cluster, 0))
+    clock.jump(35)
+    rules = [{"name": "groups", "value": ["user"]}, {"name": "preferred_username", "from": "login"}]
+
+    def has_feature():
+        return "stable_signins" in new.request("GET", "/v1/features").json["features"]
+
+    assert not has_feature() and error_of(new.refresh(app, ended)) == "invalid_grant"
+    for body in {"claims": rules[:1]}, {"claims": rules[1:]}, {"groups_from_rules": True}:
+        assert "newer Herald than 0.3.0" in control(new.server, command="app_modify", name=app.name, body=body)["error"]
+    new.sign_in(user, other_cookie)
+    moved = new.refresh(app, moved).json
+    assert sid_of(moved) == sid_of(old.refresh(app, moved).json)
+    logout = new.pending(new.visit("/oauth/logout", cookie, client_id=app.name, post_logout_redirect_uri=app.redirect))
+    assert old.proceed(logout, cookie)["step"] == "sign_out"
+    await_equal_tables(cluster)
+
+    for number in 1, 2:
+        upgrade(cluster, number)
+    eventually(has_feature, "the node knows that all nodes are upgraded")
+    cookie = new.sign_in(user, cookie)
+    new.change_app(app, claims=rules)
+    assert sid_of(new.refresh(app, kept).json) == sid_of(new.tokens(app, cookie)) == sid_of(kept)
+    assert new.userinfo(kept).json["groups"] == ["user"]
+    await_equal_tables(cluster)
+    assert new.at(cluster.members[2]).visit("/oauth/logout", id_token_hint=kept["id_token"]).status == 200
+    await_equal_tables(cluster)
+    assert not new.is_signed_in(cookie) and not new.accepts(kept) and new.accepts(moved)
 
 
 def test_unknown_credentials_write_nothing_to_the_replicated_log(start, tmp_path):
@@ -203,6 +276,7 @@ def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, 
         user = alone.add_user()
         deleted, replaced = ([alone.add_app(account=user.login) for _ in range(2)] for _ in range(2))
         kept = alone.add_app(account=user.login)
+        restricted = [alone.add_app() for _ in range(3)]
         leaked, old_keys = alone.client_token(kept).json, alone.keys()
         cluster.await_same()
         cluster.cut_off(0)
@@ -214,6 +288,10 @@ def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, 
             renewed.append(replace(changed, secret=side.control("app_secret", name=changed.name)["client_secret"]))
         other.change_app(deleted[0], stream=True)  # A change on one side does not undo a deletion on the other.
         alone.change_app(deleted[1], stream=True)
+        for side, app in zip((alone, other, alone), restricted):
+            side.change_app(app, claims=[{"name": "groups", "value": ["user"]}])
+        for side, app in zip((other, alone), restricted):
+            side.change_app(app, display_name="Edited")
         added = alone.add_app(name="AddedAlone", account=user.login)
         winner, loser = other.add_app(name="Twin", account=user.login), alone.add_app(name="twin", account=user.login)
         alone.control("keys_rotate", body={"now": True})
@@ -223,6 +301,9 @@ def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, 
         for node in map(alone.at, cluster.members):
             assert [node.client_token(app).status for app in deleted + replaced] == [401] * 4
             assert all(node.accepts(node.client_token(app).json) for app in (*renewed, added, kept, winner))
+            merged = [node.control("app_show", name=app.name) for app in restricted]
+            assert [(app.get("groups_from_rules"), "claims" in app, "display_name" in app) for app in merged] == [
+                (True, False, True), (True, True, False), (True, True, False)]
             assert node.client_token(loser).status == 401
             assert not node.accepts(leaked) and not node.accepts(dropped)
             key, = node.keys()

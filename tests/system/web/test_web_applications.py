@@ -269,12 +269,12 @@ def test_a_site_behind_a_proxy_gets_configurations_and_no_secret(window, server)
         shows_configuration(label.lower())
     assert window.run("return document.querySelector('dialog')") is None
     panel = window.run("return document.querySelector('.admin aside').innerText")
-    assert not any(text in panel for text in ("secret", "Client ID", "Redirect URIs", "Scopes and claims"))
+    assert not any(text in panel for text in ("secret", "Client ID", "Redirect URIs", "Default scopes"))
     window.find("#tabs [href='#my-apps']")
     look(window, "app-forward")
 
     retype(window, "[name=forward]", "https://films.example.net")
-    activate(window, "aside details:not([hidden]) summary")
+    activate(window, "aside details:has([name=allow_origin]) summary")
     retype(window, "[name=allow_origin]", "https://remote.example.net")
     tick(window, "Allow app passwords")
     tick(window, "Require a second factor")
@@ -371,6 +371,27 @@ def test_saving_changes_only_the_edited_fields(window, server, kind):
     if "forward" in kind:
         window.find(".proxy pre")
         fits(window)
+
+
+@pytest.mark.long
+def test_a_rule_for_groups_hides_the_other_groups_until_the_admin_turns_that_off(window, server):
+    name = register(server, forward="https://chosen.example.net")
+    show(window, f"apps?open={name}")
+    activate(window, "aside details:has(.claims) summary")
+    activate(window, ".claims > :last-child > button")
+    window.paste("groups")
+    retype(window, ".claim [name$=value]", '["admin"]')
+    save(window)
+    window.wait("document.querySelector('[name=groups_from_rules]').checked")
+    window.run("document.querySelector('.claims').scrollIntoView({ block: 'center' })")
+    look(window, "app-groups-from-rules")
+    activate(window, "[aria-label='Remove rule 1']")
+    save(window)
+    window.reads("gets no groups")
+    assert ask(server, "GET", f"/v1/apps/{name}")["groups_from_rules"]
+    tick(window, "Groups only from rules")
+    save(window)
+    assert "groups_from_rules" not in ask(server, "GET", f"/v1/apps/{name}")
 
 
 def test_deleting_the_only_group_of_an_application_warns(window, server):
