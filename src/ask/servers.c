@@ -18,6 +18,7 @@
 
 static void settle(struct ask *ask, enum ask_end end);
 static void ask_next(struct ask *ask);
+static void skip_server(struct ask *ask, const char *why);
 
 int servers_open(struct servers *servers, const struct servers_options *options, struct err *err) {
     *servers = (struct servers){.options = *options, .clock = options->clock};
@@ -110,6 +111,11 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     unsigned connect_ms = is_behind_floating_address(ask) ? DISCOVERED_CONNECT_MS : SERVERS_CONNECT_MS;
     if (!ask->tried) buf_truncate(&ask->why, 0); // report only the errors of the last pass
     ask->tried |= bit_of(server);
+    if (servers->options.prepare &&
+        !servers->options.prepare(servers->options.context, &servers->list[server], &err)) {
+        skip_server(ask, err.text);
+        return;
+    }
     ask->sent = servers->clock;
     ask->request =
         (struct client_request){.method = ask->method,
@@ -117,6 +123,7 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
                                 .body = ask->body,
                                 .ca = servers->options.ca,
                                 .key = servers->list[server].key[0] ? servers->list[server].key : NULL,
+                                .proxy_header = servers->list[server].proxy_header,
                                 .connect_ms = connect_ms,
                                 .probe_s = servers->options.floating ? PROBE_S : 0,
                                 .on_bytes = ask->on_bytes ? pass_bytes : NULL,
@@ -265,6 +272,12 @@ static void learn(struct ask *ask, bool failed) {
     if (stamp_later(&clock, &ask->servers->clock)) ask->servers->clock = clock;
 }
 
+static void skip_server(struct ask *ask, const char *why) {
+    learn(ask, true);
+    add_why(ask, why);
+    ask_next(ask);
+}
+
 static void take_answer(struct ask *ask) {
     struct client_request *request = &ask->request;
     struct buf before = ask->answer;
@@ -344,11 +357,7 @@ static void take(struct ask *ask) {
         if (ask->changes) ask->doubt = true;
         if (may_wait(ask)) ask->held = true;
         // fall through
-    case HTTP_UNREACHED:
-        learn(ask, true);
-        add_why(ask, ask->request.err.text);
-        ask_next(ask);
-        break;
+    case HTTP_UNREACHED: skip_server(ask, ask->request.err.text); break;
     }
 }
 

@@ -87,6 +87,7 @@ struct ask {
 struct server_known {
     const char *url;
     char key[HTTP_KEY_SIZE]; // the pinned key of an https server, or ""
+    bool proxy_header;       // see struct client_request
     bool told_of;            // discovered through another server (rule 8)
     // What this process has observed about the server.
     bool reached, failed;
@@ -106,6 +107,8 @@ struct servers_options {
     // Called for a server with an untrusted certificate and no pinned key. Fills server->key, or returns
     // false to reject the server.
     bool (*meet)(void *context, struct server_known *server, struct err *err);
+    // Called before each attempt, unless it is NULL. If it returns false, the server counts as unreachable.
+    bool (*prepare)(void *context, struct server_known *server, struct err *err);
     // Called after a rollback (rule 10). If it is NULL, the requests fail instead.
     void (*rolled_back)(void *context, const char *from, const char *to);
     void *context;

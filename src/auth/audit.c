@@ -174,7 +174,7 @@ static void audit_group(enum audit_event event, const struct change *change, con
 }
 
 static bool is_by_admin(const struct change *change) {
-    return !uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person);
+    return change->machine || !uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person);
 }
 
 // Users who join or leave are audited only if they are admins. answer->account holds the room's name and the

@@ -134,7 +134,8 @@ static int check_session(struct principal *principal, struct store *store, struc
 static int check_proof(struct principal *principal, struct store *store, struct signed_in *sessions,
                        int64_t now_ms, struct account *account, struct err *err) {
     switch (principal->method) {
-    case PRINCIPAL_ANONYMOUS: return 1;
+    case PRINCIPAL_ANONYMOUS:
+    case PRINCIPAL_LOCAL_TOKEN: return 1;
     case PRINCIPAL_PASSWORD: return check_account(principal, store, account, err);
     case PRINCIPAL_APP_PASSWORD: return check_app_password(principal, store, account, err);
     case PRINCIPAL_SESSION: return check_session(principal, store, sessions, now_ms, account, err);
@@ -152,7 +153,8 @@ int principal_check(const struct principal *principal, struct store *store, stru
     struct principal current = *principal;
     int valid = check_proof(&current, store, sessions, now_ms, account, err);
     if (valid == 1 && !uuid_is_nil(&principal->key)) valid = check_key(principal, store, now_ms, err);
-    if (valid == 1 && principal->method != PRINCIPAL_ANONYMOUS && principal->method != PRINCIPAL_ADMIN_TOKEN)
+    if (valid == 1 && principal->method != PRINCIPAL_ANONYMOUS &&
+        principal->method != PRINCIPAL_ADMIN_TOKEN && principal->method != PRINCIPAL_LOCAL_TOKEN)
         (void)principal_restrict(&current, store, account);
     return valid;
 }

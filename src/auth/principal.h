@@ -30,6 +30,7 @@ enum principal_method {
     PRINCIPAL_GRANT_TOKEN,   // an access token from a user's sign-in to an application
     PRINCIPAL_CLIENT_TOKEN,  // an access token from client_credentials
     PRINCIPAL_BACKEND_TOKEN, // an access token that an admin token requested for a user
+    PRINCIPAL_LOCAL_TOKEN,   // a token from the control socket, which has no ID and is never revoked
 };
 
 enum principal_limit {

@@ -40,7 +40,7 @@ struct cli_row {
     void (*appendix)(struct buf *out); // appends a table to the help
 };
 
-#define NEEDS_ADMIN "The command needs an admin token, or an admin's --user and --password."
+#define NEEDS_ADMIN "Run it on the server, or use an admin token, or an admin's --user and --password."
 #define NEEDS_USER  "The command needs --user, or a user's access token."
 
 // The commands, in the order of the help. ROW(x) names the row `x_command`. USER(x) names a subcommand of

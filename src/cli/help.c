@@ -109,7 +109,7 @@ static void help_common_options(struct buf *out) {
         out,
         "Servers: --server, then HERALD_SERVERS (comma-separated), then 127.0.0.1, with port 3781 for\n"
         "accounts and settings and port 3780 for messaging. A URL works for every command.\n"
-        "Credentials: --user LOGIN and --password, or a token in HERALD_TOKEN or --token-file.\n"
+        "Credentials: --user and --password, HERALD_TOKEN or --token-file; root on the server needs none.\n"
         "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, 4 outcome unknown.\n\n"
         "Prefer --server and --password to -s, which has two meanings. It is the password for chat, post,\n"
         "follow, register and login, and without a command. Elsewhere it is the server.\n\n"

@@ -28,6 +28,6 @@
     X(passwords, "--passwords", NULL, "LIST.csv", ONE, CLI_IN(import),                                       \
       "generate passwords for new accounts and write them to this file")                                     \
     X(with_secrets, "--with-secrets", NULL, NULL, NONE, CLI_IN(export),                                      \
-      "include password hashes; needs an admin token")                                                       \
+      "include password hashes; only for admins")                                                            \
     X(with_settings, "--settings", NULL, NULL, NONE, CLI_IN(export),                                         \
       "also settings, mutes, speakers and empty groups; JSON Lines only")

@@ -51,7 +51,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                               "and `follow` need an access token, and `post --as` needs an admin token.",
     [CLI_OPTION_data] =
         "The default is the same as for heraldd(8), but `data` in the installed herald.conf(5) replaces "
-        "root's `/var/lib/herald`. For `restore`, it is the directory to create.",
+        "root's `/var/lib/herald`. For `restore`, it is the directory to create. Whoever can open "
+        "`control.sock` in this directory needs no credentials for administrative commands, unless an "
+        "option, a variable or the saved token names a server or a credential. A command that the server "
+        "permits to anonymous clients runs as an admin only with this option.",
     [CLI_OPTION_node_data] = "The default is the same as for `admin`.",
     [CLI_OPTION_yes] = "`group delete` and `message purge` erase a message history, so they ask first if "
                        "standard input and standard error are terminals. So do `file purge`, and `group "
@@ -68,7 +71,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "it is "
         "the time without progress after which the download ends, by default 2m.",
     [CLI_OPTION_both_ways] =
-        "This needs an admin token. If the setting has also changed on the server, the local edit is kept in "
+        "Except on the server, this needs an admin token. If the setting has also changed on the server, the "
+        "local edit is kept in "
         "a separate file, such as `theme%mine`. Deleting a file does not delete the setting on the server.",
     [CLI_OPTION_exec] = "The mirror runs it with sh(1), and waits for it to exit. `HERALD_MIRROR` is the "
                         "directory. `HERALD_CHANGED` lists the changed files, one per line, or is empty if "

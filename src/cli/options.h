@@ -58,7 +58,7 @@
     X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN(post) | CLI_IN(follow),            \
       "read an admin or access token from FILE, which must have mode 0600")                                  \
     X(data, "--data", NULL, "DIR", ONE,                                                                      \
-      CLI_IN(admin) | CLI_IN_OFFLINE | CLI_IN(app) | CLI_IN(unix) | CLI_IN(status),                          \
+      CLI_IN_ROLL & ~(CLI_IN(cluster) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history)),                    \
       "the server's data directory")                                                                         \
     X(node_data, "--data", NULL, "DIR", ONE, CLI_IN(cluster), "the node's data directory")                   \
     X(yes, "--yes", NULL, NULL, NONE, CLI_IN_CONFIRMING, "proceed without asking for confirmation")          \

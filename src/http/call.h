@@ -20,6 +20,7 @@ struct credentials { // as they were sent; wiped
         CREDENTIALS_NONE,
         CREDENTIALS_BASIC,
         CREDENTIALS_BEARER,
+        CREDENTIALS_LOCAL_TOKEN, // It has been verified already (signin/local_token.h).
         CREDENTIALS_ACCESS_TOKEN,
         CREDENTIALS_COOKIE,
         CREDENTIALS_LINK

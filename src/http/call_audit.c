@@ -2,8 +2,13 @@
 #include "http/call_audit.h"
 
 #include "http/mail/notices.h"
+#include "http/signin/local_token.h"
 
 static struct audit with_actor(const struct call *call, struct audit what, char address[ADDRESS_TEXT_SIZE]) {
+    if (call_is_local(call)) {
+        what.via = AUDIT_CONTROL_SOCKET;
+        return what;
+    }
     address_format_host(&call->conn->from, address);
     what.address = address;
     if (call->asker == ASKER_ADMIN) what.token = call->label;

@@ -156,6 +156,7 @@ struct http_server *http_server_open(const struct serving *on, const struct http
     privacy_apply(&server->when_private, settings);
     server->stream = stream;
     server->member = member;
+    secret_random(&server->local_key, sizeof server->local_key);
     server->started_ms = clock_wall_ms();
     if (start(server, err) == 0) return server;
     http_server_stop(server);
@@ -182,14 +183,11 @@ int http_server_configure_mail(struct http_server *server, const struct smtp_set
 static void name_listener(struct http_server *server) {
     char host[ADDRESS_TEXT_SIZE];
     struct address at;
-    listener_address(server->listener, &at);
+    listener_local_address(server->listener, &at);
     address_format(&at, host);
-    if (address_is_wildcard(&at))
-        (void)snprintf(server->listener_url, sizeof server->listener_url, "http://127.0.0.1:%u",
-                       address_port(&at));
-    else // Loopback clients do not need TLS.
-        (void)snprintf(server->listener_url, sizeof server->listener_url, "%s://%s",
-                       server->settings.tls && !address_is_loopback(&at) ? "https" : "http", host);
+    // Loopback clients do not need TLS.
+    (void)snprintf(server->listener_url, sizeof server->listener_url, "%s://%s",
+                   server->settings.tls && !address_is_loopback(&at) ? "https" : "http", host);
 }
 
 int http_server_listen(struct http_server *server, struct listener *opened, struct err *err) {
@@ -302,5 +300,6 @@ void http_server_close(struct http_server *server) {
     buf_free(&server->document);
     free(server->drain_mails);
     free(server->workers);
+    secret_wipe(&server->local_key, sizeof server->local_key);
     free(server);
 }

@@ -28,6 +28,7 @@ struct http_server {
     struct tls_context *mutual; // the mutual TLS context of that port; not owned
     struct conn_ops node_port_ops;
     struct control *control;
+    struct secret_key local_key; // See signin/local_token.h. Any thread may read it.
     struct signed_in *signed_in;
     struct second_factors second_factors;
     struct load *load;

@@ -19,6 +19,7 @@
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "http/signin/local_token.h"
 #include "http/signin/sessions.h"
 #include "http/step_refusals.h"
 #include "http/write_limit.h"
@@ -434,6 +435,7 @@ enum step_result step_who(struct call *call) {
     if (call->credentials.kind == CREDENTIALS_BASIC) return step_password(call);
     if (call->credentials.kind == CREDENTIALS_BEARER) return step_admin(call);
     if (call->credentials.kind == CREDENTIALS_ACCESS_TOKEN) return step_access_token(call);
+    if (call->credentials.kind == CREDENTIALS_LOCAL_TOKEN) credentials_local(call);
     return STEP_DONE;
 }
 
@@ -526,6 +528,7 @@ enum step_result step_propose(struct call *call) {
         return STEP_DONE;
     }
     if (is_stopping(call) || !privacy_permit_write(call) || !sessions_permit_setting(call)) return STEP_OVER;
+    if (call_is_local(call) && !local_token_prepare_write(call)) return STEP_OVER;
     credentials_record(call, &proposal->change);
     enum step_result settled = write_limit_apply(call);
     if (settled == STEP_DONE) settled = edit_settle(call);

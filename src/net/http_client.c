@@ -194,6 +194,7 @@ static int set_up(CURL *handle, struct client_request *request) {
     SET(HEADERFUNCTION, take_header);
     SET(HEADERDATA, request);
     SET(TCP_KEEPALIVE, 1L);
+    if (request->proxy_header) SET(HAPROXYPROTOCOL, 1L);
     if (request->probe_s) SET(TCP_KEEPIDLE, (long)request->probe_s);
     if (request->probe_s) SET(TCP_KEEPINTVL, (long)request->probe_s);
     if (request->body.ptr) {

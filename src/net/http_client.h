@@ -57,6 +57,7 @@ struct client_request {
     struct str ca_text;                    // trusted CAs as PEM text, instead of a file
     const char *certificate, *private_key; // PEM files for client authentication; may be NULL
     bool any_name;                         // skip host name verification
+    bool proxy_header;                     // start a connection with the header of the PROXY protocol
     const char *key;                       // pinned server key ("SHA256:..."); replaces CA verification
     unsigned connect_ms;                   // connect timeout
     unsigned answer_ms;                    // timeout of the whole request; 0 for none

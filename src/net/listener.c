@@ -232,6 +232,15 @@ void listener_address(const struct listener *listener, struct address *address) 
     *address = listener->address;
 }
 
+void listener_local_address(const struct listener *listener, struct address *address) {
+    int v6_only = 0;
+    socklen_t len = sizeof v6_only;
+    listener_address(listener, address);
+    if (!address_is_wildcard(address)) return;
+    (void)getsockopt(sock_fd(listener->sock), IPPROTO_IPV6, IPV6_V6ONLY, &v6_only, &len);
+    (void)address_parse(v6_only ? "::1" : "127.0.0.1", address_port(address), address);
+}
+
 void listener_retry(struct listener *listener) {
     // Not here and now: who frees a descriptor is in the middle of something, and `accepted` may be big.
     if (listener->paused) timer_start(listener->retry, 0, RETRY_MS);

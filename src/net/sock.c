@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define WANT_ALL (SOCK_WANT_READ | SOCK_WANT_WRITE)
@@ -136,6 +137,11 @@ static int sock_free(struct sock *sock) {
     sock->loop->socks_open--;
     free(sock);
     return fd;
+}
+
+uint64_t sock_network_namespace(void) {
+    struct stat file;
+    return stat("/proc/self/ns/net", &file) == 0 ? file.st_ino : 0;
 }
 
 // Closing alone is not enough: etcd's process has what is open here until it executes etcd.

@@ -29,8 +29,9 @@ int sock_fd(const struct sock *sock);
 #define SOCK_IDLE_S 120
 void sock_tune(int fd);
 bool sock_is_near(int fd); // the other end is on this machine; of a proxy's connection, that of the proxy
-int sock_detach(struct sock *sock); // gives the descriptor back to the caller and frees the rest
-void sock_close(struct sock *sock); // closes the descriptor too; NULL is fine
+uint64_t sock_network_namespace(void); // Identifies that of this process. Returns 0 without /proc.
+int sock_detach(struct sock *sock);    // gives the descriptor back to the caller and frees the rest
+void sock_close(struct sock *sock);    // closes the descriptor too; NULL is fine
 
 // --- listening ------------------------------------------------------------------------------------------
 struct listener;
@@ -48,6 +49,8 @@ int listener_trust(struct listener *listener, const struct networks *proxies, ui
 // Gives all further connections to another callback. The socket stays open, so no client is refused.
 void listener_redirect(struct listener *listener,
                        void (*accepted)(void *context, int fd, const struct address *from), void *context);
+// Like listener_address, but a wildcard becomes a loopback address that belongs to this listener.
+void listener_local_address(const struct listener *listener, struct address *address);
 void listener_address(const struct listener *listener,
                       struct address *address); // with the port the system chose
 void listener_retry(struct listener *listener); // a descriptor was freed

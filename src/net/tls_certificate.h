@@ -31,6 +31,9 @@ struct tls_certificate *tls_certificate_own(const char *directory, const struct 
                                             struct err *err);
 
 const char *tls_certificate_fingerprint(const struct tls_certificate *certificate);
+// Writes the fingerprint that a server's context shows to new connections. Returns -1 if memory runs out.
+struct tls_context;
+int tls_context_fingerprint(struct tls_context *context, char fingerprint[TLS_FINGERPRINT_SIZE]);
 // The start and the end of the validity period, in seconds since 1970.
 int64_t tls_certificate_starts(const struct tls_certificate *certificate);
 int64_t tls_certificate_expires(const struct tls_certificate *certificate);

@@ -149,6 +149,13 @@ struct tls_base *tls_base_current(struct tls_context *context) {
     return current;
 }
 
+int tls_context_fingerprint(struct tls_context *context, char fingerprint[TLS_FINGERPRINT_SIZE]) {
+    struct tls_base *base = tls_base_current(context);
+    int rc = tls_fingerprint(SSL_CTX_get0_certificate(base->made), fingerprint);
+    tls_base_release(base);
+    return rc;
+}
+
 void tls_context_close(struct tls_context *context) {
     if (context == NULL) return;
     tls_base_release(context->current);

@@ -108,6 +108,7 @@ struct sender {
     bool no_direct; // The credentials cover neither direct messages nor private user rooms.
     const struct address *from; // The audit log names this address, and `token_label` if there is a token.
     const char *token_label;
+    bool local;                          // The admin has the token of the control socket.
     uint64_t *paid_us;                   // the connection's state for publish_limit; 0 at first
     const struct subscriber *subscriber; // the connection's subscription, or NULL
 };

@@ -95,6 +95,7 @@ static enum exits ask_server(struct lookup *lookup, const char *url) {
     enum exits outcome;
     bool https = strncmp(url, "https://", 8) == 0;
     *request = (struct args){.command = CLI_top,
+                             .servers_given = true,
                              .named_only = true,
                              .server_count = 1,
                              .ca = https ? args->ca : NULL,

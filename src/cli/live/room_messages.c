@@ -46,6 +46,7 @@ bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
     bool identified = api_identify(api, args->user, false);
     if (identified && api_authorization(api) != NULL) return true;
     if (identified) say("name a user with --user LOGIN, or pass a token in HERALD_TOKEN or --token-file");
+    local_admin_explain(&api->local, args);
     api_close(api);
     *outcome = EXIT_USAGE;
     return false;

@@ -173,6 +173,7 @@ static void say_link_command(const struct api *api, const struct ask *ask) {
     if (!((!like_option && output_shell_word(&line, login)) ||
           add_option(&line, "--server", args->servers_given ? api->urls[ask->server] : NULL) ||
           add_option(&line, "--ca", args->ca) || add_option(&line, "--token-file", args->token_file) ||
+          add_option(&line, "--data", args->data) ||
           add_option(&line, "--user", anonymous ? "ADMIN" : args->user) ||
           add_option(&line, "--", like_option ? login : NULL)))
         say("%s has no password yet; for a link to choose one, an admin can run: herald user link%.*s", login,

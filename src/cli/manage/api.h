@@ -15,6 +15,7 @@
 #include "cli/args.h"
 #include "cli/local/memory.h"
 #include "cli/manage/known_nodes.h"
+#include "cli/manage/local_admin.h"
 #include "cli/say.h"
 #include "wire/value.h"
 
@@ -30,6 +31,7 @@ struct api {
     int signals;
     const char *urls[SERVERS_MAX]; // those that were named, and then members of their cluster
     struct known_nodes members;
+    struct local_admin local;
     struct buf authorization; // a header line, terminated; empty: nobody asks
     bool is_token;            // of an admin
     bool is_access_token;     // The token is a user's access token instead.

@@ -186,11 +186,10 @@ const struct cli_row backup_command = {
     .does = "back up the database and the files while the server runs",
     .section = CLI_ADMINISTRATION,
     .run = backup_run,
-    .more =
-        "The command needs an admin token. FILE is created or replaced only when the backup is complete.\n"
-        "It contains all stored messages, password hashes and TOTP seeds, so keep it private.\n"
-        "With - (standard output), an incomplete backup exits nonzero. For scheduled backups, set the "
-        "server's option backup_dir.",
+    .more = "Run it on the server, or use an admin token. FILE is written only when the backup is complete.\n"
+            "It contains all stored messages, password hashes and TOTP seeds, so keep it private.\n"
+            "With - (standard output), an incomplete backup exits nonzero. For scheduled backups, set the "
+            "server's option backup_dir.",
     .manual = "The backup is a consistent snapshot, and FILE has mode 0600. The scope `backup` is enough for "
               "the token. Files that are missing or damaged on the server cause a warning, and the exit "
               "status is still 0.",

@@ -261,7 +261,8 @@ static enum exits token_here(const struct args *args) {
 
 static enum exits cluster_run(struct args *args) {
     if (args->data != NULL && args->subcommand->action == token) return token_here(args);
-    if (args->data != NULL) // Released versions accept the option, so it is no error.
+    if (args->data != NULL &&
+        local_is_overridden(args)) // Released versions accept the option, so it is no error.
         say("warning: herald cluster %s ignores --data; name the node with --server or HERALD_SERVERS",
             args->subcommand->name);
     return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, args->subcommand->action);
@@ -275,8 +276,8 @@ static const struct cli_row subcommands[] = {
      .manual = "The events are nodes joining, leaving, going offline, coming back, or becoming a voter or a "
                "standby; a new coordinator or election rule; and the loss or return of quorum."},
     {"token", "", 0, 0, "print a token that lets one node join", .action = token, .options = "--data",
-     .more = "Pass the token to heraldd --join-file within an hour. The command needs an admin's --user, or "
-             "--data on a node's machine. An admin token works only while no application exists."},
+     .more = "Pass the token to heraldd --join-file within an hour. Run the command on a node's machine, or "
+             "use an admin's --user. An admin token works only while no application exists."},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,

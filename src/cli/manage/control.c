@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define CONTROL_FILE "control.sock"
+#define RETRY_MS     50
 
 static int socket_path(const struct args *args, char path[PLACE_MAX], struct err *err) {
     char usual[PLACE_MAX];
@@ -24,8 +25,7 @@ static int socket_path(const struct args *args, char path[PLACE_MAX], struct err
     return len < PLACE_MAX ? 0 : err_set(err, ERR_INVALID, "--data: the path is too long");
 }
 
-// The service's, which only root can ask.
-static bool is_service_here(void) {
+bool control_needs_sudo(void) {
     return getuid() != 0 && access(PLACE_SERVICE, F_OK) == 0;
 }
 
@@ -34,7 +34,7 @@ const char *control_token(bool here) {
     bool own = place_data(0, usual, NULL) == 0 &&
                snprintf(path, sizeof path, "%s/" CONTROL_FILE, usual) < PLACE_MAX && access(path, F_OK) == 0;
     if (here && own) return "herald admin token add LABEL";
-    if (!here || is_service_here()) return "sudo herald admin token add LABEL";
+    if (!here || control_needs_sudo()) return "sudo herald admin token add LABEL";
     return "herald admin token add LABEL --data DIR, where DIR is the server's data directory";
 }
 
@@ -62,11 +62,13 @@ static void say_sudo(const struct args *args, const char *why) {
     buf_free(&line);
 }
 
-static enum exits cannot_connect(const struct args *args, const char *path, int number) {
+enum exits control_say_unreachable(const struct args *args, int number) {
+    char path[PLACE_MAX] = "";
+    (void)socket_path(args, path, NULL);
     say("cannot reach a server at %s: %s", path, strerror(number));
     if (number == EACCES)
         say_sudo(args, "only the server's user and root have access");
-    else if (!args->data && is_service_here())
+    else if (!args->data && control_needs_sudo())
         say_sudo(args, "the installed service needs root");
     else if (args->data ? place_is_of_service(args->data) : place_has_service())
         say("%s, or name another server's data directory with --data DIR", place_start_advice());
@@ -106,11 +108,14 @@ static enum exits dial(const struct args *args, int *fd) {
         return EXIT_USAGE;
     }
     *fd = connect_to(path);
-    return *fd >= 0 ? EXIT_DONE : cannot_connect(args, path, errno);
+    return *fd >= 0 ? EXIT_DONE : control_say_unreachable(args, errno);
 }
 
-static enum exits await(int fd, uint64_t patience_ms, struct buf *answer) {
-    uint64_t until = clock_monotonic_ms() + patience_ms;
+static uint64_t deadline(const struct args *args) {
+    return clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
+}
+
+static bool await(int fd, uint64_t until, struct buf *answer) {
     for (;;) {
         struct pollfd wait = {.fd = fd, .events = POLLIN};
         uint64_t now = clock_monotonic_ms();
@@ -120,10 +125,34 @@ static enum exits await(int fd, uint64_t patience_ms, struct buf *answer) {
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) continue;
         if (got <= 0 || answer->len > CONTROL_ANSWER_MOST) break;
         answer->len += (size_t)got;
-        if (answer->data[answer->len - 1] == '\n') return EXIT_DONE;
+        if (answer->data[answer->len - 1] == '\n') return true;
     }
-    say("outcome unknown: the server did not respond");
-    return EXIT_UNKNOWN;
+    return false;
+}
+
+// The server closes a connection at once while it has too many, so this function tries again.
+int control_try(const struct args *args, const char *command, struct control_response *response,
+                int *unreachable, struct err *err) {
+    char path[PLACE_MAX];
+    *unreachable = 0;
+    if (socket_path(args, path, err) != 0) return -1;
+    for (uint64_t until = deadline(args); clock_monotonic_ms() < until; (void)poll(NULL, 0, RETRY_MS)) {
+        int fd = connect_to(path);
+        if (fd < 0) {
+            *unreachable = errno;
+            return err_system(err, errno, "cannot open %s", path);
+        }
+        buf_truncate(&response->text, 0);
+        bool answered =
+            dprintf(fd, "{\"command\":\"%s\"}\n", command) > 0 && await(fd, until, &response->text);
+        close(fd);
+        if (!answered) continue;
+        response->parser = parser_open(CONTROL_LINE_MOST, 16);
+        if (response->parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+        response->value = value_read(response->parser, buf_str(&response->text), err);
+        return response->value != NULL ? 0 : -1;
+    }
+    return err_set(err, ERR_BUSY, "%s does not respond; check the server's log", path);
 }
 
 // Released versions accept these options, so they are no error. A command may send several requests.
@@ -156,9 +185,10 @@ enum exits control_ask(const struct args *args, struct buf *line, struct buf *an
     enum exits outcome = dial(args, &fd);
     if (outcome != EXIT_DONE) return outcome;
     if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
-    outcome = await(fd, args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS, answer);
+    bool answered = await(fd, deadline(args), answer);
     close(fd);
-    return outcome;
+    if (!answered) say("outcome unknown: the server did not respond");
+    return answered ? EXIT_DONE : EXIT_UNKNOWN;
 }
 
 bool control_is_chosen(const struct args *args) {
@@ -174,8 +204,7 @@ bool control_check_choice(const struct args *args) {
 
 void control_say_refusal(struct str why) {
     say("refused: %.*s", (int)why.len, why.ptr);
-    if (str_equal_text(why, "unknown control command"))
-        say("the running server is older than this command; upgrade and restart the server");
+    if (str_equal_text(why, CONTROL_UNKNOWN_COMMAND)) say(CONTROL_IS_OLDER);
 }
 
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response) {

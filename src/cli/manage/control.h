@@ -11,6 +11,14 @@
 #define CONTROL_LINE_MOST   4096u       // bytes of a command, with its newline
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
+#define CONTROL_UNKNOWN_COMMAND "unknown control command"
+#define CONTROL_IS_OLDER        "the running server is older than this command; upgrade and restart the server"
+
+// Returns true if this machine has the installed service, whose socket this user cannot open.
+bool control_needs_sudo(void);
+// Prints the cause and the remedy for the errno of a failed connection, and returns the exit status.
+enum exits control_say_unreachable(const struct args *args, int number);
+
 // The line that makes an admin token, as it is to be typed: `here`, or on another machine that has a server.
 const char *control_token(bool here);
 
@@ -41,4 +49,8 @@ struct control_response {
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response);
 // Like control_request, for a command without parameters.
 enum exits control_command(const struct args *args, const char *command, struct control_response *response);
+// Sends a command that has no effect and a short response, and prints nothing. Returns 0 also for a refusal. Otherwise it
+// returns -1 with `err`, and sets *unreachable to the errno of a failed connection, or to 0.
+int control_try(const struct args *args, const char *command, struct control_response *response,
+                int *unreachable, struct err *err);
 void control_response_fini(struct control_response *response);

@@ -136,6 +136,7 @@ static int keep(void *context, struct str old, struct buf *fresh) {
 // --- refreshing the cache ---------------------------------------------------------------------------------
 
 void known_nodes_take(struct api *api, const struct value *cluster, size_t by) {
+    if (api->local.active) return; // Its token must not reach another node.
     struct known_nodes found = {0};
     char url[KNOWN_NODES_URL_SIZE];
     int64_t now = clock_wall_ms() / 1000;

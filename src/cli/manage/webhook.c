@@ -170,6 +170,6 @@ const struct cli_row webhook_command = {
     .section = CLI_ADMINISTRATION,
     .run = webhook_run,
     .subcommands = subcommands,
-    .more = "The command needs an admin token, or an admin's --user and --password.",
+    .more = NEEDS_ADMIN,
     .manual = "`docs/develop/webhooks.md` describes the messages.",
 };

@@ -377,6 +377,7 @@ static enum exits run(struct mirror *mirror) {
 static bool may_change(const struct mirror *mirror) {
     if (!mirror->settings.both_ways || mirror->api.is_token) return true;
     say("--both-ways changes settings: give an admin token with --token-file or HERALD_TOKEN");
+    local_admin_explain(&mirror->api.local, mirror->api.args);
     return false;
 }
 

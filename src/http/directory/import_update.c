@@ -3,6 +3,7 @@
 
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/signin/local_token.h"
 
 #include <string.h>
 
@@ -17,7 +18,7 @@ bool import_read_text(struct call *call, const char *name, char text[IMPORT_TEXT
 
 bool import_read_options(struct call *call, struct import_options *options) {
     struct line_options *rules = &options->rules;
-    rules->importer = call->asker == ASKER_ADMIN ? IMPORTER_TOKEN : IMPORTER_ADMIN;
+    rules->importer = call->asker == ASKER_ADMIN && !call_is_local(call) ? IMPORTER_TOKEN : IMPORTER_ADMIN;
     if (!call_switch(call, "update", &rules->update) ||
         !call_switch(call, "replace_groups", &rules->replace_groups) ||
         !call_switch(call, "enable_listed", &rules->enable_listed) ||

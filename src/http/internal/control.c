@@ -1,11 +1,7 @@
 // The control socket. See control.h.
 //
-//   {"command":"token_add","label":"laptop"}      ──► {"ok":true,"id":"...","label":"laptop","token":"herald_..."}
-//   {"command":"scoped_token_add","label":"backup","scopes":["backup"]}   ──► the same
-//   {"command":"token_list"}                      ──► {"ok":true,"tokens":[{"id":"...","label":"...","created_at":"..."}]}
-//   {"command":"token_revoke","id":"..."}         ──► {"ok":true}
-//   {"command":"admin_add","login":"alice"}       ──► {"ok":true,"login":"alice"}   an account becomes an admin;
-//   {"command":"admin_remove","login":"alice"}    ──► the same                      or is one no more
+// docs/reference/control-socket.md lists the requests and responses. These need a remark:
+//
 //   {"command":"admin_link","login":"alice"}      ──► {"ok":true,"login":"alice","address":"https://..."}   an account is made, if
 //                                                     there is none, becomes an admin, and gets a link that sets its password
 //   {"command":"status"}                          ──► {"ok":true,"status":{...}}    as GET /v1/status
@@ -127,7 +123,7 @@ static void wish_propose(struct wish *wish) {
 // There is an admin of that login: now the link.
 static void propose_link(struct wish *wish, const struct uuid *account) {
     struct change *change = &wish->proposal.change;
-    *change = (struct change){.at_ms = clock_wall_ms(), .machine = true};
+    *change = (struct change){.at_ms = clock_wall_ms(), .machine = true, .label = LINK_BY_MACHINE};
     link_make(change, account, wish->token);
     wish_propose(wish);
 }
@@ -459,6 +455,7 @@ static const struct {
                 {"admin_add", admin_add},
                 {"admin_remove", admin_remove},
                 {"admin_link", admin_link},
+                {"local_token", control_local_token},
                 {"status", control_status},
                 {"health", control_health},
                 {"private", control_private},

@@ -38,6 +38,9 @@ void talk_refuse(struct talk *talk, const char *code, const char *why);
 // Sends the queued output. The connection may be freed afterwards.
 void talk_flush(struct talk *talk);
 
+// --- control_access.c --------------------------------------------------------------------------------------
+void control_local_token(struct talk *talk, const struct value *line);
+
 // --- control_apps.c ----------------------------------------------------------------------------------------
 // Runs a command for applications, keys or join tokens. Returns false if `command` is none of them.
 bool control_apps_run(struct talk *talk, struct str command, const struct value *line);

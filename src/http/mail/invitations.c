@@ -8,6 +8,7 @@
 #include "http/mail/invitation_file.h"
 #include "http/mail/mail_routes.h"
 #include "http/server_private.h"
+#include "http/signin/local_token.h"
 
 #include <stdlib.h>
 
@@ -244,6 +245,7 @@ static int inherit_issuer(struct store *store, const struct stored_session *old,
         change->person_credential = admin.credential_version;
     } else {
         change->admin = issuer;
+        change->machine = strcmp(old->client, LINK_BY_LOCAL_TOKEN) == 0;
     }
     change->link = old->id;
     str_copy(str_of(old->client), change->label, sizeof change->label);

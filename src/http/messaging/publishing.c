@@ -8,6 +8,7 @@
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/signin/credentials.h"
+#include "http/signin/local_token.h"
 #include "store/signin/apps.h"
 #include "stream/publish.h"
 #include "wire/value.h"
@@ -194,6 +195,7 @@ static void submit(struct publication *publication, struct message *request) {
                             .as_of = call->principal.as_of,
                             .user = str_of(uuid_is_nil(&author->uuid) ? LOGIN_ANONYMOUS : author->login),
                             .admin = call_is_admins(call),
+                            .local = call_is_local(call),
                             .from = &call->conn->from,
                             .token_label = call->label,
                             .no_direct =

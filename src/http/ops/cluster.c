@@ -4,6 +4,7 @@
 #include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
+#include "http/signin/local_token.h"
 #include "store/signin/apps.h"
 #include "wire/value.h"
 
@@ -79,7 +80,7 @@ void cluster_get(struct call *call) {
 
 // A new node receives the signing keys, so a join token would let an admin token sign in as anybody.
 static bool permit_join(struct call *call) {
-    if (call->asker != ASKER_ADMIN) return true;
+    if (call->asker != ASKER_ADMIN || call_is_local(call)) return true;
     if (store_has_apps(worker_store(call->worker), NULL) == 0) return true;
     call_problem(
         call, PROBLEM_FORBIDDEN,

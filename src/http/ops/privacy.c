@@ -9,6 +9,7 @@
 #include "http/proto/http_private.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "http/signin/local_token.h"
 #include "store/directory/privacy.h"
 
 #include <stdio.h>
@@ -119,9 +120,10 @@ bool privacy_would_refuse(const struct call *call) {
 // applying the change refuses it.
 static bool permit_opening(struct call *call, struct change *change) {
     const struct http_settings *settings = &call->worker->settings;
-    change->may_open = call->asker == ASKER_ACCOUNT && !call_has_old_cookie(call);
+    bool is_person = call->asker == ASKER_ACCOUNT || call_is_local(call);
+    change->may_open = is_person && !call_has_old_cookie(call);
     if (!settings->is_private) return true;
-    if (!settings->privacy.forced && call->asker == ASKER_ACCOUNT) return permit_recent(call);
+    if (!settings->privacy.forced && is_person) return permit_recent(call);
     call_problem(call, PROBLEM_FORBIDDEN,
                  settings->privacy.forced ? PRIVATE_IS_FORCED : PRIVATE_REFUSES_OPENING, NULL);
     return false;

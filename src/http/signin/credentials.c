@@ -14,6 +14,7 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/server_private.h"
 #include "http/signin/cookie.h"
+#include "http/signin/local_token.h"
 #include "http/signin/token.h"
 #include "http/signup/signup_routes.h"
 #include "store/messages/rooms.h"
@@ -57,7 +58,12 @@ static bool read_cookie(struct call *call) {
     return true;
 }
 
-static bool read_bearer(struct credentials *credentials, struct str token) {
+static bool read_bearer(struct call *call, struct str token) {
+    struct credentials *credentials = &call->credentials;
+    if (local_token_is_valid(&call->worker->server->local_key, clock_monotonic_ms(), token)) {
+        credentials->kind = CREDENTIALS_LOCAL_TOKEN;
+        return true;
+    }
     credentials->kind = token_has_kind(token, TOKEN_ACCESS) ? CREDENTIALS_ACCESS_TOKEN : CREDENTIALS_BEARER;
     if (credentials->kind == CREDENTIALS_ACCESS_TOKEN) credentials->secret = token;
     token_digest(token, &credentials->token);
@@ -98,7 +104,7 @@ bool credentials_read(struct call *call) {
     // A script cannot set Authorization on a WebSocket, and a token in the URL would end up in logs.
     if (!found && call->route->handle == websocket_open &&
         credentials_find_subprotocol(call, "bearer.", &value))
-        return read_bearer(credentials, value);
+        return read_bearer(call, value);
     if (!found) return read_cookie(call);
     if (buf_reserve(&credentials->text, value.len) !=
         0) { // so that what is wrong from here on is what they sent
@@ -107,7 +113,7 @@ bool credentials_read(struct call *call) {
     }
     if (credentials_take_scheme(&value, "Basic") && credentials_read_basic(credentials, value)) return true;
     if (credentials->kind == CREDENTIALS_NONE && credentials_take_scheme(&value, "Bearer"))
-        return read_bearer(credentials, value);
+        return read_bearer(call, value);
     call_problem(call, PROBLEM_CREDENTIALS_WRONG,
                  "Authorization must be Basic with base64 of LOGIN:PASSWORD, or Bearer with an admin token",
                  "Authorization");
@@ -135,6 +141,9 @@ void credentials_scope(const struct call *call, struct secret_digest *scope) {
         secret_digest2(&key, STR("token"),
                        (struct str){(const char *)credentials->token.bytes, sizeof credentials->token.bytes},
                        scope);
+        break;
+    case CREDENTIALS_LOCAL_TOKEN: // A retry has another token.
+        secret_digest2(&key, STR("control socket"), STR(""), scope);
         break;
     case CREDENTIALS_LINK: // has no key
     case CREDENTIALS_NONE:
@@ -184,6 +193,11 @@ bool credentials_admin(struct call *call) {
     str_copy(str_of(token.label), call->label, sizeof call->label);
     audit_use(call, &token);
     return permit_scopes(call);
+}
+
+void credentials_local(struct call *call) {
+    call->asker = ASKER_ADMIN;
+    call->principal = (struct principal){.method = PRINCIPAL_LOCAL_TOKEN};
 }
 
 void credentials_restrict(struct call *call) {
@@ -361,6 +375,7 @@ static bool changes_admin_policy(const struct call *call) {
 
 // A token has no power over admins, and that includes their sessions and second factors.
 static bool permit_token(struct call *call) {
+    if (call_is_local(call)) return true;
     if (call->asker == ASKER_ADMIN &&
         (changes_admin_policy(call) ||
          (api_section_of(call->route) == &credentials_api && targets_admin(call)))) {
@@ -492,6 +507,7 @@ bool permit_call(struct call *call) {
 
 void credentials_record(const struct call *call, struct change *change) {
     const struct account *account = &call->account;
+    if (call_is_local(call)) change->machine = true;
     if (call->asker == ASKER_ADMIN) change->admin = call->principal.id;
     if (call->asker != ASKER_ACCOUNT) return;
     if (call->route->who == WHO_SIGNS_IN) {

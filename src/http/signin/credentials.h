@@ -21,6 +21,8 @@ bool credentials_read_basic(struct credentials *credentials, struct str encoded)
 bool credentials_find_subprotocol(const struct call *call, const char *prefix, struct str *rest);
 // Verifies an admin token, records it in the call, and calls permit_scopes.
 bool credentials_admin(struct call *call);
+// Records in the call that it has the token of the control socket. Never sends a response.
+void credentials_local(struct call *call);
 // Returns false if the Bearer token is not in this node's database. Never sends a response.
 bool credentials_is_admin(struct call *call);
 // Calls principal_restrict for a user who has just been authenticated. Never sends a response.

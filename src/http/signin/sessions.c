@@ -20,6 +20,7 @@
 #include "http/signin/cookie.h"
 #include "http/signin/credentials.h"
 #include "http/signin/extension.h"
+#include "http/signin/local_token.h"
 #include "http/signin/token.h"
 #include "store/signin/signups.h"
 #include "wire/json_writer.h"
@@ -173,7 +174,10 @@ static enum step_result step_new_session(struct call *call) {
 void sessions_note_link(const struct call *call, struct change *change) {
     if (change->kind == CHANGE_MODIFY && call->credentials.kind == CREDENTIALS_LINK)
         change->link = call->session.id;
-    if (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK)
+    if (change->kind != CHANGE_SESSION_ADD || change->session != SESSION_LINK) return;
+    if (call_is_local(call))
+        str_copy(STR(LINK_BY_LOCAL_TOKEN), change->label, sizeof change->label);
+    else
         uuid_format(&call->principal.id, change->label);
 }
 
@@ -364,7 +368,6 @@ void link_make(struct change *change, const struct uuid *account, char secret[TO
     change->kind = CHANGE_SESSION_ADD;
     change->session = SESSION_LINK;
     change->member = *account;
-    if (change->machine) str_copy(STR(LINK_BY_MACHINE), change->label, sizeof change->label);
     change->lasts_ms = SIGNED_IN_LINK_MS;
     uuid_random(&change->uuid);
     token_make(secret);

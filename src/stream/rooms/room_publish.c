@@ -90,7 +90,9 @@ static void audit_deletion(const struct pending_request *pending) {
     struct audit what = {.address = address};
     address_format_host(&pending->from, address);
     (void)str_copy(change->value, actor.login, sizeof actor.login);
-    if (uuid_is_nil(&change->admin))
+    if (change->machine)
+        what = (struct audit){.via = AUDIT_CONTROL_SOCKET};
+    else if (uuid_is_nil(&change->admin))
         what.by = &actor;
     else
         what.token = pending->token_label;
@@ -332,6 +334,7 @@ static enum publish_progress change_message(struct shard *shard, const struct se
         (sender->no_direct && !covers_message(shard, &request->name)))
         return publish_finish(sender, request, PUBLISH_NO_MESSAGE);
     if (change->kind == CHANGE_EDIT) return edit(shard, sender, request, change);
+    change->machine = sender->local;
     if (sender->admin && uuid_is_nil(&sender->token)) {
         change->person = sender->account;
         change->person_credential = sender->credential;

@@ -1,4 +1,4 @@
-foreach name : ['download_headers', 'http', 'mail_deadline', 'texts', 'routes', 'site_cache', 'slack', 'worker']
+foreach name : ['download_headers', 'http', 'local_token', 'mail_deadline', 'texts', 'routes', 'site_cache', 'slack', 'worker']
   test('http ' + name, executable('http_' + name, name + '.c', dependencies: [http, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 test('http download_reader',

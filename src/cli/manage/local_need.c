@@ -1,0 +1,84 @@
+// Decides from its arguments whether a command may use the control socket's token. See local_admin.h.
+#include "cli/manage/local_admin.h"
+
+#include "cli/local/place.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+static bool is_among(const struct args *args, const char *subcommands) {
+    return args->subcommand != NULL && text_has(subcommands, str_of(args->subcommand->name));
+}
+
+// Anonymous clients can give a new user a first and a last name, but none of the other listed options.
+static unsigned need_to_create(const struct args *args) {
+    size_t names = args_count(args, CLI_OPTION_first_name) + args_count(args, CLI_OPTION_last_name);
+    return args->email_verified != NULL || args->listed_count > names ? LOCAL_ADMIN : LOCAL_REGISTRATION;
+}
+
+static unsigned need_to_import(const struct args *args) {
+    if (args->update || args->disable_missing || args->email_verified != NULL) return LOCAL_ADMIN;
+    return args->dry_run ? LOCAL_REGISTRATION | LOCAL_DIRECTORY : LOCAL_REGISTRATION;
+}
+
+// The short forms `modify` and `delete` prompt users for their own password, unless only an admin can make the change.
+static unsigned need_to_change(const struct args *args) {
+    bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
+                         args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
+                         args_listed(args, CLI_OPTION_last_name);
+    return is_for_admins && !args_listed(args, CLI_OPTION_remove_ssh_keys) ? LOCAL_ADMIN : 0;
+}
+
+static unsigned need_of_user(const struct args *args) {
+    if (is_among(args, "add")) return need_to_create(args);
+    if (is_among(args, "show")) return args->json ? LOCAL_DIRECTORY : LOCAL_ADMIN_VIEW;
+    return is_among(args, "list") && args->listed_count == 0 ? LOCAL_DIRECTORY : LOCAL_ADMIN;
+}
+
+unsigned local_need(const struct args *args) {
+    switch (args->command) {
+    case CLI_user: return need_of_user(args);
+    case CLI_create: return need_to_create(args);
+    case CLI_import: return need_to_import(args);
+    case CLI_modify:
+    case CLI_delete: return need_to_change(args);
+    case CLI_lookup:
+    case CLI_reverse_lookup:
+    case CLI_list: return LOCAL_DIRECTORY;
+    case CLI_top: return LOCAL_METRICS;
+    case CLI_export:
+    case CLI_mirror: return args->with_secrets || args->both_ways ? LOCAL_ADMIN : LOCAL_DIRECTORY;
+    case CLI_settings: return is_among(args, "get list watch") ? LOCAL_DIRECTORY : LOCAL_ADMIN;
+    case CLI_cluster: return is_among(args, "status events") ? LOCAL_DIRECTORY : LOCAL_ADMIN;
+    case CLI_backup:
+    case CLI_group:
+    case CLI_link:
+    case CLI_signup:
+    case CLI_webhook: return LOCAL_ADMIN;
+    case CLI_mail: return is_among(args, "verify") ? 0 : LOCAL_ADMIN;
+    case CLI_credential: return is_among(args, "list remove reset") ? LOCAL_ADMIN : 0;
+    case CLI_room: return is_among(args, "list add joins") ? LOCAL_ADMIN : 0;
+    case CLI_message: return is_among(args, "delete purge") ? LOCAL_ADMIN : 0;
+    case CLI_file: return is_among(args, "usage purge logo") ? LOCAL_ADMIN : 0;
+    default: return 0;
+    }
+}
+
+static bool has_overriding_option(const struct args *args) {
+    // For a new account, --password without --user is not a credential.
+    bool creates = args->command == CLI_create || (args->command == CLI_user && is_among(args, "add"));
+    return args->servers_given || args->tls || args->ca || args->fingerprint || args->user ||
+           args->token_file || args_has_password(&args->code) ||
+           (args_has_password(&args->password) && !creates);
+}
+
+static bool is_set(const char *variable) {
+    const char *value = getenv(variable);
+    return value != NULL && value[0] != '\0';
+}
+
+bool local_is_overridden(const struct args *args) {
+    char saved[PLACE_MAX];
+    return has_overriding_option(args) || is_set("HERALD_SERVERS") || is_set("HERALD_TOKEN") ||
+           (place_config("token", 0, saved, NULL) == 0 && access(saved, F_OK) == 0);
+}
