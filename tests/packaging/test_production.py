@@ -31,10 +31,6 @@ def configure_repeatedly(machine, configure):
     machine.run("systemctl", "reset-failed", "herald")  # Resets systemd's limit of five starts in ten seconds.
 
 
-def as_admin(machine, *words):
-    return machine.run("herald", *words, "--user", ADMIN.login, "--password", ADMIN.password).stdout
-
-
 def lose_the_backup_directory(machine):
     """Follows the remedy, and returns the name of the new backup."""
     def status():
@@ -105,7 +101,7 @@ def test_the_page_leads_to_a_private_https_server_with_backups(packages, tmp_pat
         assert "wiki" in applications.stdout
 
         follow(machine, page_sections("admin/backup.md")["Back up a server"][0])
-        as_admin(machine, "settings", "set", "herald.ignore", "history")
+        machine.run("herald", "settings", "set", "herald.ignore", "history")
         lose_the_data_and_restore(machine, lose_the_backup_directory(machine))
         eventually(visitor.is_ready, "the restored server is ready")
         visitor.check_application(credentials)

@@ -222,14 +222,14 @@ def check_node(site, machine, writer):
     for port in 3780, 3781:
         with pytest.raises(ConnectionRefusedError):
             visitor.dial(port)
-    nodes = machine.run("herald", "cluster", "status", "--user", ADMIN.login, "--password", ADMIN.password).stdout
+    nodes = machine.run("herald", "cluster", "status").stdout
     assert tuple(re.findall(r" voter .* ([\d.]+):3782", nodes)) == ADDRESSES, nodes
     assert json.loads(machine.run("herald", "status", "--json").stdout)["backup"]["last"]
 
 
 def restore_cluster(site):
     first, *others = site.machines
-    first.run("sh", "-ec", "HERALD_TOKEN=$(herald admin token add backup) herald backup /var/backups/herald/latest")
+    first.run("herald", "backup", "/var/backups/herald/latest")
     (stop,) = page_sections("cluster/cluster-recovery.md")["Restore a cluster"]
     (restore,) = (step for step in page_sections("admin/backup.md")["Restore a backup"] if "systemctl stop" in step.text)
     for machine in site.machines:

@@ -50,12 +50,10 @@ def paste(provider, home, tmp_path):
     """Returns a function that runs the one block of the page that contains a text."""
     for name, text in ("users.ldif", LDIF), ("users_database.yml", USERS), ("identifiers.yml", IDENTIFIERS):
         (tmp_path / name).write_text(text)
-    environment = command_environment(home, HERALD_SERVERS=url(provider.server), HERALD_TOKEN=provider.admin,
-                                      PATH=f"{herald().parent}:/usr/bin:/bin")
+    environment = command_environment(home, HERALD_DATA=str(provider.server.directory), PATH=f"{herald().parent}:/usr/bin:/bin")
 
-    def run(text, password=None):
+    def run(text):
         block, = (block for block in re.findall(r"(?s)```sh\n(.*?)```", PAGE) if text in block)
-        block = block.replace("--password\n", f"--password '{password}'\n")  # There is no terminal for the prompt.
         done = subprocess.run(["sh", "-ec", block], cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=Deadline().seconds, check=False)
         assert done.returncode == 0, done
@@ -109,7 +107,7 @@ def test_an_existing_admin_can_give_up_its_login_to_the_imported_one(paste, prov
     provider.manage("POST", "/v1/identities", {"login": "admin", "name": "First", "password": "the first password"})
     assert herald_run(home, "admin", "add", "admin", "--data", provider.server.directory).returncode == 0
     provider.add_app()
-    paste("herald app release admin", password="the first password")
+    paste("herald app release admin")
     assert paste("import users_database.yml").stdout.startswith("created 3,")
     assert claims_of(provider, "admin", PASSWORD)["name"] == "Admin"
 
