@@ -23,7 +23,8 @@
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
 // together with its verified flag.
 //
-// Push subscriptions (merge_push.h) and room messages with their files (merge_messages.h) are merged last.
+// Push subscriptions (merge_push.h), the last activity (merge_last_active.h) and room messages with their files
+// (merge_messages.h) are merged last.
 //
 // A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
 // (conflicts.h).
@@ -82,6 +83,7 @@ void merger_close(struct merger *merger); // no proposal may be outstanding; acc
 int merger_step(struct merger *merger, struct proposal **wanted, struct err *err);
 void merger_drop_attributes(struct merger *merger,
                             bool drops); // sets merge.drops_attributes for the next steps
+void merger_drop_last_active(struct merger *merger, bool drops); // for a cluster that is too old for it
 void merger_take(struct merger *merger, struct proposal *answered);
 bool merger_waits(const struct merger *merger); // true while proposals are outstanding
 

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cluster/merge/conflicts.h"
+#include "cluster/merge/merge_last_active.h"
 #include "cluster/merge/merge_messages.h"
 #include "cluster/merge/merge_push.h"
 #include "cluster/merge/merge_user_rooms.h"
@@ -36,9 +37,10 @@ struct merger {
     struct message_merge *messages; // NULL until the change log has been merged
     uint64_t messages_done, messages_refused;
     // These stages follow the change log, in this order.
-    enum { STAGE_SIGNUPS, STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_MESSAGES } stage;
+    enum { STAGE_SIGNUPS, STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_LAST_ACTIVE, STAGE_MESSAGES } stage;
     struct private_room_scan private_rooms;
-    uint64_t push_position;
+    uint64_t push_position, last_active_position;
+    bool drops_last_active;
     size_t page_bytes;
     struct err message_failure; // why a change for a message failed; ERR_NONE if none did
 };
@@ -80,6 +82,10 @@ void merger_take(struct merger *merger, struct proposal *answered) {
 
 void merger_drop_attributes(struct merger *merger, bool drops) {
     merger->rolls.drops_attributes = drops;
+}
+
+void merger_drop_last_active(struct merger *merger, bool drops) {
+    merger->drops_last_active = drops;
 }
 
 bool merger_waits(const struct merger *merger) {
@@ -189,10 +195,16 @@ static int next_page_of_tables(struct merger *merger) {
     if (merger->stage == STAGE_SIGNUPS) return end_signups(merger);
     if (merger->stage == STAGE_MESSAGES)
         return message_merge_step(merger->messages, want_message, merger, failure);
-    int more = merger->stage == STAGE_PUSH
-                   ? merge_push_step(&merger->rolls, &merger->push_position, want_message, merger, failure)
-                   : merge_private_rooms_step(&merger->rolls, &merger->private_rooms, clock_wall_ms(),
-                                              want_message, merger, failure);
+    const struct merge *rolls = &merger->rolls;
+    int more = 0;
+    if (merger->stage == STAGE_PRIVATE_ROOMS)
+        more = merge_private_rooms_step(rolls, &merger->private_rooms, clock_wall_ms(), want_message, merger,
+                                        failure);
+    else if (merger->stage == STAGE_PUSH)
+        more = merge_push_step(rolls, &merger->push_position, want_message, merger, failure);
+    else if (!merger->drops_last_active)
+        more = merge_last_active_step(rolls->had, rolls->has, &merger->last_active_position, want_message,
+                                      merger, failure);
     if (more == 0) merger->stage++;
     return more < 0 ? -1 : 1;
 }
