@@ -63,6 +63,7 @@ static void desk_login_ok(struct desk *desk, struct request *request) {
         throttle_credit(throttle_of(request), address_key(&request->from), &request->account.uuid,
                         loop_now(desk->loop));
     if (!request->recheck) desk_count(&desk->succeeded);
+    uses_note_login(desk, request);
     desk_answer(request, VERDICT_OK, request->account.login, "");
 }
 
@@ -71,7 +72,9 @@ static void desk_login_failed(struct desk *desk, struct request *request) {
                           buf_str(&request->secret),
                           request->looked_up ? request->account.credential_version : 0, loop_now(desk->loop));
     desk_count(&desk->failed);
-    audit_from(AUDIT_login_failed, &request->from, (struct audit){.login = buf_str(&request->username)});
+    audit_from(AUDIT_login_failed, &request->from,
+               (struct audit){.login = buf_str(&request->username),
+                              .details = {L_STR("reason", request->obstacle)}});
     desk_answer(request, VERDICT_WRONG, "", WRONG);
 }
 
@@ -546,7 +549,7 @@ static int start(struct desk *desk, const char *directory, struct err *err) {
     desk->timer = timer_open(desk->loop, on_timer, desk, err);
     if (desk->timer != NULL) desk->store = store_open_reader(directory, err);
     if (desk->store != NULL) desk->pool = pool_open(settings->hash_threads, settings->hash_queue, err);
-    return desk->pool != NULL ? 0 : -1;
+    return desk->pool != NULL ? uses_open(desk, err) : -1;
 }
 
 struct desk *desk_open(struct loop *loop, struct mailbox *mailbox, struct proposer *proposer,
@@ -578,6 +581,7 @@ void desk_end(struct desk *desk) {
 void desk_close(struct desk *desk) {
     if (desk == NULL) return;
     pool_close(desk->pool);
+    uses_close(desk);
     store_close(desk->store);
     timer_close(desk->timer);
     throttle_close(desk->throttle);

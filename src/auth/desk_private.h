@@ -23,7 +23,9 @@ struct desk {
     struct throttle *throttle;
     struct throttle *shared_throttle; // for requests with shared_address
     struct verified *verified;
-    struct request *held;    // by the throttle, until a time
+    struct active_users *active;
+    struct rate_table *logged; // the sign-ins that have been logged today
+    struct request *held;      // by the throttle, until a time
     struct request *queued;  // by the throttle, until one of their address that is being verified is decided
     struct request *resting; // found wrong, and not to be told yet
     size_t held_count;       // of all three
@@ -59,6 +61,11 @@ int desk_look_up(struct desk *desk, struct request *request);
 bool desk_has_app_password(struct desk *desk, struct request *request);
 // Returns whether the account's sign-ins may offset the failures of their address (throttle_credit).
 bool desk_earns_credit(struct desk *desk, const struct account *account);
+
+// --- uses.c
+int uses_open(struct desk *desk, struct err *err); // Call uses_close also after a failure.
+void uses_close(struct desk *desk);
+void uses_note_login(struct desk *desk, const struct request *request); // The login has succeeded.
 
 // --- verify.c
 void verify_work(struct job *job); // on the pool: fills `verified`, `worked`, `renewed`, `foreign_ms`

@@ -35,7 +35,7 @@ static int check_access(struct store *store, struct request *request, struct err
         if (found == 0) needs_code = store_totp(store, &account->uuid, NULL, err);
     }
     request->barred = needs_code != 0;
-    request->obstacle = request->credential.hash[0] == '\0' ? "the user has no password" : NULL;
+    request->obstacle = request->credential.hash[0] == '\0' ? "the user has no password" : "wrong password";
     if (request->barred)
         request->obstacle = "the user has an authenticator app and needs a valid app password";
     return needs_code < 0 ? -1 : 0;

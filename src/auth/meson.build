@@ -1,6 +1,7 @@
 cbor = dependency('libcbor', version: '>=0.10')
 auth_lib = static_library('herald-auth',
   files(
+    'active_users.c',
     'app_password.c',
     'audit.c',
     'cose.c',
@@ -15,6 +16,7 @@ auth_lib = static_library('herald-auth',
     'settle.c',
     'signed_in.c',
     'throttle.c',
+    'uses.c',
     'verified.c',
     'verify.c',
     'webauthn.c',

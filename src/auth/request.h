@@ -53,7 +53,7 @@ struct request {
     struct account account;         // LOGIN, VERIFY that is ok
     char user[LOGIN_MAX_BYTES + 1]; // the account's name
     char info[200];
-    const char *obstacle; // for the log only: why no password could have been right, or NULL
+    const char *obstacle; // for the log only: the reason for VERDICT_WRONG
 
     // the desk's
     struct desk *desk;

@@ -11,7 +11,9 @@
 #include "daemon/daemon.h"
 
 #include "auth/serving.h"
+#include "auth/uses.h"
 #include "base/atomic_file.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/notice.h"
 #include "base/problem_list.h"
@@ -357,6 +359,7 @@ static void tick(void *context) {
     certificate_report(daemon->certificate);
     if (!daemon->started) return;
     check_workers(daemon);
+    active_users_tick(uses_table(daemon->on.desk), clock_wall_ms());
     systemd_show_problems();
 }
 
@@ -478,6 +481,13 @@ static void log_totals(const struct stream *stream) {
              L_UINT("refused", totals.refused));
 }
 
+// Without quorum, the write would only delay the shutdown.
+static void save_active_users(struct daemon *daemon) {
+    char trouble[ROSTER_TROUBLE];
+    if (daemon->started && !member_say_trouble(daemon->member, trouble))
+        active_users_finish(uses_table(daemon->on.desk), clock_wall_ms());
+}
+
 void daemon_close(struct daemon *daemon) {
     if (!daemon) return;
     startup_responder_close(daemon->startup.responder);
@@ -485,6 +495,7 @@ void daemon_close(struct daemon *daemon) {
     backup_schedule_close(daemon->backups);
     stream_stop(daemon->stream);
     http_server_stop(daemon->http);
+    save_active_users(daemon);
     desk_end(daemon->on.desk); // nobody proposes or watches any more
     rooms_import_stop(daemon->import);
     if (daemon->member) member_leave_off(daemon->member);

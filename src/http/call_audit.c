@@ -1,7 +1,9 @@
 // Audit log lines for HTTP requests. See call_audit.h.
 #include "http/call_audit.h"
 
+#include "auth/uses.h"
 #include "http/mail/notices.h"
+#include "http/server_private.h"
 #include "http/signin/local_token.h"
 
 static struct audit with_actor(const struct call *call, struct audit what, char address[ADDRESS_TEXT_SIZE]) {
@@ -23,6 +25,26 @@ void call_audit(const struct call *call, enum audit_event event, struct audit wh
     char address[ADDRESS_TEXT_SIZE];
     what = with_actor(call, what, address);
     audit(event, &what);
+}
+
+static const char *sign_in_method(const struct call *call) {
+    unsigned factors = call->principal.factors;
+    if (call->credentials.kind == CREDENTIALS_LINK) return "link";
+    if (factors & FACTOR_PASSKEY) return "passkey";
+    if (factors & FACTOR_RECOVERY_CODE) return "recovery_code";
+    return factors & FACTOR_TOTP ? "totp" : "password";
+}
+
+void call_audit_sign_in(const struct call *call) {
+    char session[UUID_TEXT_SIZE];
+    // The session has not set the last activity if it is held in memory, or a node lacks the batch level.
+    uses_note(call->worker->server->on.desk, &call->account.uuid);
+    uuid_format(&call->session.id, session);
+    audit_from(AUDIT_signed_in, &call->conn->from,
+               (struct audit){.login = str_of(call->account.login),
+                              .uuid = &call->account.uuid,
+                              .details = {L_STR("method", sign_in_method(call)), L_STR("protocol", "http"),
+                                          L_STR("session", session)}});
 }
 
 void call_audit_change(struct call *call) {

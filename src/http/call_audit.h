@@ -10,3 +10,5 @@ void call_audit(const struct call *call, enum audit_event event, struct audit wh
 // Logs the request's database write (call->edit) if it was applied just now, and queues its security notice
 // (mail/notices.h). A retried request causes neither.
 void call_audit_change(struct call *call);
+// Logs that call->session has just been created, and notes a use of its account.
+void call_audit_sign_in(const struct call *call);

@@ -198,7 +198,7 @@ static void on_verdict(struct request *request) {
         finish(bind, CODE_SUCCESS, NULL);
         break;
     case VERDICT_WRONG:
-        log_refusal(bind, request->obstacle != NULL ? request->obstacle : "wrong password");
+        log_refusal(bind, request->obstacle);
         finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
         break;
     case VERDICT_WAIT: // Holding the response would stall the other users of an application's connection.
@@ -276,12 +276,13 @@ static void bind_app(struct pending_bind *bind) {
     } else if (worker->server->member != NULL && !bind->caught_up) {
         catch_up(bind); // Another node may have just created the application or its secret.
     } else {
-        audit_from(AUDIT_login_failed, &conn->transport.peer,
-                   (struct audit){.details = {L_STR("app", found == 1 ? app.name : bind->name.data)}});
         const char *why = "unknown application";
         if (found == 1)
             why = may_use_directory(&app) ? "wrong client secret"
                                           : "the application is not registered with --directory or --unix";
+        audit_from(AUDIT_login_failed, &conn->transport.peer,
+                   (struct audit){.details = {L_STR("app", found == 1 ? app.name : bind->name.data),
+                                              L_STR("reason", why)}});
         log_refusal(bind, why);
         finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
     }
@@ -328,9 +329,10 @@ static void authenticate(struct ldap_conn *conn, const struct ldap_request *requ
     if (dn_normalize(request->name, &worker->name) == NORMALIZED)
         target = dn_locate_with_aliases(&worker->server->base, buf_str(&worker->name));
     if (target.kind != DN_USER && target.kind != DN_UNIX_USER && target.kind != DN_APP) {
-        audit_from(AUDIT_login_failed, &conn->transport.peer, (struct audit){.login = request->name});
-        bind_log_refusal(conn, "dn", request->name,
-                         "the DN is neither uid=LOGIN,ou=people nor cn=NAME,ou=apps below ldap_base");
+        const char *why = "the DN is neither uid=LOGIN,ou=people nor cn=NAME,ou=apps below ldap_base";
+        audit_from(AUDIT_login_failed, &conn->transport.peer,
+                   (struct audit){.login = request->name, .details = {L_STR("reason", why)}});
+        bind_log_refusal(conn, "dn", request->name, why);
         respond(conn, request->id, CODE_INVALID_CREDENTIALS, WRONG);
         return;
     }

@@ -35,6 +35,7 @@ struct ldap_worker {
     struct codec *codec;
     struct view view;     // of the connection that is being served; see bind_view
     uint64_t commits;     // proposer_commits before the current database snapshot
+    int64_t active_day;   // the day for which the open connections have been noted as uses
     uint64_t due_commits; // The timer checks the binds that have not been checked since this many commits.
     bool has_snapshot;
     struct account user;        // what view.user points to

@@ -1,6 +1,7 @@
 // The LDAP server: the listener, the state on each worker thread, deadlines, metrics and shutdown.
 #include "ldap/server.h"
 
+#include "auth/uses.h"
 #include "base/log.h"
 #include "base/timing.h"
 #include "cluster/log/propose.h"
@@ -44,6 +45,16 @@ static void check_binds(struct ldap_worker *worker) {
     worker->due_commits = proposer_commits(worker->server->on.proposer);
 }
 
+static void note_bound_users(struct ldap_worker *worker) {
+    struct desk *desk = worker->server->on.desk;
+    struct connection *each;
+    if (!active_users_has_new_day(uses_table(desk), &worker->active_day)) return;
+    DL_FOREACH2(worker->connections.all, each, all_next) {
+        const struct ldap_conn *conn = (struct ldap_conn *)each;
+        if (!conn->revoked) uses_note_principal(desk, &conn->user);
+    }
+}
+
 static void on_tick(void *context) {
     struct ldap_worker *worker = context;
     struct connection *late;
@@ -58,6 +69,7 @@ static void on_tick(void *context) {
         ldap_conn_settle(conn);
     }
     check_binds(worker);
+    note_bound_users(worker);
     if (worker->connections.all == NULL) timer_stop(worker->timer);
 }
 

@@ -65,7 +65,10 @@ bool second_factor_read(struct call *call, const struct value *code, const struc
 static enum step_result refuse(struct call *call, const char *detail) {
     const char *field = ((const struct presented *)call->kept)->has_passkey ? "passkey" : "code";
     audit_from(AUDIT_login_failed, &call->conn->from,
-               (struct audit){.login = str_of(call->account.login), .details = {L_STR("factor", field)}});
+               (struct audit){
+                   .login = str_of(call->account.login),
+                   .details = {L_STR("factor", field),
+                               L_STR("reason", call->account.disabled ? "the user is disabled" : detail)}});
     call_problem(call, PROBLEM_CREDENTIALS_WRONG, detail, field);
     return STEP_OVER;
 }

@@ -5,6 +5,7 @@
 #include "http/forward/forward_routes.h"
 
 #include "auth/signed_in.h"
+#include "auth/uses.h"
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/translatable.h"
@@ -17,6 +18,7 @@
 #include "http/oauth/user_claims.h"
 #include "http/routes.h"
 #include "http/server_private.h"
+#include "wire/last_active_change.h"
 #include "wire/value.h"
 
 // --- admitting a visitor ----------------------------------------------------------------------------------
@@ -72,6 +74,7 @@ static int put_identity(struct http_worker *worker, const struct app *app, const
         return buf_append_str(&worker->header, user->cached) == 0 ? 0
                                                                   : err_set(err, ERR_MEMORY, "out of memory");
     if (write_identity(worker, app, &user->token.account, &worker->header, err) != 0) return -1;
+    uses_note(worker->server->on.desk, &user->token.account.uuid);
     site_cache_add_identity(worker->provider->sites, &app->uuid, user->cookie, buf_str(&worker->header),
                             user->until_ms);
     return 0;
@@ -227,9 +230,11 @@ static int find_site(struct http_worker *worker, struct str name, struct app *lo
 }
 
 // Both counters only grow, so their sum changes with the database and with each sign-out that it lacks.
+// The day empties the cache at midnight, so that a cached check never has a use to report.
 static uint64_t cache_version(const struct http_worker *worker) {
     uint64_t version = proposer_access_version(worker->proposer);
-    return version != 0 ? version + signed_in_sign_outs(worker->server->signed_in) : 0;
+    uint64_t day = (uint64_t)utc_day(clock_wall_ms());
+    return version != 0 ? (day << 40) + version + signed_in_sign_outs(worker->server->signed_in) : 0;
 }
 
 static enum step_result step_check(struct call *call) {

@@ -20,6 +20,8 @@ struct str site_find_verifier(const struct call *call, const struct app *app,
 struct site_user {
     struct str cached; // the header lines from the cache. If there are any, the other fields are not set.
     struct str cookie;
+    char password_key[sizeof(struct secret_digest) +
+                      sizeof(struct address_key)]; // `cookie` of an app password
     struct presented_token token;
     struct uuid session; // the browser session
     int64_t until_ms;    // when the cookie, its key, its grant or its session expires, or an extension is due

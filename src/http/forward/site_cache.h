@@ -1,7 +1,7 @@
 // One worker's cache of protected sites and valid cookies, which saves a check its database lookups.
 //
 // Everything in it was read at one version of the database and of the sign-outs in memory, and is dropped when that
-// version changes. Refusals are never cached, so only a user who has signed in can add to it.
+// version or the day changes. Refusals are never cached, so only a user who has signed in can add to it.
 #pragma once
 
 #include "store/signin/apps.h"

@@ -1,12 +1,14 @@
 // Followers of a worker, whatever they follow. See follow.h.
 #include "http/messaging/follow.h"
 
+#include "auth/uses.h"
 #include "base/clock.h"
 #include "base/liveness.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/handlers.h"
 #include "http/messaging/websocket.h"
+#include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "http/signin/extension.h"
 
@@ -150,6 +152,7 @@ static bool has_vanished(struct follow *follow, uint64_t now) {
 }
 
 void follow_tick(struct http_worker *worker) {
+    struct desk *desk = worker->server->on.desk;
     uint64_t now = loop_now(worker->loop);
     struct follow *follow, *next;
     DL_FOREACH_SAFE(worker->followers, follow, next) {
@@ -160,6 +163,8 @@ void follow_tick(struct http_worker *worker) {
                               : "your credentials have expired or were revoked; reconnect with new ones");
             continue;
         }
+        if (active_users_has_new_day(uses_table(desk), &follow->active_day))
+            uses_note_principal(desk, &follow->principal);
         bool is_stranded = room_subscription_is_stranded(room_subscription_of(follow->listen), now);
         if (is_stranded && conn->talks) {
             websocket_close_stranded(conn);

@@ -27,6 +27,7 @@ struct follow {
     struct principal principal;
     uint64_t looked_ms; // The principal was last checked at this time.
     int64_t extends_ms; // See extension_note_stream.
+    int64_t active_day; // The stream was last noted as a use of its account on this day.
     uint64_t probed_ms; // The socket was last checked for a dead peer at this time.
     struct follow *prev, *next;
 };

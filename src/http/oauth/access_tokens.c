@@ -2,6 +2,7 @@
 // access_tokens.h.
 #include "http/oauth/access_tokens.h"
 
+#include "auth/uses.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -10,6 +11,7 @@
 #include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
+#include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "oauth/scope.h"
 #include "store/signin/apps.h"
@@ -134,6 +136,7 @@ enum step_result step_access_token(struct call *call) {
     call->account = token.account;
     call->principal = principal_of_token(&token);
     call->principal.as_of = call->worker->held_clock;
+    uses_note_principal(call->worker->server->on.desk, &call->principal);
     if (call_is_expected_account(call)) return STEP_DONE;
     call_problem(call, PROBLEM_FORBIDDEN,
                  "the access token belongs to another user than Herald-Account names", "Herald-Account");

@@ -5,6 +5,7 @@
 //   refresh_token        decrypt ──► check the grant ──► GRANT_REFRESH, if needed ──► tokens
 //                                        └── replaced before ──► end the grant ──► invalid_grant
 //   client_credentials   look up the account ──► access token, without any write
+#include "auth/uses.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -14,6 +15,7 @@
 #include "http/oauth/provider.h"
 #include "http/oauth/redeem.h"
 #include "http/oauth/user_claims.h"
+#include "http/server_private.h"
 #include "oauth/scope.h"
 
 static enum step_result refuse_missing(struct call *call, const char *name) {
@@ -71,6 +73,7 @@ static enum step_result step_issue(struct call *call) {
     struct buf access_text = {0}, refresh_text = {0}, id_text = {0};
     access.app = state->app.uuid;
     access.source = state->grant.id;
+    uses_note(call->worker->server->on.desk, &access.account);
     if (token_seal(call, TOKEN_ACCESS, &access, &access_text) != 0 ||
         write_refresh_token(call, &access, &refresh_text) != 0 ||
         ((scopes & SCOPE_OPENID) != 0 &&
@@ -237,6 +240,7 @@ static enum step_result step_issue_to_client(struct call *call) {
     struct buf text = {0};
     token.app = state->app.uuid;
     token.source_version = state->app.secret_version;
+    uses_note(call->worker->server->on.desk, &token.account);
     int rc = token_seal(call, TOKEN_ACCESS, &token, &text);
     struct json_writer json = oauth_begin_json(call);
     token_describe(&json, &token, buf_str(&text));

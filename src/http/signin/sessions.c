@@ -4,6 +4,7 @@
 //   later request with the cookie ──► guard_cookie ──► signed_in_find ──► authenticated as that user
 #include "http/signin/sessions.h"
 #include "auth/signed_in.h"
+#include "auth/uses.h"
 #include "base/clock.h"
 #include "base/translatable.h"
 #include "cluster/log/order_batch.h"
@@ -47,6 +48,7 @@ enum step_result sessions_find(struct call *call, enum session_kind kind, bool *
     call->principal.session = call->credentials.token;
     call->principal.factors = call->session.factors;
     credentials_restrict(call);
+    if (kind == SESSION_BROWSER) uses_note(call->worker->server->on.desk, &call->account.uuid);
     (void)extension_note_use(call->conn, &call->session);
     return STEP_DONE;
 }
@@ -555,6 +557,7 @@ static bool give_new_session(struct call *call, bool in_memory) {
         return false;
     call->session = (struct stored_session){
         .id = change->uuid, .made_ms = change->at_ms, .lasts_ms = lasts_ms, .kept = kept};
+    call_audit_sign_in(call);
     // The account was last restricted before its second factor was known.
     call->account.admin |= call->lacks_factor;
     credentials_restrict(call);

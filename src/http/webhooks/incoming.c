@@ -2,6 +2,7 @@
 #include "http/webhooks/incoming.h"
 
 #include "auth/rate_table.h"
+#include "auth/uses.h"
 #include "base/clock.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
@@ -139,6 +140,7 @@ static enum step_result step_build_change(struct call *call) {
     change->message.author = post->bot.uuid;
     change->value = buf_str(&post->activity);
     set_key(change, key);
+    uses_note(call->worker->server->on.desk, &post->bot.uuid);
     return STEP_DONE;
 }
 

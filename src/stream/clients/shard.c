@@ -2,6 +2,7 @@
 #include "stream/clients/shard.h"
 
 #include "auth/principal.h"
+#include "auth/uses.h"
 #include "base/clock.h"
 #include "base/liveness.h"
 #include "base/log.h"
@@ -296,6 +297,16 @@ static void shard_deliver_rooms(struct shard *shard) {
     } while (room_feed_has_work(&shard->rooms) && ++rounds < ROOM_ROUNDS);
 }
 
+// This needs no timer, because workers_find_hung wakes an idle worker every few seconds.
+static void shard_note_users(struct shard *shard) {
+    struct client *client;
+    if (!active_users_has_new_day(uses_table(shard->hub->desk), &shard->active_day)) return;
+    DL_FOREACH2(shard->all, client, all_next) {
+        if (client->session.entered && client->phase == CLIENT_OPEN)
+            uses_note(shard->hub->desk, &client->account);
+    }
+}
+
 static void shard_turn(void *context) {
     struct shard *shard = context;
     shard->listeners.now_ms = loop_now(shard->loop);
@@ -319,6 +330,7 @@ static void shard_turn(void *context) {
     shard_look(shard);
     shard_close_doomed(shard);
     shard_weigh(shard);
+    shard_note_users(shard);
     deadlines_close(shard, &shard->newcomers, CLOSE_SILENT);
     deadlines_close(shard, &shard->finishing, CLOSE_LINGERED);
     shard_drain_turn(shard);

@@ -171,6 +171,8 @@ def test_fail2ban_finds_who_guesses_and_nobody_else(start, tmp_path, log_format)
     assert site.check(headers=basic("ann", "herald_app_0")).status == 401  # Its address is that of the site's proxy.
     with Http(server, source=BYSTANDER) as http:
         assert http.post("/v1/identities", {"login": new_name(), "name": FORGED}).status == 201
+        assert http.get("/v1/read", user=site.provider.add_user().basic).status == 200
+    server.wait_log("signed_in")
     knocking = server.client(source=GUESSER)
     knocking.send({"command": "AUTHENTICATE", "secret": new_secret()})
     knocking.expect_refusal("AUTHENTICATION_FAIL")

@@ -149,7 +149,7 @@ def test_refused_binds_are_logged_with_their_reason_up_to_a_limit(start):
     for _ in range(70):
         assert client.bind(ANN, "") == 53
     assert client.bind("last", password) == 49
-    server.wait_log("event=login_failed address=127.0.0.1 login=last$")
+    server.wait_log("event=login_failed address=127.0.0.1 login=last reason=")
     assert server.count_log(msg="LDAP bind refused") == 60
     assert password not in server.log_text() and web_app[1] not in server.log_text()
 

@@ -15,3 +15,4 @@ test('auth shared_address',
 test('auth signed_in', executable('auth_signed_in', 'signed_in.c', dependencies: [auth, cmocka]), suite: 'unit', timeout: 120)
 test('auth second_factors', executable('auth_second_factors', 'second_factors.c', dependencies: [auth, cmocka]), suite: 'unit')
 test('auth principal', executable('auth_principal', 'principal.c', dependencies: [auth, cmocka, step_fault]), suite: 'unit', timeout: 120)
+test('auth active_users', executable('auth_active_users', 'active_users.c', dependencies: [auth, cmocka]), suite: 'unit', timeout: 120)

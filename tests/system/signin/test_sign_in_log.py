@@ -1,0 +1,106 @@
+"""The audit lines of successful and failed sign-ins, on every protocol."""
+
+from contextlib import closing
+
+from herald_harness import Http, factors
+from herald_harness.directory import OPTIONS, Ldap, user_dn
+from herald_harness.forward import Site, add_password, basic
+from herald_harness.last_active import Calendar
+from herald_harness.server import LogLine
+
+HOME, AWAY = "127.0.0.2", "127.0.0.3"
+
+
+def open_provider(start, **options):
+    provider = factors.Site(start(**OPTIONS, address=factors.ADDRESS, forwarded_from="127.0.0.1", shards=1, **options), factors.ADDRESS)
+    provider.add_app(directory=True)
+    return provider
+
+
+def logged(provider, event, *names):
+    """Returns these fields of all lines of the event so far."""
+    provider.server.wait_log(f"event=group_made .*{provider.add_group()['name']}")
+    lines = [LogLine(text).fields for text in provider.server.log_text().splitlines() if f" event={event} " in text]
+    return [tuple(map(line.get, names)) for line in lines]
+
+
+def try_everywhere(server, login, password, source=HOME):
+    """Returns the responses of HTTP, TCP and LDAP."""
+    with Http(server, source=source) as http, closing(Ldap(server, source)) as ldap, closing(server.client(source=source)) as tcp:
+        response = http.get("/v1/read", user=(login, password))
+        tcp.send_login(login, password)
+        return response.status, response.json.get("detail"), dict(tcp.receive()), ldap.bind(user_dn(login), password)
+
+
+def test_every_new_session_is_logged_with_its_method_but_a_password_without_its_code_is_not(start):
+    provider = open_provider(start)
+    user = provider.add_user()
+    assert provider.session(link=provider.link(user), password=user.password).status == 201
+    provider.sign_in(user)
+    app = provider.enrol(user)
+    passkey = provider.add_passkey(user, app.cookie)
+    assert provider.session(user).status == provider.session(user, code=app.wrong_code()).status == 401
+    assert provider.session(user, code=app.next_code()).status == provider.session(user, code=app.recovery_codes[0]).status == 201
+    assert provider.use_passkey(passkey).status == 201
+    assert logged(provider, "signed_in", "address", "login", "uuid", "method") == [
+        ("127.0.0.1", user.login, user.uuid, method) for method in ("link", "password", "password", "totp", "recovery_code", "passkey")]
+    sessions = provider.manage("GET", f"/v1/identities/{user.uuid}/sessions")["sessions"]
+    # The enrolment has ended the first two sessions.
+    assert set(logged(provider, "signed_in", "session")[2:]) == {(session["id"],) for session in sessions}
+    provider.change_user(user, disabled=True)
+    assert provider.use_passkey(passkey).status == 401
+    assert logged(provider, "login_failed", "factor", "reason") == [
+        ("code", "the code is wrong or has expired; enter the current code"), ("passkey", "the user is disabled")]
+
+
+def test_repeated_credentials_are_logged_once_a_day_for_each_address_and_protocol(start, tmp_path):
+    calendar = Calendar(tmp_path)
+    provider = open_provider(start, env=calendar.env)
+    user, site = provider.add_user(), Site(provider, app_passwords=True)
+    general, monitor = provider.add(user, provider.sign_in(user), "app_password", label="Mail"), add_password(provider, user, site.name)
+    fields = "address", "method", "protocol", "id", "app"
+    expected = logged(provider, "signed_in", *fields)
+    for day, address in (0, HOME), (0, AWAY), (1, AWAY):
+        calendar.go_to(day)
+        for _ in range(2):
+            try_everywhere(provider.server, *user.basic, address)
+            try_everywhere(provider.server, user.login, general["password"], address)
+            assert site.check(headers=basic(user.login, monitor["password"]) | {"X-Forwarded-For": address}).status == 200
+        expected += [(address, method, protocol, used, None) for method, used in (("password", None), ("app_password", general["id"]))
+                     for protocol in ("http", "tcp", "ldap")] + [(address, "app_password", "forward", monitor["id"], site.name)]
+    provider.change_user(user, password="another long password")
+    try_everywhere(provider.server, user.login, "another long password", AWAY)
+    assert logged(provider, "signed_in", *fields) == expected + expected[-7:-4]
+    assert not any(secret in provider.server.log_text() for secret in (user.password, general["password"], monitor["password"]))
+
+
+def test_the_log_has_the_reason_for_a_failure_and_the_response_does_not(start):
+    provider = open_provider(start)
+    typist, disabled, careful = provider.add_user(), provider.add_user(disabled=True), provider.add_user()
+    provider.manage("POST", "/v1/identities", {"login": "invited"})
+    provider.enrol(careful)
+    attempts = {"wrong password": (typist.login, "a typing error"), "unknown user": ("nobody", "a password"),
+                "the user is disabled": disabled.basic, "the user has no password": ("invited", "a password"),
+                "the user has an authenticator app and needs a valid app password": careful.basic}
+    first, *others = (try_everywhere(provider.server, *attempt) for attempt in attempts.values())
+    assert first[0] == 401 and others == [first] * 4
+    assert logged(provider, "login_failed", "login", "reason") == [
+        (login, reason) for reason, (login, _) in attempts.items() for _ in range(3)]
+    assert logged(provider, "signed_in", "address") == [("127.0.0.1",)]  # the enrolment
+
+
+def test_a_protected_site_logs_why_it_refuses_an_app_password(start):
+    provider = open_provider(start)
+    user, other = provider.add_user(), provider.add_user()
+    group = provider.add_group(user)
+    site = Site(provider, app_passwords=True, groups=[group["name"]])
+    password = add_password(provider, user, site.name)["password"]
+    provider.manage("DELETE", f"/v1/groups/{group['uuid']}/members/{user.uuid}")
+    assert site.check(headers=basic(user.login, password)).status == 403
+    provider.change_user(user, disabled=True)
+    responses = [site.check(headers=basic(login, password)) for login in (user.login, other.login, "nobody")]
+    assert {(response.status, response.body) for response in responses} == {(401, responses[0].body)}
+    assert logged(provider, "oauth_refused", "login", "reason") == [
+        (user.login, "the site does not admit the user"), (user.login, "the user is disabled"),
+        (other.login, "wrong app password"), (None, "unknown user")]
+    assert ("forward",) not in logged(provider, "signed_in", "protocol")
