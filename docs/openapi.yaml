@@ -7232,6 +7232,55 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/history:
+    get:
+      operationId: listAccountHistory
+      tags: [identities]
+      summary: List what happened to an account
+      description: >-
+        Returns the account's sign-ins and changes, newest first. Access tokens and app passwords cannot read them. It needs the feature `account_history`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccountHistory'}
+              example: {events: [{at: '2026-03-02T09:00:00.000Z', event: credential_added, by: {kind: user}, address: 192.0.2.7, detail: {kind: app_password, label: Phone}, count: 1, first_at: '2026-03-02T09:00:00.000Z'}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8762,6 +8811,72 @@ components:
             properties: {uuid: {type: string, format: uuid}, login: {type: string}}
         next: {type: [string, 'null']}
         admitted: {type: boolean, description: "An application with unix names this group."}
+    AccountHistory:
+      type: object
+      required: [events, next]
+      properties:
+        events: {type: array, items: {$ref: '#/components/schemas/AccountEvent'}}
+        next: {type: [string, 'null']}
+    AccountEvent:
+      type: object
+      required: [at, event, by, address, detail, count, first_at]
+      properties:
+        at: {type: string, format: date-time}
+        event:
+          type: string
+          x-extensible-enum:
+            - account_made
+            - signed_in
+            - grant_made
+            - link_made
+            - password_changed
+            - password_removed
+            - credential_added
+            - credential_removed
+            - factors_reset
+            - login_changed
+            - email_changed
+            - email_verified
+            - disabled
+            - enabled
+            - admin_granted
+            - admin_revoked
+            - group_joined
+            - group_left
+        by:
+          description: >-
+            `user` is the account itself, `server` a command on the server, `link` the holder of a
+            password or verification link, and `merge` a node that rejoined after a split.
+          type: object
+          required: [kind]
+          properties:
+            kind: {type: string, x-extensible-enum: [user, admin, token, server, link, merge]}
+            uuid: {$ref: '#/components/schemas/Uuid'}
+            name:
+              type: [string, 'null']
+              description: The admin's login or the token's label, or null if it no longer exists.
+        address:
+          type: [string, 'null']
+          description: >-
+            The client's address. `grant_made` has the address from which its browser signed in.
+            Only admins see the addresses of admins and tokens.
+        detail:
+          type: object
+          properties:
+            method: {type: string, x-extensible-enum: [password, totp, recovery_code, passkey]}
+            kind: {type: string, description: The kind of a credential.}
+            label: {type: string}
+            app: {type: string}
+            group: {type: string}
+            from: {type: string, description: The old login or e-mail address.}
+            to: {type: string}
+        count:
+          type: integer
+          format: int64
+          description: >-
+            The number of similar events on that day. `first_at` and `from` describe the first of them,
+            and the other fields describe the latest.
+        first_at: {type: string, format: date-time}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

@@ -109,6 +109,7 @@ void settle_start(struct desk *desk, struct lock *lock, const struct address *fr
     reserve_uuid(lock, change->at_ms, &change->uuid);
     change->secret_key = desk->tree.node->locks.key;
     if (from != NULL) address_format_host(from, change->created_from);
+    if (from != NULL) address_format_host(from, change->extension.address);
     settle->proposal.done = settle_proposed;
     settle->job = (struct job){.home = desk->mailbox, .work = settle_work, .mail.deliver = settle_hashed};
     desk->settling++;

@@ -4,6 +4,7 @@
 #include "http/api_section.h"
 #include "http/apps/app_routes.h"
 #include "http/call_answer.h"
+#include "http/directory/account_history_route.h"
 #include "http/directory/erasure_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/files/avatar_routes.h"
@@ -301,11 +302,11 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,      &backup_api,  &oauth_api,      &apps_api,         &link_check_api,  &credentials_api,
-    &mail_api,      &history_api, &user_rooms_api, &read_markers_api, &preferences_api, &features_api,
-    &reactions_api, &typing_api,  &status_api,     &privacy_api,      &forward_api,     &webhooks_api,
-    &incoming_api,  &push_api,    &files_api,      &download_api,     &avatars_api,     &erasure_api,
-    &signups_api,   &unix_api,
+    &core_api,      &backup_api,  &oauth_api,           &apps_api,         &link_check_api,  &credentials_api,
+    &mail_api,      &history_api, &user_rooms_api,      &read_markers_api, &preferences_api, &features_api,
+    &reactions_api, &typing_api,  &status_api,          &privacy_api,      &forward_api,     &webhooks_api,
+    &incoming_api,  &push_api,    &files_api,           &download_api,     &avatars_api,     &erasure_api,
+    &signups_api,   &unix_api,    &account_history_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

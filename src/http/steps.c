@@ -534,6 +534,7 @@ enum step_result step_propose(struct call *call) {
     if (settled == STEP_DONE) settled = edit_settle(call);
     if (settled != STEP_DONE) return settled;
     sessions_note_link(call, &proposal->change);
+    address_format_host(&call->conn->from, proposal->change.extension.address);
     proposal->change.at_ms = clock_wall_ms();
     proposal->home = call->worker->mailbox;
     if ((call->timed_out || sessions_may_be_held(call)) && steps_lack_quorum(call)) {

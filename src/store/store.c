@@ -10,6 +10,7 @@
 //     damaged_files  the files to verify after a restart (files/damaged_files.h)
 //     files_volume   exists if files/ is a volume that must be mounted (files/file_volume.h)
 //     files/         the contents of uploaded files (files/file_bytes.h)
+#include "store/directory/account_history.h"
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"
 #include "store/signin/signups_private.h"
@@ -299,8 +300,9 @@ int store_tick(struct store *store, uint32_t ms, struct err *err) {
     const struct store_meta *meta = &store->meta;
     if (ms == 0) return 0;
     int signups = signup_requests_age(store, meta->elapsed_ms + ms, err);
-    if (signups < 0) return -1;
-    if (signups == 0 && meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 &&
+    int events = signups < 0 ? -1 : account_history_age(store, meta->elapsed_ms + ms, err);
+    if (events < 0) return -1;
+    if (signups == 0 && events == 0 && meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 &&
         store->history.last_id == 0 && store->history.files == 0)
         return 0; // nothing could age
     store->meta.elapsed_ms += ms;

@@ -53,7 +53,7 @@ static int append_label(struct buf *out, struct str name) {
 
 // Writes a time such as 2027-01-31T03:15:00Z as "2027-01-31 03:15:00 UTC".
 static int append_time(struct buf *out, const char *before, struct str time) {
-    if (time.len != strlen("2027-01-31T03:15:00Z")) return 0;
+    if (time.len < strlen("2027-01-31T03:15:00Z")) return 0;
     return buf_printf(out, "%s%.10s %.8s UTC", before, time.ptr, time.ptr + strlen("2027-01-31T"));
 }
 

@@ -77,6 +77,7 @@ static int go_on(struct member_merge *merge, struct proposer *proposer, struct e
         one->next = NULL;
         one->home = merge->answers;
         one->done = on_answer;
+        one->change.extension.merged = true;
         propose(proposer, one);
     }
     if (more == 0) tell(merge->merger);

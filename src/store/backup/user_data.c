@@ -2,11 +2,13 @@
 #include "store/backup/user_data.h"
 
 #include "store/backup/backup_format.h"
+#include "store/directory/account_history.h"
 #include "store/internal.h"
 
-#define OLDEST_SCHEMA 14 // The queries use no later table or column, except for the two that follow.
-#define JOINS_SCHEMA  19 // `room_joins`
-#define UNIX_SCHEMA   21 // `unix_entries`
+#define OLDEST_SCHEMA  14 // The queries use no later table or column, except for those that follow.
+#define JOINS_SCHEMA   19 // `room_joins`
+#define UNIX_SCHEMA    21 // `unix_entries`
+#define HISTORY_SCHEMA 23 // `account_history` and `last_active`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -79,6 +81,9 @@ static const char *const queries[] = {
      "iif(message IS NULL, uploader = ?1, message IN (SELECT m.id FROM " MESSAGES ")) ORDER BY created_ms, id"),
 };
 
+static const char last_use[] =
+    RECORD("last_use") "'day', date(day * 86400, 'unixepoch')) FROM last_active WHERE account = " OWNER;
+
 // ?1 is a UUID or NULL, and ?2 is a folded login.
 static const char find_user[] =
     "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
@@ -100,6 +105,7 @@ struct reading {
     struct store store;
     struct str backup;
     struct uuid user;
+    int64_t schema;
     const struct user_data_ops *ops;
     void *context;
 };
@@ -122,6 +128,7 @@ static int open_database(struct reading *reading, uint64_t size, struct err *err
         rc = sqlite3_create_function(store->db, "uuid_text", 1, SQLITE_UTF8, NULL, uuid_text, NULL, NULL);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
     if (store_ask(store, "PRAGMA user_version", &schema, err) != 0) return -1;
+    reading->schema = schema;
     if (schema < OLDEST_SCHEMA)
         return err_set(err, ERR_VERSION, "the server is older than release 0.2.0; upgrade it first");
     if (schema > STORE_SCHEMA_VERSION)
@@ -215,6 +222,35 @@ static int run_query(struct reading *reading, const char *sql, struct err *err) 
     return rc;
 }
 
+struct event_export {
+    struct reading *reading;
+    struct buf record;
+    struct err *err;
+    int rc;
+};
+
+static bool export_event(const struct account_event *event, void *context) {
+    struct event_export *export = context;
+    const struct reading *reading = export->reading;
+    buf_truncate(&export->record, 0);
+    struct json_writer json = json_begin(&export->record);
+    json_put_text(&json, "type", "account_event");
+    account_event_put_flat(&json, event);
+    export->rc = json_end(&json) == 0
+                     ? reading->ops->record(reading->context, buf_str(&export->record), export->err)
+                     : err_set(export->err, ERR_MEMORY, "out of memory");
+    return export->rc == 0;
+}
+
+static int export_history(struct reading *reading, struct err *err) {
+    struct event_export export = {.reading = reading, .err = err};
+    if (run_query(reading, last_use, err) != 0) return -1;
+    int rc = store_account_history(&reading->store, &reading->user, 0, export_event, &export, err);
+    (void)sqlite3_finalize(reading->store.statements[STATEMENT_ACCOUNT_EVENTS]);
+    buf_free(&export.record);
+    return rc != 0 ? rc : export.rc;
+}
+
 int user_data_read(struct str backup, const char *user, const struct user_data_ops *ops, void *context,
                    struct err *err) {
     char name[] = "the temporary backup";
@@ -227,6 +263,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     if (rc == 0) rc = index_contents(&reading, size, err);
     for (size_t i = 0; rc == 0 && i < sizeof queries / sizeof *queries; i++)
         rc = run_query(&reading, queries[i], err);
+    if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;
 }

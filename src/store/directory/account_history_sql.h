@@ -16,13 +16,14 @@
 
 #define NEXT_EVENT_NUMBER "(SELECT ifnull(max(number), 0) + 1 FROM account_history WHERE account = ?1)"
 
-// ACCOUNT_EVENT_FOLD and ACCOUNT_EVENT_ADD share their first ten parameters.
+// ACCOUNT_EVENT_FOLD and ACCOUNT_EVENT_ADD share their first ten parameters. Actor 2 is ACTOR_ADMIN.
 #define ACCOUNT_HISTORY_STATEMENTS(X)                                                                        \
     X(ACCOUNT_EVENTS, true,                                                                                  \
       "SELECT number, kind, actor, variant, count, first_ms, at_ms, actor_id, "                              \
-      "coalesce((SELECT login FROM accounts WHERE uuid = actor_id), "                                        \
-      "(SELECT label FROM tokens WHERE id = actor_id), ''), address, subject, value, previous "              \
-      "FROM account_history WHERE account = ?1 AND number < ?2 AND "                                         \
+      "ifnull(iif(actor = 2, (SELECT login FROM accounts WHERE uuid = actor_id), "                           \
+      "(SELECT label FROM tokens WHERE id = actor_id)), ''), address, subject, value, previous "             \
+      "FROM account_history WHERE account = (SELECT created FROM accounts WHERE uuid = ?1) AND number < ?2 " \
+      "AND "                                                                                                 \
       "+until_ms > (SELECT elapsed_ms FROM meta) ORDER BY number DESC")                                      \
     X(ACCOUNT_EVENT_FOLD, false,                                                                             \
       "UPDATE account_history SET number = " NEXT_EVENT_NUMBER ", count = count + 1, value = ?8, "           \

@@ -1,5 +1,6 @@
 // What changes of accounts do.
 #include "base/imported_hash.h"
+#include "store/directory/account_history.h"
 #include "store/directory/attributes.h"
 #include "store/directory/last_active.h"
 #include "store/messages/room_joins.h"
@@ -112,7 +113,9 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     row_put_natural(&row, change->creator);
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
-    if (attributes_write(store, account.created, "", account.attributes, err) != 0) return OUTCOME_FAILED;
+    if (attributes_write(store, account.created, "", account.attributes, err) != 0 ||
+        account_history_compare(store, change, NULL, &account, err) != 0)
+        return OUTCOME_FAILED;
     answer->account = account;
     store->meta.accounts++;
     if (change->moved && former_login_drop(store, change->login.fold, err) < 0) return OUTCOME_FAILED;
@@ -295,7 +298,8 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
         links_follow(store, change, &before, &holding.account, err) != 0 ||
         webhooks_follow_account(store, &before, &holding.account, err) != 0 ||
         (change->sets & CHANGE_SETS_SECRET &&
-         credentials_follow_password(store, change, before.created, &link, err) != 0))
+         credentials_follow_password(store, change, &before, &link, err) != 0) ||
+        account_history_compare(store, change, &before, &holding.account, err) != 0)
         outcome = OUTCOME_FAILED;
 out:
     secret_wipe(&holding, sizeof holding);
@@ -306,10 +310,10 @@ out:
 static int drop_account(struct store *store, const struct account *account, struct err *err) {
     uint64_t created = account->created;
     if (attributes_write(store, created, account->attributes, "", err) != 0 ||
-        last_active_drop(store, created, err) != 0 || search_drop(store, created, err) != 0 ||
-        groups_leave(store, created, err) != 0 || sessions_end(store, created, err) != 0 ||
-        credentials_drop_all(store, created, err) != 0 || unix_entry_end(store, created, err) != 0 ||
-        room_joins_drop_account(store, &account->uuid, err) != 0)
+        last_active_drop(store, created, err) != 0 || account_history_drop(store, created, err) != 0 ||
+        search_drop(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
+        sessions_end(store, created, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
+        unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;
     struct row row = row_begin(store, STATEMENT_DELETE);
     row_put_natural(&row, created);

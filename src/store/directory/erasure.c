@@ -63,7 +63,9 @@ static int blank_names(struct store *store, const struct uuid *user, struct err 
         row_put_number(&row, (int64_t)store->meta.clock - (int64_t)store->changes_kept);
         if (row_run(&row, err) != 0) return -1;
     }
-    if (store_run_with_id(store, STATEMENT_ERASURE_OF_EVENTS, user, err) != 0) return -1;
+    if (store_run_with_id(store, STATEMENT_ERASURE_OF_EVENTS, user, err) != 0 ||
+        store_run_with_id(store, STATEMENT_ACCOUNT_EVENTS_ERASE_ACTOR, user, err) != 0)
+        return -1;
     return store_run(store, STATEMENT_ERASURE_OF_WORDS, err);
 }
 

@@ -1,4 +1,5 @@
 // Groups and their members. See directory.h.
+#include "store/directory/account_history.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
 
@@ -238,12 +239,35 @@ enum outcome apply_group_modify(struct store *store, const struct change *change
     return room_set_options(store, &group, &change->room, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
+static int record_membership(struct store *store, const struct change *change, const struct group *group,
+                             const struct account *account, struct err *err) {
+    const struct account_action action = {.kind = change->kind == CHANGE_MEMBER_ADD ? HISTORY_group_joined
+                                                                                    : HISTORY_group_left,
+                                          .subject = str_of(group->name)};
+    return group->created == ROOM_GENERAL ? 0 : account_history_add(store, change, account, action, err);
+}
+
+// The members of a deleted group lose their access as if they had been removed.
+static int record_all_members(struct store *store, const struct change *change, const struct group *group,
+                              struct err *err) {
+    if (!change->extension.recorded) return 0;
+    struct row row = begin_list(store, STATEMENT_MEMBERS, &group->uuid, 0, GROUP_MEMBERS_MOST);
+    struct account account;
+    int more, rc = 0;
+    while (rc == 0 && (more = row_next(&row, err)) == 1)
+        rc = row_account(&row, &account) ? record_membership(store, change, group, &account, err)
+                                         : row_damaged(&row, err);
+    row_end(&row);
+    return more < 0 ? -1 : rc;
+}
+
 enum outcome apply_group_delete(struct store *store, const struct change *change, struct answer *answer,
                                 struct err *err) {
     struct group group = {0};
     enum outcome outcome = meet(store, change, &group, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    if (run_with_number(store, STATEMENT_GROUP_EMPTY, (int64_t)group.created, err) != 0 ||
+    if (record_all_members(store, change, &group, err) != 0 ||
+        run_with_number(store, STATEMENT_GROUP_EMPTY, (int64_t)group.created, err) != 0 ||
         run_with_number(store, STATEMENT_GROUP_DELETE, (int64_t)group.created, err) != 0 ||
         unix_entry_end(store, group.created, err) != 0 ||
         retention_delete_room(store, group.created, err) != 0)
@@ -332,7 +356,9 @@ enum outcome apply_member_add(struct store *store, const struct change *change, 
     row_put_number(&row, change->room.sets & ROOM_SETS_MODERATOR ? change->room.moderator : before.moderator);
     row_put_natural(&row, store->history.last_id);
     row_put_number(&row, muted ? locks & LOCK_MUTED : 0);
-    if (row_run(&row, err) != 0 || (!is_member && grow(store, group.created, 1, err) != 0))
+    if (row_run(&row, err) != 0 ||
+        (!is_member && (grow(store, group.created, 1, err) != 0 ||
+                        record_membership(store, change, &group, &account, err) != 0)))
         return OUTCOME_FAILED;
     return OUTCOME_DONE;
 }
@@ -348,6 +374,7 @@ enum outcome apply_member_remove(struct store *store, const struct change *chang
     row_put_natural(&row, group.created);
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
+    if (record_membership(store, change, &group, &account, err) != 0) return OUTCOME_FAILED;
     return grow(store, group.created, -1, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 

@@ -1,6 +1,7 @@
 // Grants, and the IDs of values that work only once. See grants.h.
 #include "store/signin/grants.h"
 
+#include "store/directory/account_history.h"
 #include "store/signin/apps.h"
 #include "store/signin/signin_private.h"
 
@@ -162,6 +163,10 @@ enum outcome apply_grant_add(struct store *store, const struct change *change, s
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
+    // The change has the address of the application or its proxy, so the event takes that of the browser's sign-in.
+    const struct account_action action = {
+        .kind = HISTORY_grant_made, .subject = str_of(app.name), .address = str_of(session.address)};
+    if (account_history_add(store, change, &answer->account, action, err) != 0) return OUTCOME_FAILED;
     if (change->signin.lifetimes && site_grants_follow(store, &session.id, change->at_ms, err) != 0)
         return OUTCOME_FAILED;
     return once_note(store, &change->uuid, err) == 0 &&

@@ -2,6 +2,7 @@
 //
 // They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
 // They expire in the same way as username reservations (reserved.c).
+#include "store/directory/account_history.h"
 #include "store/signin/grants.h"
 #include "store/signin/lifetimes.h"
 #include "store/signin/signups_private.h"
@@ -217,6 +218,16 @@ static enum outcome permit(struct store *store, const struct change *change, con
     return outcome == OUTCOME_DONE ? once_meet(store, &change->signin.once, answer, err) : outcome;
 }
 
+// Anybody can request a "forgot password" link, so only its use appears in the history.
+static int record_session(struct store *store, const struct change *change, const struct account *account,
+                          struct err *err) {
+    if (change->session == SESSION_VERIFY || link_is_forgotten_password(change)) return 0;
+    const struct account_action action = {.kind = change->session == SESSION_LINK ? HISTORY_link_made
+                                                                                  : HISTORY_signed_in,
+                                          .variant = change->signin.factors};
+    return account_history_add(store, change, account, action, err);
+}
+
 // Adds a browser session or a link.
 enum outcome apply_session_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
@@ -244,6 +255,7 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
+    if (record_session(store, change, &account, err) != 0) return OUTCOME_FAILED;
     if (signup_requests_expire(store, change->at_ms, err) != 0) return OUTCOME_FAILED;
     if (note_signin_fields(store, change, account.created, err) != 0) return OUTCOME_FAILED;
     int rc = (forgotten ? keep_one_reset : keep_few)(store, account.created, change, err);

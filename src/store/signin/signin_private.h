@@ -56,8 +56,8 @@ int former_login_drop(struct store *store, const char *fold, struct err *err);
 // --- user_credentials.c ------------------------------------------------------------------------------------
 // Removes or suspends the credentials that do not survive the change's new password.
 struct link_use;
-int credentials_follow_password(struct store *store, const struct change *change, uint64_t account,
-                                const struct link_use *link, struct err *err);
+int credentials_follow_password(struct store *store, const struct change *change,
+                                const struct account *account, const struct link_use *link, struct err *err);
 // Checks the second factor of a SESSION_ADD of a browser session. Returns DONE, CREDENTIAL or FAILED.
 enum outcome factor_meet(struct store *store, const struct change *change, struct err *err);
 // Records the passkey of a new session, if it has one, and ends the suspension of that passkey.

@@ -1,6 +1,7 @@
 // Turns the use of a sign-up link into an account, at once or through a request that an admin approves. See signups.h.
 //
 // A refused change is not rolled back, so every check precedes the first write.
+#include "store/directory/account_history.h"
 #include "store/signin/signups_private.h"
 
 #include "base/translatable.h"
@@ -128,9 +129,9 @@ static enum outcome check_groups(struct store *store, const struct signup_groups
 
 static enum outcome create_account(struct store *store, const struct signup_request *request,
                                    const struct secret_key *key, const char hash[SECRET_HASH_SIZE],
-                                   int64_t at_ms, struct answer *answer, struct err *err) {
+                                   const struct change *cause, struct answer *answer, struct err *err) {
     struct answer step;
-    struct change create = creation_of(request, at_ms);
+    struct change create = creation_of(request, cause->at_ms);
     create.secret_key = *key;
     memcpy(create.secret_hash, hash, sizeof create.secret_hash);
     enum outcome outcome = store_apply(store, &create, &step, err);
@@ -138,13 +139,21 @@ static enum outcome create_account(struct store *store, const struct signup_requ
     answer->account = step.account;
     answer->refusal = step.refusal;
     answer->reserved = step.reserved;
+    // The steps have no actor, so the history records their cause instead.
+    if (outcome == OUTCOME_DONE && account_history_compare(store, cause, NULL, &answer->account, err) != 0)
+        return OUTCOME_FAILED;
     for (unsigned i = 0; outcome == OUTCOME_DONE && i < request->groups.count; i++) {
         const struct change join = {.kind = CHANGE_MEMBER_ADD,
-                                    .at_ms = at_ms,
+                                    .at_ms = cause->at_ms,
                                     .uuid = request->groups.uuids[i],
                                     .member = request->id,
                                     .keeps_muted = true};
         if (store_apply(store, &join, &step, err) == OUTCOME_FAILED) return OUTCOME_FAILED;
+        const struct account_action joined = {.kind = HISTORY_group_joined,
+                                              .subject = str_of(step.account.name)};
+        if (step.outcome == OUTCOME_DONE &&
+            account_history_add(store, cause, &answer->account, joined, err) != 0)
+            return OUTCOME_FAILED;
     }
     return outcome;
 }
@@ -233,7 +242,7 @@ enum outcome apply_signup_use(struct store *store, const struct change *change, 
     if (outcome != OUTCOME_DONE) return outcome;
     name_request(&request, answer);
     outcome = waits ? add_request(store, &request, change, err)
-                    : create_account(store, &request, &change->secret_key, change->secret_hash, change->at_ms,
+                    : create_account(store, &request, &change->secret_key, change->secret_hash, change,
                                      answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     return store_run_with_id(store, STATEMENT_SIGNUP_SPEND, &request.link, err) == 0 ? OUTCOME_DONE
@@ -253,7 +262,7 @@ enum outcome apply_signup_decision(struct store *store, const struct change *cha
     if (outcome == OUTCOME_DONE) name_request(&request, answer);
     if (outcome == OUTCOME_DONE && approves) outcome = check_groups(store, &request.groups, answer, err);
     if (outcome == OUTCOME_DONE && approves)
-        outcome = create_account(store, &request, &password.key, password.hash, change->at_ms, answer, err);
+        outcome = create_account(store, &request, &password.key, password.hash, change, answer, err);
     secret_wipe(&password, sizeof password);
     if (outcome != OUTCOME_DONE) return outcome;
     return store_run_with_id(store, STATEMENT_SIGNUP_REQUEST_DELETE, &change->uuid, err) == 0

@@ -2,6 +2,7 @@
 #include "store/signin/user_credentials.h"
 
 #include "base/translatable.h"
+#include "store/directory/account_history.h"
 #include "store/signin/apps.h"
 #include "store/signin/signin_private.h"
 
@@ -173,15 +174,41 @@ static int suspend_passkeys(struct store *store, uint64_t account, struct err *e
     return row_run(&row, err);
 }
 
-int credentials_follow_password(struct store *store, const struct change *change, uint64_t account,
-                                const struct link_use *link, struct err *err) {
+// Adds an event to the account's history for each credential that is about to be removed: those of `kinds` whose ID
+// is in `ids` if `listed` is set, and otherwise those whose ID is not. A recovery code gets no event, because the
+// sign-in that spends it has one.
+static int record_removals(struct store *store, const struct change *change, const struct account *account,
+                           unsigned kinds, struct str ids, bool listed, struct err *err) {
+    if (!change->extension.recorded) return 0;
+    struct row row = row_begin_with_id(store, STATEMENT_CREDENTIALS, &account->uuid);
+    struct stored_credential credential;
+    int more, rc = 0;
+    while (rc == 0 && (more = next_credential(&row, &credential, err)) == 1) {
+        bool found = ids.len > 0 && memmem(ids.ptr, ids.len, &credential.id, sizeof credential.id) != NULL;
+        if (found != listed || (kinds & ~KIND(RECOVERY_CODE) & 1u << credential.kind) == 0) continue;
+        const struct account_action action = {.kind = HISTORY_credential_removed,
+                                              .variant = credential.kind,
+                                              .value = str_of(credential.label)};
+        rc = account_history_add(store, change, account, action, err);
+    }
+    row_end(&row);
+    secret_wipe(&credential, sizeof credential);
+    return more < 0 ? -1 : rc;
+}
+
+int credentials_follow_password(struct store *store, const struct change *change,
+                                const struct account *account, const struct link_use *link, struct err *err) {
     bool signed_in = change_is_own(change) && uuid_is_nil(&change->link);
     unsigned kinds = KIND(APP_PASSWORD) | (signed_in || link->suspends_passkeys ? 0u : KIND(PASSKEY)) |
                      (link->removes_totp ? KINDS_TOTP : 0u);
     if (!signed_in || change->signin.removes_ssh_keys) kinds |= KIND(SSH_KEY);
-    if (drop_kinds(store, account, kinds, change->signin.spares ? change->value : STR(""), err) != 0)
+    struct str spared = change->signin.spares ? change->value : STR("");
+    if (record_removals(store, change, account, kinds, spared, false, err) != 0 ||
+        drop_kinds(store, account->created, kinds, spared, err) != 0)
         return -1;
-    return link->suspends_passkeys || merges_suspension(change) ? suspend_passkeys(store, account, err) : 0;
+    return link->suspends_passkeys || merges_suspension(change)
+               ? suspend_passkeys(store, account->created, err)
+               : 0;
 }
 
 // Takes the removed factors away from the account's sessions and grants. A sign-in with a code has also proved the
@@ -231,7 +258,9 @@ enum outcome apply_credential_remove(struct store *store, const struct change *c
     struct credential_counts before, after;
     enum outcome outcome = permit_removal(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    if (count_credentials(store, &change->member, &before, err) != 0) return OUTCOME_FAILED;
+    if (count_credentials(store, &change->member, &before, err) != 0 ||
+        record_removals(store, change, &answer->account, KINDS_ALL, change->value, true, err) != 0)
+        return OUTCOME_FAILED;
     for (size_t at = 0; at + sizeof(struct uuid) <= change->value.len; at += sizeof(struct uuid)) {
         struct row row = row_begin(store, STATEMENT_CREDENTIAL_DROP);
         row_put_natural(&row, answer->account.created);
@@ -259,7 +288,9 @@ enum outcome apply_credential_reset(struct store *store, const struct change *ch
     enum outcome outcome = permit_removal(store, change, answer, err);
     if (outcome == OUTCOME_DONE &&
         (drop_kinds(store, answer->account.created, KINDS_FACTOR, STR(""), err) != 0 ||
-         revoke_sign_ins(store, change, answer->account.created, FACTORS_ALL, err) != 0))
+         revoke_sign_ins(store, change, answer->account.created, FACTORS_ALL, err) != 0 ||
+         account_history_add(store, change, &answer->account,
+                             (struct account_action){.kind = HISTORY_factors_reset}, err) != 0))
         return OUTCOME_FAILED;
     return outcome;
 }
@@ -405,5 +436,10 @@ enum outcome apply_credential_add(struct store *store, const struct change *chan
         (totp && end_password_access(store, change, answer, err) != 0) ||
         once_note(store, &change->signin.once, err) != 0)
         return OUTCOME_FAILED;
-    return OUTCOME_DONE;
+    const struct account_action action = {.kind = HISTORY_credential_added,
+                                          .variant = credential.kind,
+                                          .subject = str_of(answer->app),
+                                          .value = str_of(change->label)};
+    return account_history_add(store, change, &answer->account, action, err) == 0 ? OUTCOME_DONE
+                                                                                  : OUTCOME_FAILED;
 }

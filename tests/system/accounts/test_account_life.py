@@ -305,7 +305,13 @@ def probe_files(site, held):
     return kept_if(owner(site, held)["uuid"] in [uploader["uuid"] for uploader in uploaders])
 
 
+def probe_history(site, held):
+    events = site.manage("GET", f"/v1/identities/{owner(site, held)['uuid']}/history")["events"]
+    return kept_if({"app": held.app.name} in [event["detail"] for event in events])
+
+
 HOLDINGS = {
+    "Account history": probe_history,
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
     "Push subscriptions": probe_push,
     "Grants": probe_grant,

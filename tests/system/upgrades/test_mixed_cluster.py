@@ -713,11 +713,19 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     site.await_delivered("first")
     expected = site.describe()
     assert empty_tables(site.server) <= EMPTY_TABLES
+    upgraded = Site(cluster.members[0], ADDRESS)
+    history = f"/v1/identities/{upgraded.add_user().uuid}/history"
+    assert "runs Herald 0.3.0" in upgraded.request("GET", history, token=upgraded.admin).json["detail"]
+    assert "account_history" in empty_tables(upgraded.server)
     for number in 1, 2:
         restart(cluster, number)
         await_equal_tables(cluster)
         site.server = site.phone.server = cluster.members[number]
         assert site.describe() == expected and site.phone.is_subscribed()
+    eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
+    write_at(cluster, 0)
+    assert "account_history" not in empty_tables(cluster.members[2])
+    restart(cluster, 1)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 

@@ -75,18 +75,32 @@ static bool is_same(const struct change *sample, struct change *decoded) {
                      (struct str){(const char *)decoded, sizeof *decoded});
 }
 
+static void assert_survives_encoding(const struct kind_sample *sample) {
+    struct buf bytes = {0};
+    struct change decoded;
+    assert_int_equal(change_encode(&sample->change, &bytes), 0);
+    if (change_decode(buf_str(&bytes), &decoded) != 0 || !is_same(&sample->change, &decoded))
+        fail_msg("%s loses a field: encode it in code_kind (src/wire/change.c)", name_of(sample));
+    for (size_t len = 0; len < bytes.len; len++)
+        if (change_decode((struct str){bytes.data, len}, &decoded) == 0)
+            fail_msg("the first %zu bytes of %s are accepted", len, name_of(sample));
+    buf_free(&bytes);
+}
+
 static void every_sample_survives_encoding(void **state) {
     (void)state;
     for (const struct kind_sample *sample = kind_samples; sample < END; sample++) {
-        struct buf bytes = {0};
-        struct change decoded;
-        assert_int_equal(change_encode(&sample->change, &bytes), 0);
-        if (change_decode(buf_str(&bytes), &decoded) != 0 || !is_same(&sample->change, &decoded))
-            fail_msg("%s loses a field: encode it in code_kind (src/wire/change.c)", name_of(sample));
-        for (size_t len = 0; len < bytes.len; len++)
-            if (change_decode((struct str){bytes.data, len}, &decoded) == 0)
-                fail_msg("the first %zu bytes of %s are accepted", len, name_of(sample));
-        buf_free(&bytes);
+        struct kind_sample recorded;
+        assert_survives_encoding(sample);
+        if (!change_can_be_recorded(&sample->change)) continue;
+        memcpy(&recorded, sample, sizeof recorded);
+        struct change_extension *extension = &recorded.change.extension;
+        extension->recorded = extension->merged = true;
+        assert_true(str_copy(STR("2001:db8::1"), extension->address, sizeof extension->address));
+        assert_survives_encoding(&recorded);
+        assert_int_equal(batch_level_for(&recorded.change), BATCH_HISTORY);
+        batch_choose_rules(&recorded.change, BATCH_HISTORY - 1);
+        assert_false(extension->recorded);
     }
 }
 
@@ -120,6 +134,8 @@ static void every_sample_fits_its_share_of_a_batch_with_the_longest_texts(void *
         if (change->kind != CHANGE_APP_ADD && change->kind != CHANGE_WEBHOOK_ADD) LENGTHEN(change->label);
         if (!change_is_silent(change->kind)) LENGTHEN(change->request.key);
         change->admin = some;
+        change->extension.recorded = change_can_be_recorded(change);
+        LENGTHEN(change->extension.address);
         assert_fits(&proposal);
         change->person = change->link = some; // These select the second form of the encoding.
         change->strict = true;

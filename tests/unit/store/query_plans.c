@@ -43,6 +43,7 @@ static void disabling_and_deleting_a_user_uses_indexes(void **state) {
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         changes[i].machine = changes[i].strict = true;
         changes[i].revised = change_has_revised_rules(&changes[i]);
+        changes[i].extension.recorded = change_can_be_recorded(&changes[i]);
         done(store, changes[i]);
     }
     for (unsigned i = 0; i < STATEMENT_END; i++)

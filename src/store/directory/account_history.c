@@ -1,0 +1,159 @@
+// Records and lists the events of accounts. See account_history.h.
+#include "store/directory/account_history.h"
+
+#include "store/signin/signin_private.h"
+
+#include <string.h>
+
+#define DAY_MS          INT64_C(86400000)
+#define EXPIRY_ROWS_MAX 2000 // for each tick; readers skip the expired rows that remain
+
+// --- reading -----------------------------------------------------------------------------------------------
+
+static bool copy_event(struct row *row, struct account_event *event) {
+    uint64_t kind = row_natural(row, 1), actor = row_natural(row, 2);
+    if (kind == 0 || kind >= HISTORY_KIND_END || actor == 0 || actor >= ACTOR_END) return false;
+    *event = (struct account_event){
+        .number = row_natural(row, 0),
+        .action = {.kind = (enum account_event_kind)kind, .variant = (unsigned)row_natural(row, 3)},
+        .actor = (enum account_actor)actor,
+        .count = row_natural(row, 4),
+        .first_ms = row_number(row, 5),
+        .at_ms = row_number(row, 6)};
+    struct account_action *action = &event->action;
+    bool has_id = sqlite3_column_type(row->statement, 7) != SQLITE_NULL;
+    return (!has_id || row_id(row, 7, &event->actor_id)) && row_str(row, 8, &event->actor_name) &&
+           row_str(row, 9, &action->address) && row_str(row, 10, &action->subject) &&
+           row_str(row, 11, &action->value) && row_str(row, 12, &action->previous);
+}
+
+int store_account_history(struct store *store, const struct uuid *account, uint64_t before,
+                          bool (*each)(const struct account_event *event, void *context), void *context,
+                          struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_ACCOUNT_EVENTS, account);
+    struct account_event event;
+    int more;
+    row_put_natural(&row, before > 0 && before < INT64_MAX ? before : INT64_MAX);
+    while ((more = row_next(&row, err)) == 1) {
+        if (!copy_event(&row, &event)) more = row_damaged(&row, err);
+        if (more != 1 || !each(&event, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : 0;
+}
+
+// --- recording ---------------------------------------------------------------------------------------------
+
+static enum account_actor actor_of(const struct change *change, const struct account *account) {
+    if (change->extension.merged) return ACTOR_MERGE;
+    if (change->machine) return ACTOR_SERVER;
+    if (!uuid_is_nil(&change->link)) return ACTOR_LINK;
+    if (!uuid_is_nil(&change->admin)) return ACTOR_TOKEN;
+    return uuid_is_nil(&change->person) || uuid_equal(&change->person, &account->uuid) ? ACTOR_USER
+                                                                                       : ACTOR_ADMIN;
+}
+
+static void put_optional(struct row *row, struct str text) {
+    row_put_str(row, text.len > 0 ? text : STR(""));
+}
+
+static struct row begin_event(struct store *store, enum statement which, const struct change *change,
+                              const struct account *account, const struct account_action *action) {
+    static const int days_kept[] = {
+#define EVENT_DAYS(kind, number, days, subject, value) [number] = (days),
+        ACCOUNT_EVENT_KINDS(EVENT_DAYS)
+#undef EVENT_DAYS
+    };
+    enum account_actor actor = actor_of(change, account);
+    struct row row = row_begin(store, which);
+    row_put_natural(&row, account->created);
+    row_put_number(&row, action->kind);
+    row_put_number(&row, actor);
+    if (actor == ACTOR_ADMIN || actor == ACTOR_TOKEN)
+        row_put_uuid(&row, actor == ACTOR_ADMIN ? &change->person : &change->admin);
+    else
+        row_put_nothing(&row);
+    row_put_str(&row, action->address.len > 0 ? action->address : str_of(change->extension.address));
+    row_put_number(&row, action->variant);
+    put_optional(&row, action->subject);
+    put_optional(&row, action->value);
+    row_put_number(&row, change->at_ms);
+    row_put_number(&row, store->meta.elapsed_ms + days_kept[action->kind] * DAY_MS);
+    return row;
+}
+
+int account_history_add(struct store *store, const struct change *change, const struct account *account,
+                        struct account_action action, struct err *err) {
+    if (!change->extension.recorded) return 0;
+    bool is_first = action.kind == HISTORY_account_made;
+    if (!is_first) {
+        struct row fold = begin_event(store, STATEMENT_ACCOUNT_EVENT_FOLD, change, account, &action);
+        if (row_run(&fold, err) != 0) return -1;
+        if (sqlite3_changes(store->db) > 0) return 0;
+        struct row evict = row_begin(store, STATEMENT_ACCOUNT_EVENT_EVICT);
+        row_put_natural(&evict, account->created);
+        row_put_number(&evict, action.kind);
+        row_put_number(&evict, ACCOUNT_EVENTS_PER_KIND - 1);
+        if (row_run(&evict, err) != 0) return -1;
+    }
+    struct row add = begin_event(store, STATEMENT_ACCOUNT_EVENT_ADD, change, account, &action);
+    put_optional(&add, action.previous);
+    return row_run(&add, err);
+}
+
+int account_history_compare(struct store *store, const struct change *change, const struct account *before,
+                            const struct account *after, struct err *err) {
+    const struct account *old = before != NULL ? before : after;
+    bool sets_password = old->credential_version != after->credential_version;
+    bool moves = strcmp(old->email, after->email) != 0;
+    const struct {
+        bool happened;
+        struct account_action action;
+    } differences[] = {
+        {before == NULL, {.kind = HISTORY_account_made}},
+        {strcmp(old->login, after->login) != 0,
+         {.kind = HISTORY_login_changed, .value = str_of(after->login), .previous = str_of(old->login)}},
+        {moves,
+         {.kind = HISTORY_email_changed, .value = str_of(after->email), .previous = str_of(old->email)}},
+        {after->verified && (moves || !old->verified),
+         {.kind = HISTORY_email_verified, .value = str_of(after->email)}},
+        {sets_password, {.kind = after->has_secret ? HISTORY_password_changed : HISTORY_password_removed}},
+        {after->disabled != (before != NULL && before->disabled),
+         {.kind = after->disabled ? HISTORY_disabled : HISTORY_enabled}},
+        {after->admin != (before != NULL && before->admin),
+         {.kind = after->admin ? HISTORY_admin_granted : HISTORY_admin_revoked}},
+    };
+    for (size_t i = 0; i < sizeof differences / sizeof *differences; i++)
+        if (differences[i].happened &&
+            account_history_add(store, change, after, differences[i].action, err) != 0)
+            return -1;
+    return 0;
+}
+
+// --- removing ----------------------------------------------------------------------------------------------
+
+int account_history_drop(struct store *store, uint64_t account, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_DROP);
+    row_put_natural(&row, account);
+    return row_run(&row, err);
+}
+
+int store_has_account_history(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_DUE);
+    return row_exists(&row, err);
+}
+
+int account_history_age(struct store *store, int64_t elapsed_ms, struct err *err) {
+    if (cleanup_is_suspended(store, CLEANUP_ACCOUNT_HISTORY)) return 1;
+    struct row row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_DUE);
+    int found = row_next(&row, err);
+    bool is_due = found == 1 && row_number(&row, 0) <= elapsed_ms;
+    row_end(&row);
+    if (is_due) {
+        row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_EXPIRE);
+        row_put_number(&row, elapsed_ms);
+        row_put_number(&row, EXPIRY_ROWS_MAX);
+        if (row_run(&row, err) != 0) found = -1;
+    }
+    return cleanup_result(store, CLEANUP_ACCOUNT_HISTORY, found);
+}
