@@ -109,11 +109,11 @@ static enum step_result step_read_logout(struct call *call) {
                                             "id_token_hint is not an ID token of this server and client"),
                           STR(""));
     else if (!trusted && form->client_id.len == 0 && form->post_logout_redirect_uri.len > 0)
-        oauth_log_refusal(
-            call,
-            oauth_error("invalid_request", "post_logout_redirect_uri needs client_id or id_token_hint; "
-                                           "configure the application to send one of them"),
-            form->post_logout_redirect_uri);
+        oauth_log_refusal(call,
+                          oauth_error("invalid_request",
+                                      "post_logout_redirect_uri needs client_id or id_token_hint; "
+                                      "configure the application to send one of them"),
+                          form->post_logout_redirect_uri);
     if (!trusted) return STEP_DONE;
     // The tokens of a deleted application cannot end a session whose cookie the request lacks.
     if (!uuid_is_nil(&oauth_call_of(call)->request.app)) oauth_call_of(call)->hint = hint;

@@ -9,6 +9,13 @@
     "ALTER TABLE sessions ADD COLUMN for_site INTEGER NOT NULL DEFAULT 0;" /* a grant that follows `parent` */ \
     "UPDATE sessions SET kept = 1 WHERE kind = 1 AND lasts_ms > 43200000;"
 
+// All three columns are NULL until a change of batch level 20 needs them. SESSION_ROW and GRANT_ROW have the defaults.
+#define STABLE_SIGNINS_MIGRATION                                                                             \
+    "ALTER TABLE sessions ADD COLUMN sid BLOB;"                                                              \
+    "ALTER TABLE sessions ADD COLUMN spent_generation INTEGER;"                                              \
+    "ALTER TABLE sessions ADD COLUMN spent_ms INTEGER;"                                                      \
+    "CREATE INDEX sessions_sid ON sessions (sid) WHERE sid IS NOT NULL;"
+
 #define SESSION_USED "coalesce(used_ms, made_ms)"
 // The latest time up to now (?5) at which a kept session may have been used. Uses go unrecorded for keep_ms / ?6.
 // After an earlier shortening, the session's end minus keep_ms is the time that was assumed then.

@@ -74,13 +74,6 @@
 #define SITE_PASSWORDS_MIGRATION                                                                             \
     "CREATE INDEX credentials_app ON credentials (data) WHERE " CREDENTIAL_IS_FOR_APP ";"
 
-// All three columns are NULL until a change of batch level 20 needs them. SESSION_ROW and GRANT_ROW have the defaults.
-#define STABLE_SIGNINS_MIGRATION                                                                             \
-    "ALTER TABLE sessions ADD COLUMN sid BLOB;"                                                              \
-    "ALTER TABLE sessions ADD COLUMN spent_generation INTEGER;"                                              \
-    "ALTER TABLE sessions ADD COLUMN spent_ms INTEGER;"                                                      \
-    "CREATE INDEX sessions_sid ON sessions (sid) WHERE sid IS NOT NULL;"
-
 #define SIGNIN_DIGEST_QUERIES                                                                                \
     "SELECT * FROM apps ORDER BY created", "SELECT * FROM keys ORDER BY created, kind",                      \
         "SELECT * FROM credentials ORDER BY number", "SELECT * FROM token_scopes ORDER BY token",            \

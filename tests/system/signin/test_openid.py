@@ -89,12 +89,14 @@ def test_an_issuer_with_plain_http_is_refused_except_on_loopback(start):
 
 
 def test_discovery_has_two_paths_and_the_endpoints_ignore_a_final_slash(provider, app, user, cookie):
-    assert provider.visit("/.well-known/oauth-authorization-server").json == provider.visit("/.well-known/openid-configuration").json
+    metadata = provider.visit("/.well-known/oauth-authorization-server")
+    assert metadata.status == 200 and metadata.json == provider.visit("/.well-known/openid-configuration").json
     authorized = provider.visit("/oauth/authorize/", cookie, response_type="code", client_id=app.name, redirect_uri=REDIRECT)
     tokens = provider.post("/oauth/token/", app, grant_type="authorization_code", redirect_uri=REDIRECT,
                            code=provider.returned(app, authorized, None)["code"]).json
     assert provider.request("GET", "/oauth/userinfo/", token=tokens["access_token"]).json["sub"] == user.uuid
-    assert [provider.visit(path).status for path in ("/oauth/token/", "/oauth/jwks//", "/oauth/", "/signin/")] == [405, 404, 404, 404]
+    assert provider.visit("/oauth/token/").status == 405
+    assert {provider.visit(path).status for path in ("/oauth/jwks//", "/oauth/", "/signin/")} == {404}
     for path in "/oauth/logout", "/oauth/logout/":
         links = re.findall('href="(.*?)"', provider.visit(path).body.decode())
         assert [urljoin(f"/id{path}", link) for link in links] == ["/id/web/herald.css", "/id/web/authorize.css", "/id/#my-apps"]

@@ -480,7 +480,8 @@ def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start,
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
             expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details", "moderation", "erasure",
-                                                     "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins"]
+                                                     "mentions", "signups", "unix", "own_avatar", "account_history",
+                                                     "stable_signins"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)

@@ -3,6 +3,7 @@
 
 #include "store/internal.h"
 
+#include "earlier_schemas.h"
 #include "empty_database.h"
 #include "step_fault.h"
 
@@ -127,79 +128,4 @@ static inline void request(struct change *change, unsigned scope, const char *ke
     memset(&change->request.scope, (int)scope, sizeof change->request.scope);
     memset(&change->request.fingerprint, (int)fingerprint, sizeof change->request.fingerprint);
     snprintf(change->request.key, sizeof change->request.key, "%s", key);
-}
-
-// After each of these functions, the caller sets an earlier user_version, and reopens the database.
-static inline void undo_migrations_after_22(struct store *store) {
-    const char *of_sessions = "DROP INDEX sessions_sid; ALTER TABLE sessions DROP COLUMN sid;"
-                              "ALTER TABLE sessions DROP COLUMN spent_generation;"
-                              "ALTER TABLE sessions DROP COLUMN spent_ms";
-    assert_int_equal(store_exec(store, of_sessions, NULL), 0);
-    assert_int_equal(store_exec(store, "DROP TABLE account_history", NULL), 0);
-    assert_int_equal(store_exec(store, "DROP TABLE last_active; DROP TABLE last_active_start", NULL), 0);
-}
-
-static inline void undo_migrations_after_21(struct store *store) {
-    undo_migrations_after_22(store);
-    const char *sql = "DROP INDEX signup_requests_until; ALTER TABLE signup_requests DROP COLUMN until_ms";
-    assert_int_equal(store_exec(store, sql, NULL), 0);
-}
-
-static inline void undo_migrations_after_20(struct store *store) {
-    undo_migrations_after_21(store);
-    assert_int_equal(store_exec(store, "DROP TABLE unix_entries; DROP TABLE unix_numbering", NULL), 0);
-}
-
-static inline void undo_migrations_after_19(struct store *store) {
-    undo_migrations_after_20(store);
-    const char *sql = "DROP TABLE signups; DROP TABLE signup_requests; DROP INDEX accounts_disabled";
-    assert_int_equal(store_exec(store, sql, NULL), 0);
-}
-
-static inline void undo_migrations_after_18(struct store *store) {
-    undo_migrations_after_19(store);
-    assert_int_equal(
-        store_exec(store,
-                   "DROP TABLE general; DROP TABLE room_joins;"
-                   "ALTER TABLE user_rooms DROP COLUMN locks; ALTER TABLE membership DROP COLUMN locks;"
-                   "ALTER TABLE user_room_members DROP COLUMN locks;"
-                   "ALTER TABLE annotations DROP COLUMN pinner",
-                   NULL),
-        0);
-}
-
-static inline void undo_migrations_after_14(struct store *store) {
-    undo_migrations_after_18(store);
-    assert_int_equal(
-        store_exec(store,
-                   "DROP INDEX credentials_app;"
-                   "ALTER TABLE sessions DROP COLUMN kept; ALTER TABLE sessions DROP COLUMN keep_ms;"
-                   "ALTER TABLE sessions DROP COLUMN used_ms; ALTER TABLE sessions DROP COLUMN for_site",
-                   NULL),
-        0);
-}
-
-// Drops the tables and triggers that were created after `attributes`, and the columns that came with them. The caller
-// then sets an earlier user_version, and reopens the database.
-static inline void undo_migrations_after_12(struct store *store) {
-    sqlite3_stmt *query;
-    undo_migrations_after_14(store);
-    assert_int_equal(sqlite3_prepare_v2(store->db,
-                                        "SELECT group_concat(format('DROP %s %s', type, name), ';') "
-                                        "FROM sqlite_schema WHERE type IN ('table', 'trigger') AND rowid > "
-                                        "(SELECT rowid FROM sqlite_schema WHERE name = 'attributes')",
-                                        -1, &query, NULL),
-                     SQLITE_OK);
-    assert_int_equal(sqlite3_step(query), SQLITE_ROW);
-    char *drops = strdup((const char *)sqlite3_column_text(query, 0));
-    assert_int_equal(sqlite3_finalize(query), SQLITE_OK);
-    assert_int_equal(store_exec(store, drops, NULL), 0);
-    assert_int_equal(
-        store_exec(store,
-                   "ALTER TABLE history DROP COLUMN predates_user_rooms;"
-                   "ALTER TABLE history DROP COLUMN files; ALTER TABLE history DROP COLUMN file_bytes;"
-                   "ALTER TABLE accounts DROP COLUMN bot; ALTER TABLE requests DROP COLUMN bot",
-                   NULL),
-        0);
-    free(drops);
 }
