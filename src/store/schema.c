@@ -371,6 +371,7 @@ static const struct {
     {23, LAST_ACTIVE_MIGRATION},
     {23, "CREATE INDEX IF NOT EXISTS accounts_passwordless ON accounts (created) WHERE secret_hash IS NULL;"},
     {23, STABLE_SIGNINS_MIGRATION},
+    {23, "CREATE INDEX IF NOT EXISTS credentials_factor ON credentials (account, kind) WHERE kind <= 2;"},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

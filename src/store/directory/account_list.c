@@ -18,8 +18,8 @@
 // Fewer search results than this are sorted. With more, reading the accounts in order fills a page sooner.
 #define SORTED_MAX 1000
 
-static_assert(CREDENTIAL_TOTP == 1 && CREDENTIAL_PASSKEY == 2, "IS_SECOND_FACTOR selects these kinds");
-#define IS_SECOND_FACTOR "credentials.account = accounts.created AND kind <= 2"
+static_assert(CREDENTIAL_TOTP == 1 && CREDENTIAL_PASSKEY == 2,
+              "the index credentials_factor has these kinds");
 
 enum app_requirement app_requirement(const struct app *app) {
     const struct app_settings *settings = &app->settings;
@@ -44,6 +44,7 @@ struct query {
     const struct account_filter *filter;
     struct account_cursor start, end; // `end` bounds the scan if its `more` is set.
     struct buf joins, conditions;
+    unsigned cost;     // The approximate work for one account, in probes of the smallest indexes.
     bool narrowed;     // The conditions list the candidates.
     bool tests_begins; // search_matches must check each row.
     int rc;            // It is nonzero if memory has run out.
@@ -81,45 +82,64 @@ static int narrow(struct query *query) {
     query->tests_begins = filter->begins != NULL && (filter->email != NULL || !query->narrowed);
     if (!query->narrowed) buf_truncate(&query->conditions, 0);
     if (filter->email != NULL) add_condition(query, " AND +email_fold = ?3");
+    query->cost += 3; // Without the restriction, the search reads each account's row.
     return count < 0 ? -1 : 0;
 }
 
-static int add_membership(struct query *query, const struct app_settings *settings) {
+static int join_memberships(struct query *query, const struct app_settings *settings) {
     // One pass over the account's memberships is cheaper than a probe for each of several groups.
-    query->rc |=
-        buf_printf(&query->conditions,
-                   "EXISTS (SELECT 1 FROM membership WHERE account = accounts.created AND %sgrp IN (",
-                   settings->group_count > 1 ? "+" : "");
+    add_join(query, " LEFT JOIN membership ON membership.account = created AND ");
+    add_join(query, settings->group_count > 1 ? "+grp IN (" : "grp IN (");
     for (unsigned i = 0, listed = 0; i < settings->group_count; i++) {
         uint64_t group;
         int found = uuid_owner(query->store, STATEMENT_GROUP_OWNER, &settings->groups[i], &group, query->err);
         if (found < 0) return -1;
-        if (found == 1) query->rc |= buf_printf(&query->conditions, "%s%" PRIu64, listed++ ? "," : "", group);
+        if (found == 1) query->rc |= buf_printf(&query->joins, "%s%" PRIu64, listed++ ? "," : "", group);
     }
-    add_condition(query, ")) AND ");
+    add_join(query, ")");
+    query->cost++;
     return 0;
+}
+
+static void join_factors(struct query *query, const char *alias) {
+    query->cost += 2;
+    query->rc |= buf_printf(&query->joins,
+                            " LEFT JOIN credentials %s INDEXED BY credentials_factor"
+                            " ON %s.account = created AND %s.kind <= 2",
+                            alias, alias, alias);
+}
+
+// Adds a condition from which the application's own account is exempt.
+static void require(struct query *query, const char *condition, uint64_t own) {
+    query->rc |= buf_printf(&query->conditions, " AND (%s OR +created = %" PRIu64 ")", condition, own);
 }
 
 // Expresses store_app_admits and store_meets_requirement in SQL.
 static int add_app(struct query *query, const struct app *app) {
-    static const char *const requirements[] = {
-        [REQUIRES_NOTHING] = "1",
-        [REQUIRES_SECOND_FACTOR] = "EXISTS (SELECT 1 FROM credentials WHERE " IS_SECOND_FACTOR ")",
-        [REQUIRES_UNIX_ACCOUNT] = "+created IN (SELECT holder FROM unix_entries)"};
     uint64_t own = 0;
     if (uuid_owner(query->store, STATEMENT_ACCOUNT_OWNER, &app->settings.account, &own, query->err) < 0)
         return -1;
-    add_condition(query, " AND (");
-    if (!(app->settings.flags & APP_EVERYONE) && add_membership(query, &app->settings) != 0) return -1;
-    query->rc |= buf_printf(&query->conditions, "%s OR +created = %" PRIu64 ") AND disabled_id IS NULL",
-                            requirements[app_requirement(app)], own);
+    if (!(app->settings.flags & APP_EVERYONE)) {
+        if (join_memberships(query, &app->settings) != 0) return -1;
+        require(query, "grp NOT NULL", own);
+    }
+    switch (app_requirement(app)) {
+    case REQUIRES_NOTHING: break;
+    case REQUIRES_SECOND_FACTOR:
+        join_factors(query, "required");
+        require(query, "required.account NOT NULL", own);
+        break;
+    case REQUIRES_UNIX_ACCOUNT: require(query, "+created IN (SELECT holder FROM unix_entries)", own); break;
+    }
     add_join(query, " LEFT JOIN (SELECT created AS disabled_id FROM accounts INDEXED BY accounts_disabled"
                     " WHERE disabled AND disabled = 1) ON disabled_id = created");
+    add_condition(query, " AND disabled_id IS NULL");
     return 0;
 }
 
 static int add_filters(struct query *query) {
     const struct account_filter *filter = query->filter;
+    query->cost += (unsigned)(filter->without_password + filter->inactive + (filter->app != NULL));
     if (filter->without_password)
         add_join(query, " CROSS JOIN (SELECT created AS passwordless_id FROM accounts INDEXED BY"
                         " accounts_passwordless WHERE secret_hash IS NULL) ON passwordless_id = +created");
@@ -129,8 +149,8 @@ static int add_filters(struct query *query) {
             buf_printf(&query->conditions, " AND (day IS NULL OR day < %" PRId64 ")", filter->inactive_since);
     }
     if (filter->without_second_factor) {
-        add_join(query, " LEFT JOIN credentials ON " IS_SECOND_FACTOR);
-        add_condition(query, " AND kind IS NULL");
+        join_factors(query, "unwanted");
+        add_condition(query, " AND unwanted.account IS NULL");
     }
     return filter->app != NULL ? add_app(query, filter->app) : 0;
 }
@@ -159,14 +179,18 @@ static struct row prepare(const struct query *query, struct str sql) {
     return row;
 }
 
-// Finds the last account that this page may examine.
+// Finds the last account that this page may examine, if the page needs such a bound.
 static int find_end(struct query *query) {
+    struct store_meta meta;
+    if (query->cost == 0 || query->narrowed) return 0;
+    if (meta_read(query->store, &meta, query->err) != 0) return -1;
+    if (meta.accounts <= ACCOUNT_LIST_EXAMINED_MAX) return 0;
     struct row row = prepare(
         query,
         query->start.by_login
             ? STR("SELECT fold FROM accounts WHERE fold > ?1 ORDER BY fold LIMIT 1 OFFSET ?2")
             : STR("SELECT created FROM accounts WHERE created > ?1 ORDER BY created LIMIT 1 OFFSET ?2"));
-    row_put_natural(&row, ACCOUNT_LIST_EXAMINED_MAX - 1);
+    row_put_natural(&row, ACCOUNT_LIST_EXAMINED_MAX / query->cost - 1);
     int found = row_next(&row, query->err);
     if (found == 1 && !read_position(&row, 0, &query->end)) found = row_damaged(&row, query->err);
     query->end.more = found == 1;
@@ -184,6 +208,8 @@ static struct row prepare_page(struct query *query, unsigned limit) {
     query->rc |= buf_printf(&sql, " WHERE %s%s > ?1", query->narrowed ? "+" : "", key);
     if (query->end.more) query->rc |= buf_printf(&sql, " AND %s <= ?2", key);
     query->rc |= buf_append_str(&sql, buf_str(&query->conditions));
+    // An account has a row for each of its admitted groups and second factors.
+    if (query->filter->app != NULL) query->rc |= buf_printf(&sql, " GROUP BY %s", key);
     query->rc |= buf_printf(&sql, " ORDER BY %s LIMIT ?4", key);
     struct row row = prepare(query, buf_str(&sql));
     buf_free(&sql);
@@ -215,9 +241,7 @@ int store_list_accounts(struct store *store, const struct account_filter *filter
         .store = store, .filter = filter, .start = *cursor, .end.by_login = cursor->by_login, .err = err};
     struct account account;
     int found = -1, count = 0;
-    if (narrow(&query) != 0 || add_filters(&query) != 0) goto out;
-    bool skips = query.joins.len > 0 || query.conditions.len > 0 || query.tests_begins;
-    if (skips && !query.narrowed && find_end(&query) != 0) goto out;
+    if (narrow(&query) != 0 || add_filters(&query) != 0 || find_end(&query) != 0) goto out;
     struct row row = prepare_page(&query, limit);
     while ((found = next_match(&query, &row, &account, cursor)) == 1) {
         count++;

@@ -4,7 +4,8 @@
 #include "store/signin/apps.h"
 
 // One call examines at most this many accounts, so that a filter that matches nobody cannot block the event loop.
-#define ACCOUNT_LIST_EXAMINED_MAX 4000u
+// A site up to this size always gets full pages. In a larger site, expensive filters examine fewer accounts.
+#define ACCOUNT_LIST_EXAMINED_MAX 3000u
 
 // An account must meet every condition that is set.
 struct account_filter {
