@@ -5,7 +5,7 @@ import dataclasses
 import json
 
 import pytest
-from identity import identity
+from identity import identity, user_list
 from rooms import push_fanout
 from shared import campaign
 from shared.figures import judged, verdicts
@@ -54,3 +54,9 @@ def test_a_full_run_of_the_account_benchmark_includes_openldap():
 def test_the_unix_benchmark_fails_if_any_lookup_misses_its_target(monkeypatch, tmp_path, large, status):
     monkeypatch.setattr(unix_lookups, "run", lambda *_: {"by name": [[100, large]], "by number": [[100, 100]]})
     assert unix_lookups.main(["--programs", str(tmp_path)]) == status
+
+
+@pytest.mark.parametrize("filtered, status", [(999, 0), (1001, 1)])
+def test_the_benchmark_of_the_user_list_fails_if_any_filter_misses_its_target(monkeypatch, tmp_path, filtered, status):
+    monkeypatch.setattr(user_list, "run", lambda *_: {"app=wiki": [(100, filtered)], "inactive=90d": [(100, 100)]})
+    assert user_list.main(["--programs", str(tmp_path)]) == status
