@@ -74,6 +74,8 @@ def test_a_suspended_passkey_works_again_after_one_use_with_the_new_password(sit
     forged.id = own.id
     assert refusal(site.session(passkey=forged.get(site.challenge()["challenge"]), password=user.password))[2] == "passkey"
     assert suspensions(site, user) == [True, True]
+    admitted = site.manage("GET", f"/v1/identities?app={payroll.name}&begins={user.login}&activity=true")["identities"]
+    assert [account["second_factors"] for account in admitted] == [["passkey"]]
 
     cookie = cookie_of(site.session(passkey=signed, password=user.password))
     assert site.verify(site.tokens(payroll, cookie)["id_token"])["amr"] == ["pop", "mfa"]
