@@ -92,6 +92,26 @@ paths:
         Returns a page of the users who match all given filters. With `app`, `inactive`, `without` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
+        - name: app
+          in: query
+          schema: {type: string}
+          description: "Return only the users who can open the application with this name. Admins only."
+        - name: inactive
+          in: query
+          schema: {type: string, pattern: '^[0-9]{1,5}d$'}
+          description: "Return only users with no recorded activity today or in this many days before, such as `90d`. Admins only."
+        - name: without
+          in: query
+          schema: {type: string}
+          description: "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, separated by commas. Admins only."
+        - name: order
+          in: query
+          schema: {type: string, enum: [created, login]}
+          description: "Sort by the time of creation, which is the default, or by login, ignoring case. Admins only."
+        - name: activity
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Include the user's last activity and second factors. Admins only."
         - name: begins
           in: query
           schema: {type: string}
@@ -124,26 +144,6 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include password hashes, for migration to another server. Requires an admin token."
-        - name: app
-          in: query
-          schema: {type: string}
-          description: "Return only the users who can open the application with this name. Admins only."
-        - name: inactive
-          in: query
-          schema: {type: string, pattern: '^[0-9]{1,5}d$'}
-          description: "Return only users with no recorded activity today or in this many days before, such as `90d`. Admins only."
-        - name: without
-          in: query
-          schema: {type: string}
-          description: "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, separated by commas. Admins only."
-        - name: order
-          in: query
-          schema: {type: string, enum: [created, login]}
-          description: "Sort by the time of creation, which is the default, or by login, ignoring case. Admins only."
-        - name: activity
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Include the user's last activity and second factors. Admins only."
         - name: If-None-Match
           in: header
           schema: {type: string}
@@ -7352,7 +7352,7 @@ components:
         not_active_since:
           type: string
           format: date
-          description: The day on which recording began, if the user is older and `last_active` is null.
+          description: When recording began, if the user is older and `last_active` is null.
         second_factors:
           type: array
           items: {type: string, x-extensible-enum: [totp, passkey]}

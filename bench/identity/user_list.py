@@ -39,7 +39,8 @@ def populate(server: Any, api: Api, size: int, rarity: int) -> None:
     dice, credential = random.Random(1), f"Authorization: {api.headers['Authorization']}\r\n"
 
     def create(path: str, bodies: list[dict[str, str]]) -> list[str]:
-        return [json.loads(response.body)["uuid"] for response in send_all(server, ((credential, "POST", path, body) for body in bodies))]
+        return [json.loads(response.body)["uuid"]
+                for response in send_all(server, ((credential, "POST", path, body) for body in bodies))]
 
     names = ["".join(dice.choices(SYLLABLES, k=3)) for _ in range(size)]
     users = create("/v1/identities", [
@@ -52,7 +53,8 @@ def populate(server: Any, api: Api, size: int, rarity: int) -> None:
     with contextlib.closing(sqlite3.connect(server.directory / "state.db", timeout=30)) as database, database:
         database.execute("INSERT INTO last_active SELECT created, unixepoch() / 86400 FROM accounts WHERE secret_hash NOT NULL")
         database.execute("INSERT INTO credentials (id, account, kind, label, lookup, revision, added_ms, data) "
-                         "SELECT randomblob(16), account, value, '', randomblob(32), 1, 0, x'' FROM last_active CROSS JOIN json_each(?)",
+                         "SELECT randomblob(16), account, value, '', randomblob(32), 1, 0, x'' "
+                         "FROM last_active CROSS JOIN json_each(?)",
                          (json.dumps([1] + [3] * 10),))
     for name, settings in APPS.items():
         control(server, command="app_add", body={"name": name, "forward": f"https://{name}.example"} | settings)
@@ -119,7 +121,8 @@ def main(words: list[str]) -> int:
             build("heraldd")
         with stoppable():
             describe(arguments.programs)
-            report({rarity: run(arguments.programs or BUILD, arguments.size, rarity, arguments.runs) for rarity in arguments.one_in})
+            report({rarity: run(arguments.programs or BUILD, arguments.size, rarity, arguments.runs)
+                    for rarity in arguments.one_in})
     except Failed as failure:
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1

@@ -185,7 +185,7 @@ static bool is_for_caches(struct str name) {
 
 static void refuse_parameter(struct call *call, struct str encoded) {
     const char *known = call->route->query;
-    char name[64] = "query", detail[128]; // of theirs only as much as names it
+    char name[64] = "query", detail[256]; // of theirs only as much as names it
     if (encoded.len == 0 || http_decode(encoded, &call->worker->text, NULL) != 0 ||
         !str_copy(buf_str(&call->worker->text), name, sizeof name))
         str_copy(STR("query"), name, sizeof name);

@@ -62,7 +62,7 @@ static const struct route routes[] = {
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .scopes = TOKEN_SCOPE_ACT_AS,
      .query =
-         "begins email groups has_password login limit after secrets app inactive without order activity",
+         "app inactive without order activity begins email groups has_password login limit after secrets",
      .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
      .summary = "List or search users",
      .about = "Returns a page of the users who match all given filters. With `app`, `inactive`, `without` or "

@@ -53,8 +53,7 @@ const char *const core_schemas[] = {
     "        not_active_since:",
     "          type: string",
     "          format: date",
-    "          description: The day on which recording began, if the user is older and `last_active` is "
-    "null.",
+    "          description: When recording began, if the user is older and `last_active` is null.",
     "        second_factors:",
     "          type: array",
     "          items: {type: string, x-extensible-enum: [totp, passkey]}",

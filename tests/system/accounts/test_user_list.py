@@ -60,7 +60,8 @@ def test_only_admins_use_the_filters_the_order_and_the_activity(site):
                {"token": site.tokens(app, session, scope="openid stream")["access_token"]},
                {"user": (admin.login, site.add(admin, session, "app_password", label="Mail")["password"])},
                {"token": site.control("scoped_token_add", label="metrics", scopes=["metrics"])["token"]},
-               {"token": site.control("scoped_token_add", label="backend", scopes=["act-as"], act_for=site.add_group(user)["name"])["token"]}]
+               {"token": site.control("scoped_token_add", label="backend", scopes=["act-as"],
+                                      act_for=site.add_group(user)["name"])["token"]}]
     for suffix in (f"?app={app.name}", "?app=unknown", "?inactive=1d", "?without=password", "?order=login", "?activity=true",
                    f"?login={user.login}&activity=true", f"/{user.uuid}?activity=true", f"/{user.uuid}/apps?all=true"):
         statuses = [site.request("GET", f"/v1/identities{suffix}", **credentials).status
@@ -75,7 +76,8 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
                "without": ["", "email", "password,", ",password", "password&without=activity"], "activity": ["yes"],
                "after": [by_login, f"{by_creation}&order=login", "k00&order=login", f"k{'61' * 900}&order=login"]}
     queries = [f"{name}={value}" for name, values in invalid.items() for value in values]
-    queries += [f"{query}&login=ann" for query in ("app=a", "inactive=1d", "without=password", "order=login", "begins=a", "email=a@b.c")]
+    queries += [f"{query}&login=ann"
+                for query in ("app=a", "inactive=1d", "without=password", "order=login", "begins=a", "email=a@b.c")]
     for query in queries:
         response = site.request("GET", f"/v1/identities?{query}", token=site.admin)
         assert (response.status, response.json["field"]) == (400, query.split("=")[0]), query
@@ -161,7 +163,8 @@ def test_the_users_of_an_application_are_those_who_can_sign_in_to_it(site):
         def opens(login):
             with closing(directory.Ldap(site.server)) as connection:
                 assert connection.bind(app["bind_dn"], app["client_secret"]) == 0
-                return connection.search(f"(uid={login})", base=base).names and connection.bind(dn_of(login), passwords[login]) == 0
+                found = connection.search(f"(uid={login})", base=base).names
+                return found and connection.bind(dn_of(login), passwords[login]) == 0
         return kind, opens
 
     members, with_factor = ["plain", "totp", "passkey", "unix"], ["totp", "passkey"]
@@ -174,7 +177,8 @@ def test_the_users_of_an_application_are_those_who_can_sign_in_to_it(site):
     site.manage("DELETE", f"/v1/groups/{deleted['uuid']}")
     recreated = site.manage("POST", "/v1/groups", {"name": deleted["name"]})
     site.manage("PUT", f"/v1/groups/{recreated['uuid']}/members/{users['former'].uuid}", {})
-    lacks = {login: {app["name"]: app.get("lacks") for app in site.manage("GET", f"/v1/identities/{user.uuid}/apps?all=true")["apps"]}
+    lacks = {login: {app["name"]: app.get("lacks")
+                     for app in site.manage("GET", f"/v1/identities/{user.uuid}/apps?all=true")["apps"]}
              for login, user in users.items()}
     for (name, opens), expected in cases:
         assert logins(site, app=name.upper()) == list(filter(opens, users)) == expected
@@ -214,10 +218,12 @@ def test_the_users_of_one_address_can_be_paged_and_searched(site):
 
 
 def random_user(dice, number):
-    return {"login": f"{dice.choice('aAbBé')}{dice.randrange(100)}x{number}", "name": dice.choice(["Ann Lee", "Ann Roy", "Cy Lee"]),
+    return {"login": f"{dice.choice('aAbBé')}{dice.randrange(100)}x{number}",
+            "name": dice.choice(["Ann Lee", "Ann Roy", "Cy Lee"]),
             "email": dice.choice(["", "all@home.example", f"desk{number % 50}@work.example"]),
             "password_hash": dice.choice(["", HASH]), "disabled": dice.random() < 0.1,
-            "groups": [group for group, share in (("most", 0.7), ("some", 0.1), ("few", 0.003)) if dice.random() < share or number == 0],
+            "groups": [group for group, share in (("most", 0.7), ("some", 0.1), ("few", 0.003))
+                       if dice.random() < share or number == 0],
             "age": dice.choice([None, 0, 1, 89, 90, 91]), "credentials": dice.choice([[], [4, 5], [1, 3], [2, 2], [1, 2]])}
 
 
@@ -262,7 +268,8 @@ def crowd(tmp_path_factory):
     for name, settings in APPS.items():
         site.add_app(name=name, **settings)
     site.add_app(name="last", groups=[site.add_group(site.add_user("ω", password=None))["name"]])
-    last = {"login": "ω", "name": "", "email": "", "password_hash": "", "disabled": False, "groups": [], "day": None, "credentials": []}
+    last = {"login": "ω", "name": "", "email": "", "password_hash": "", "disabled": False, "groups": [],
+            "day": None, "credentials": []}
     yield site, [*(users[login] for login in numbers), last]
     site.server.finish()
 

@@ -26,5 +26,8 @@ def test_a_failed_allocation_causes_neither_a_crash_nor_an_incomplete_response(s
     allocations.check_read(lambda: site.request("GET", "/oauth/jwks"))
     allocations.check_read(lambda: site.request("GET", path))  # This is refused.
     allocations.check_read(lambda: site.request("GET", "/v1/servers", token=site.admin))
+    app = site.add_app(groups=[site.add_group(chief)["name"]]).name
+    users = f"/v1/identities?app={app}&begins={chief.login}&without=second_factor&order=login&activity=true&groups=true"
+    allocations.check_read(lambda: site.request("GET", users, token=site.admin))
     allocations.successes(lambda: lambda: site.request("POST", "/v1/import?preview=true", b"login\nann\n", token=site.admin))
     assert allocations.total > 50
