@@ -2241,6 +2241,10 @@ paths:
           in: query
           schema: {type: boolean, default: true}
           description: "`false` leaves out the uploaded files."
+        - name: for_user
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the user whose data the client will extract. The audit log names this user. The backup is still complete."
         - name: Herald-Clock
           in: header
           schema: {type: string}

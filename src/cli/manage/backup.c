@@ -30,6 +30,7 @@ struct saving {
     struct ask ask;
     struct atomic_file *out;
     const char *name;
+    const char *user; // the user whom the audit log should name, or NULL
     struct progress progress;
     struct backup_check check;
     uint64_t until_ms; // the deadline, or 0 for none
@@ -75,6 +76,7 @@ static enum exits give_up(struct saving *saving, const char *why) {
     return saving->api->interrupted || ask->status || saving->progress.done ? EXIT_REFUSED : EXIT_UNREACHABLE;
 }
 
+// Returns EXIT_DONE if the request has ended, even with a refusal.
 static enum exits fetch(struct saving *saving) {
     struct api *api = saving->api;
     struct ask *over = NULL;
@@ -94,7 +96,15 @@ static enum exits fetch(struct saving *saving) {
         say("cannot write %s: %s", saving->out->path[0] ? saving->name : "to standard output", saving->wrong);
         return EXIT_REFUSED;
     }
-    return over->end == ASK_ANSWERED && over->status == 200 ? EXIT_DONE : refusal_say(api, over);
+    return EXIT_DONE;
+}
+
+// Servers up to 0.3.0 refuse the parameter for_user.
+static bool refuses_user(struct saving *saving) {
+    const struct ask *ask = &saving->ask;
+    return saving->user != NULL && ask->end == ASK_ANSWERED && ask->status == 400 &&
+           str_starts_with(value_member_text(api_value(saving->api, ask), "detail"),
+                           "unknown query parameter");
 }
 
 // --- herald backup ----------------------------------------------------------------------------------------
@@ -134,11 +144,12 @@ static const char *path_for(const struct args *args) {
     return args->with_key ? "/v1/backup?with=key" : "/v1/backup";
 }
 
-static enum exits save(struct saving *saving, struct backup_summary *files) {
+static enum exits request(struct saving *saving) {
     struct api *api = saving->api;
     const struct args *args = api->args;
     uint64_t now = clock_monotonic_ms();
     api_fill(api, &saving->ask, "GET", path_for(args), (struct str){0});
+    api_add_parameter(&saving->ask, "for_user", saving->user);
     saving->ask.timeout_ms = 0; // no time limit
     saving->ask.on_bytes = take;
     saving->ask.silence_s = SILENCE_S;
@@ -146,12 +157,26 @@ static enum exits save(struct saving *saving, struct backup_summary *files) {
     saving->until_ms = args->timeout_ms ? now + args->timeout_ms : 0;
     progress_begin(&saving->progress, "MiB", now);
     saving->progress.note = "the server is preparing the backup";
-    enum exits outcome = fetch(saving);
-    return outcome == EXIT_DONE ? check(saving, files) : outcome;
+    return fetch(saving);
 }
 
-enum exits backup_download(struct api *api, struct atomic_file *out, const char *name) {
-    struct saving saving = {.api = api, .out = out, .name = name};
+static enum exits save(struct saving *saving, struct backup_summary *files) {
+    struct ask *ask = &saving->ask;
+    enum exits outcome = request(saving);
+    if (outcome == EXIT_DONE && refuses_user(saving)) {
+        say("warning: this server's audit log will show a backup, but not the exported user; upgrade "
+            "heraldd");
+        saving->user = NULL;
+        ask_fini(ask);
+        outcome = request(saving);
+    }
+    if (outcome != EXIT_DONE) return outcome;
+    return ask->end == ASK_ANSWERED && ask->status == 200 ? check(saving, files)
+                                                          : refusal_say(saving->api, ask);
+}
+
+enum exits backup_download(struct api *api, struct atomic_file *out, const char *name, const char *user) {
+    struct saving saving = {.api = api, .out = out, .name = name, .user = user};
     enum exits outcome = save(&saving, &(struct backup_summary){0});
     ask_fini(&saving.ask);
     return outcome;

@@ -5,5 +5,5 @@
 #include "cli/manage/api.h"
 
 // Writes a backup to out->fd and verifies its checksum. `name` stands for the file in error messages. Prints the cause
-// unless it returns EXIT_DONE.
-enum exits backup_download(struct api *api, struct atomic_file *out, const char *name);
+// unless it returns EXIT_DONE. The server's audit log names `user`, a login or a UUID.
+enum exits backup_download(struct api *api, struct atomic_file *out, const char *name, const char *user);

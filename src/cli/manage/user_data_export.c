@@ -133,7 +133,9 @@ static enum exits fill_folder(struct data_export *export) {
     export->folder = open(export->directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     backup.fd = export->folder >= 0 ? create(export, backup.path) : -1;
     int rc = backup.fd >= 0 && unlinkat(export->folder, backup.path, 0) == 0 ? 0 : write_failed(export, &err);
-    if (rc == 0) outcome = backup_download(export->api, &backup, "the temporary backup of the whole server");
+    if (rc == 0)
+        outcome =
+            backup_download(export->api, &backup, "the temporary backup of the whole server", export->user);
     if (rc == 0 && outcome == EXIT_DONE) rc = read_backup(export, backup.fd, &err);
     if (rc != 0) say("%s", err.text);
     if (backup.fd >= 0) close(backup.fd);

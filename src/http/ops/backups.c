@@ -220,10 +220,42 @@ static bool wants_files(struct call *call, bool *files) {
     return call_parameter(call, "files", &found, &value) && (!found || call_switch(call, "files", files));
 }
 
+// The user whom `for_user` names. A deleted account has only a UUID, and an unknown login has none.
+struct exported_user {
+    struct account account;
+    bool has_uuid;
+};
+
+// Returns false after it has sent an error response.
+static bool read_exported_user(struct call *call, struct exported_user *user) {
+    struct account account;
+    struct login login = {0};
+    struct str text;
+    struct err err;
+    bool given;
+    *user = (struct exported_user){0};
+    if (!call_parameter(call, "for_user", &given, &text)) return false;
+    if (!given) return true;
+    user->has_uuid = uuid_parse(text, &user->account.uuid);
+    if (!user->has_uuid && login_parse(text, &login, NULL) != 0) {
+        call_problem(call, PROBLEM_PARAMETER, "the user must be a login or a UUID", "for_user");
+        return false;
+    }
+    (void)str_copy(str_of(login.name), user->account.login, sizeof user->account.login);
+    struct store *store = worker_store(call->worker);
+    int found = user->has_uuid ? store_find_uuid(store, &user->account.uuid, &account, NULL, &err)
+                               : store_find(store, login.fold, &account, NULL, &err);
+    if (found == 1) *user = (struct exported_user){account, true};
+    if (found < 0) call_broken(call, &err);
+    return found >= 0;
+}
+
 static void begin(struct call *call) {
+    struct exported_user user;
     bool papers, files;
     struct err err;
-    if (!wants_papers(call, &papers) || !wants_files(call, &files)) return;
+    if (!wants_papers(call, &papers) || !wants_files(call, &files) || !read_exported_user(call, &user))
+        return;
     if (call->worker->draining) {
         call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
         return;
@@ -243,11 +275,13 @@ static void refuse(struct call *call, const struct err *err) {
     }
 }
 
-static void give(struct call *call) {
+static void give(struct call *call, const struct exported_user *user) {
     struct backup *backup = call->backup;
     struct buf *header = &call->worker->header;
     call_audit(call, AUDIT_backup_made,
-               (struct audit){.details = {L_UINT("bytes", backup->made.bytes),
+               (struct audit){.login = str_of(user->account.login[0] ? user->account.login : NULL),
+                              .uuid = user->has_uuid ? &user->account.uuid : NULL,
+                              .details = {L_UINT("bytes", backup->made.bytes),
                                           L_STR("key", backup->papers ? "yes" : "no")}});
     call->saw = true;
     call->seen = backup->made.clock;
@@ -272,22 +306,23 @@ static void give(struct call *call) {
 
 void backup_get(struct call *call) {
     struct backup *backup = call->backup;
+    struct exported_user user;
     if (!backup) {
         begin(call);
     } else if (backup->stream == NULL) {
         struct err err = backup->err;
         backups_end(backup);
         refuse(call, &err);
-    } else if (!credentials_hold(call)) { // The credentials may have been revoked during the backup.
-        backups_end(backup);
+    } else if (!credentials_hold(call) || !read_exported_user(call, &user)) {
+        backups_end(backup); // The credentials may have been revoked during the backup.
     } else {
-        give(call);
+        give(call, &user);
     }
 }
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/backup", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = backup_get,
-     .scopes = TOKEN_SCOPE_BACKUP, .query = "with files", .operation = "getBackup", .tag = "backup",
+     .scopes = TOKEN_SCOPE_BACKUP, .query = "with files for_user", .operation = "getBackup", .tag = "backup",
      .summary = "Download a backup",
      .about = "Returns a consistent snapshot of the database, including password hashes, TOTP seeds and room "
               "messages, followed by the uploaded files. `herald restore` creates a data directory from the "
@@ -300,6 +335,9 @@ static const struct openapi_parameter parameters[] = {
     {"with", "query", "{enum: [key]}",
      "`key` includes the TLS key and certificate that the server generated."},
     {"files", "query", "{type: boolean, default: true}", "`false` leaves out the uploaded files."},
+    {"for_user", "query", "{type: string}",
+     "The login or UUID of the user whose data the client will extract. The audit log names this user. The "
+     "backup is still complete."},
     {NULL, NULL, NULL, NULL},
 };
 

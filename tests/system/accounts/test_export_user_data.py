@@ -7,7 +7,7 @@ import sqlite3
 import uuid
 
 import pytest
-from herald_harness import control
+from herald_harness import admin, control
 from herald_harness.accounts import sign_in
 from herald_harness.avatars import png
 from herald_harness.command import REFUSED, USAGE
@@ -42,6 +42,7 @@ def test_the_export_has_the_account_own_messages_and_both_sides_of_conversations
 
     done = school.run("user", "export-data", LEAVER.upper(), folder, "--json", token=token)
     assert json.loads(done.stdout) == {"messages": 8, "files": 4, "missing_files": 0}
+    school.server.wait_log(f"event=backup_made .*login={LEAVER} uuid={school.uuid} token=nightly")
     assert sorted(path.name for path in folder.iterdir()) == ["account.txt", "data.jsonl", "files", "messages.txt"]
     assert not any(path.stat().st_mode & 0o077 for path in [folder, *folder.rglob("*")])
     assert files_in(folder) == {"quorr.txt": b"essay", "quorr 2.txt": b"draft", "letter.txt": b"received", "avatar.png": png()}
@@ -98,7 +99,17 @@ def test_a_deleted_account_is_exported_without_what_a_pending_purge_hides(school
         database.execute("INSERT INTO purges (author, room, until, progress) SELECT author, created, 1 << 52, 0 "
                          "FROM usage, groups WHERE usage.uuid = ?", [uuid.UUID(school.uuid).bytes])
     school.run("user", "export-data", school.uuid, tmp_path / "export")
+    school.server.wait_log(rf"event=backup_made address=\S+ uuid={school.uuid} token=")
     records = records_in(tmp_path / "export")
     assert records[0]["deleted"] and files_in(tmp_path / "export") == {}
     assert {record.get("room") for record in records if record["type"] == "message"} == {"General", "@chess", None}
     assert {record["author"] for record in records if record.get("own")} == {LEAVER}
+
+
+def test_the_audit_log_names_a_user_only_if_the_backup_request_does(school):
+    for query, fields in (f"?for_user={school.uuid}", f"login={LEAVER} uuid={school.uuid} "), ("?for_user=Ida", "login=Ida "), ("", ""):
+        with Http(school.server) as http:
+            token = admin(school.server)
+            assert http.request("GET", "/v1/backup?for_user=a%20b", token=token).json["field"] == "for_user"
+            assert http.request("GET", f"/v1/backup{query}", token=token).status == 200
+        school.server.wait_log(rf"event=backup_made address=\S+ {fields}token=")
