@@ -78,6 +78,15 @@ int args_set_password(struct args_password *password, struct str text) {
 
 // --- options --------------------------------------------------------------------------------------------
 
+static bool lacks_subcommand(const struct args *args) {
+    return !args->subcommand && subcommand_next(args->noun, NULL);
+}
+
+// Returns true also while the subcommand is unknown.
+static bool may_apply(const struct args *args, enum cli_option option) {
+    return lacks_subcommand(args) || subcommand_accepts(args->noun, args->subcommand, option);
+}
+
 static int unknown_option(struct walk *walk, struct str typed) {
     char name[NEAREST_MAX];
     const char *meant = NULL;
@@ -87,7 +96,8 @@ static int unknown_option(struct walk *walk, struct str typed) {
     bool mistyped = !spelling_find_command(typed, true, &other);
     for (unsigned i = 0; i < CLI_OPTION_COUNT && mistyped; i++) {
         const char *form = cli_option((enum cli_option)i)->long_form;
-        if (form && nearest_offer(&nearest, form)) meant = form;
+        bool fits = walk->args->noun == CLI_course || may_apply(walk->args, i);
+        if (form && fits && nearest_offer(&nearest, form)) meant = form;
     }
     bool value = walk->args->command == CLI_settings && walk->word_count == 2;
     const char *cure = walk->args->command == CLI_post ? "put -- before a message that starts with -"
@@ -486,7 +496,7 @@ static int check_words(struct walk *walk) {
         size_t *before = &args->listed[i].words_before;
         *before = *before > skipped ? *before - skipped : 0;
     }
-    if (!args->subcommand && subcommand_next(args->noun, NULL))
+    if (lacks_subcommand(args))
         return subcommand_refuse(args->noun, args->words, args->word_count, walk->err);
     if (check_count(walk)) return -1;
     if (args->command == CLI_modify && args->word_count == 2) {
@@ -503,7 +513,7 @@ static int check_options(struct walk *walk, const char *const *given) {
     char name[SUBCOMMAND_NAME_SIZE];
     subcommand_full_name(walk->args->noun, walk->args->subcommand, name);
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        if (!given[i] || subcommand_accepts(walk->args->noun, walk->args->subcommand, i)) continue;
+        if (!given[i] || may_apply(walk->args, i)) continue;
         if (i == CLI_OPTION_password && cli_in_session(walk->args->command))
             return wrong(walk, given[i], "is not available here; use --password");
         if (walk->args->command == CLI_course)
@@ -545,7 +555,8 @@ static int take_question(struct walk *walk) {
 int args_parse(struct args *args, int argc, char **argv, const char *servers,
                enum default_token (*find_token)(void), struct err *err) {
     *args = (struct args){0};
-    args->command = spelling_look_ahead(argv + 1, argv + argc, &args->noun);
+    args->subcommand = spelling_look_ahead(argv + 1, argv + argc, &args->noun);
+    args->command = subcommand_resolve(args->noun, args->subcommand);
     struct walk walk = {.args = args, .err = err, .at = argv + 1, .end = argv + argc, .words = argv + 1};
     const char *given[CLI_OPTION_COUNT] = {0};
     if (take_question(&walk)) return -1;
@@ -553,15 +564,18 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers,
     while (walk.at < walk.end) {
         char *argument = *walk.at++;
         bool is_option = !walk.only_words && argument[0] == '-' && argument[1];
-        if (is_option && strcmp(argument, "--") == 0)
+        if (is_option && strcmp(argument, "--") == 0) {
             walk.only_words = true;
-        else if (is_option ? take_option(&walk, argument, given) : take_word(&walk, argument))
+        } else if (is_option ? take_option(&walk, argument, given) : take_word(&walk, argument)) {
+            // Advice about a value is useless if the command refuses the option, so that error takes precedence.
+            if (is_option && args->noun != CLI_course) (void)check_options(&walk, given);
             return -1;
+        }
     }
     args->subcommand = subcommand_find(args->noun, walk.words, walk.word_count);
     if (args->help || args->version) return 0;
     const struct args_addresses addresses = {walk.host, walk.port, walk.numport, servers};
-    if (check_words(&walk) || check_options(&walk, given) || check_servers(&walk) ||
+    if (check_options(&walk, given) || check_words(&walk) || check_servers(&walk) ||
         args_settle_identity(args, &addresses, find_token, err))
         return -1;
     args->servers_given = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;

@@ -54,11 +54,11 @@ static char **skip_options(char **at, char **end) {
     return at;
 }
 
-enum cli_command spelling_look_ahead(char **at, char **end, enum cli_command *noun) {
+const struct cli_row *spelling_look_ahead(char **at, char **end, enum cli_command *noun) {
     *noun = CLI_course;
     at = skip_options(at, end);
-    if (at >= end || !spelling_find_command(str_of(*at), **at == '-', noun)) return CLI_course;
+    if (at >= end || !spelling_find_command(str_of(*at), **at == '-', noun)) return NULL;
     at = skip_options(at + 1, end);
     if (at < end && strcmp(*at, "--") == 0) at++;
-    return subcommand_resolve(*noun, subcommand_find(*noun, at, (size_t)(end - at)));
+    return subcommand_find(*noun, at, (size_t)(end - at));
 }

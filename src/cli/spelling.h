@@ -15,5 +15,5 @@ bool spelling_is_value(enum cli_command command, enum cli_option option, const c
 // Looks ahead for the command, because options such as -s and --columns mean different things to different
 // commands. The command is the first positional argument or the first spelling such as --create. The lookahead
 // works because those options take a value in every meaning. Sets *noun to the command as it was typed, and
-// returns the command whose options apply (subcommand_resolve).
-enum cli_command spelling_look_ahead(char **at, char **end, enum cli_command *noun);
+// returns its subcommand, or NULL.
+const struct cli_row *spelling_look_ahead(char **at, char **end, enum cli_command *noun);
