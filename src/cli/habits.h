@@ -58,6 +58,7 @@
     X(user, "promote admin", "herald user modify LOGIN --admin yes")                                         \
     X(user, "demote", "herald user modify LOGIN --admin no")                                                 \
     X(user, "invite", "herald user link LOGIN --mail")                                                       \
+    X(user, "log logs events audit activity last", "herald user history LOGIN")                              \
     X(user, "rm del", "herald user delete LOGIN")                                                            \
     X(group, "show members", "herald group list GROUP")                                                      \
     X(room, "invite", "herald room add NAME LOGIN")                                                          \

@@ -38,7 +38,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                           "lines of standard input.",
     [CLI_OPTION_code] = "The command then signs in, and signs out when it ends. If the password was typed at "
                         "a prompt, the command asks for a code whenever the account needs one.",
-    [CLI_OPTION_name] = "Without --first-name or --last-name, it removes the stored first and last name.",
+    [CLI_OPTION_name] =
+        "In a change without --first-name or --last-name, it removes the stored first and last name.",
     [CLI_OPTION_first_name] = "Applications receive it, and only an admin can change it.",
     [CLI_OPTION_last_name] = "Applications receive it, and only an admin can change it.",
     [CLI_OPTION_email_verified] = "In an import, `yes` marks the addresses as verified unless their line "

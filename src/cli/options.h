@@ -43,7 +43,7 @@
     X(code, "--code", NULL, "[CODE]", MAYBE, CLI_IN_ASKING,                                                  \
       "code from an authenticator app, or a recovery code; as with --password")                              \
     X(login, "--login", NULL, "NEW", ONE, CLI_IN(modify), "the new login")                                   \
-    X(name, "--name", NULL, "NAME", ONE, CLI_IN(modify), "the new full name")                                \
+    X(name, "--name", NULL, "NAME", ONE, CLI_IN_EDITING, "the full name")                                    \
     X(first_name, "--first-name", NULL, "NAME", ONE, CLI_IN_EDITING, "the first name; '' for none")          \
     X(last_name, "--last-name", NULL, "NAME", ONE, CLI_IN_EDITING, "the last name; '' for none")             \
     X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN_EDITING, "the e-mail address; '' for none")             \
@@ -166,6 +166,12 @@
     X(unix_id, "--id", NULL, "N", ONE, CLI_IN(unix), "the UID and GID (the next from 20000)")                \
     X(unix_home, "--home", NULL, "DIR", ONE, CLI_IN(unix), "the home directory (/home/NAME)")                \
     X(unix_shell, "--shell", NULL, "PATH", ONE, CLI_IN(unix), "the login shell (/bin/bash)")                 \
+    X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
+    X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
+    X(inactive, "--inactive", NULL, "DAYS", ONE, CLI_IN(user),                                               \
+      "only users inactive for longer, such as 90d")                                                         \
+    X(without, "--without", NULL, "WHAT", ONE, CLI_IN(user),                                                 \
+      "only users without password, second_factor or activity; repeatable")                                  \
     X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")

@@ -61,6 +61,14 @@ enum exits output_out_of_memory(void) {
     return EXIT_REFUSED;
 }
 
+int output_names(struct buf *line, const char *before, const struct value *array) {
+    struct value_walk walk = value_walk(array);
+    if (value_count(array) == 0) return buf_printf(line, "%snone", before);
+    for (const struct value *element; (element = value_next(&walk)) != NULL; before = ", ")
+        if (plain_append_after(line, before, value_text(element))) return -1;
+    return 0;
+}
+
 int output_shell_word(struct buf *line, const char *word) {
     bool plain =
         word[0] && strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=@%+,-") ==

@@ -27,5 +27,7 @@ enum exits output_sentence(const struct args *args, const char *field, const cha
 enum exits output_done(const struct args *args, const char *verb, const char *subject);
 enum exits output_out_of_memory(void);
 
+// Appends `before` and an array of texts with commas, or "none". Returns nonzero if out of memory.
+int output_names(struct buf *line, const char *before, const struct value *array);
 // Appends a space and the word, quoted for a shell if necessary. Returns nonzero if out of memory.
 int output_shell_word(struct buf *line, const char *word);

@@ -4,6 +4,7 @@
 #include "lists/csv.h"
 #include "lists/record.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define ATTRIBUTE_COLUMN(field, ...) #field,
@@ -16,6 +17,9 @@ static const char *const all[ROW_COLUMNS_MOST] = {"login",
                                                   "modified_at",
                                                   "created_from",
                                                   "password_hash",
+                                                  "last_active",
+                                                  "has_password",
+                                                  "second_factors",
                                                   "email",
                                                   "email_verified",
                                                   "disabled",
@@ -23,8 +27,9 @@ static const char *const all[ROW_COLUMNS_MOST] = {"login",
                                                   "groups",
                                                   "bot",
                                                   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
-#define USUAL    6 // the number of default columns
-#define OPTIONAL 7 // the first optional column
+#define USUAL     6  // the number of default columns
+#define READ_ONLY 7  // the first column that an import cannot set
+#define OPTIONAL  10 // the first optional column
 #define NAME_PARTS                                                                                           \
     (1u << (ROW_COLUMNS_MOST - USER_ATTRIBUTE_COUNT + USER_first_name) |                                     \
      1u << (ROW_COLUMNS_MOST - USER_ATTRIBUTE_COUNT + USER_last_name))
@@ -59,7 +64,7 @@ int row_names(unsigned set, struct buf *out) {
 void row_usual(bool secrets, unsigned filled, struct row_columns *columns) {
     // Next to only one of these two columns, an import would take `name` for the other one.
     if (filled & NAME_PARTS) filled |= NAME_PARTS;
-    columns->count = USUAL + secrets;
+    *columns = (struct row_columns){.count = USUAL + secrets};
     for (size_t i = 0; i < columns->count; i++) columns->names[i] = all[i];
     for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++)
         if (filled & 1u << i && strcmp(all[i], "admin") != 0) columns->names[columns->count++] = all[i];
@@ -72,7 +77,7 @@ static const char *find(struct str name) {
 }
 
 int row_choose(const char *list, struct row_columns *columns, struct err *err) {
-    columns->count = 0;
+    *columns = (struct row_columns){0};
     for (const char *at = list; *at; at += strspn(at, ", ")) {
         struct str name = {at, strcspn(at, ", ")};
         const char *column = find(name);
@@ -81,9 +86,10 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
                 err, ERR_INVALID,
                 "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
                 "created_from, email, email_verified, disabled, admin, groups, bot" USER_ATTRIBUTES(
-                    ATTRIBUTE_WORD),
+                    ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
                 (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
+        for (size_t i = READ_ONLY; i < OPTIONAL; i++) columns->read_only |= column == all[i];
         at += name.len;
     }
     return columns->count > 0 ? 0 : err_set(err, ERR_INVALID, "name at least one column, such as login");
@@ -129,7 +135,19 @@ static int write_names(struct buf *out, const struct value *names, bool first) {
     return status;
 }
 
-static int write_cell(struct buf *out, const struct value *value, bool first) {
+struct str row_last_active(const struct value *identity, char text[ROW_LAST_ACTIVE_SIZE]) {
+    struct str day = value_member_text(identity, "last_active");
+    struct str since = value_member_text(identity, "not_active_since");
+    if (day.len > 0) return day;
+    if (since.len == 0) return STR("never");
+    (void)snprintf(text, ROW_LAST_ACTIVE_SIZE, "not since %.*s", (int)since.len, since.ptr);
+    return str_of(text);
+}
+
+static int write_cell(struct buf *out, const struct value *identity, const char *column, bool first) {
+    const struct value *value = value_member(identity, column);
+    char text[ROW_LAST_ACTIVE_SIZE];
+    if (strcmp(column, "last_active") == 0) return write_text(out, row_last_active(identity, text), first);
     if (value_kind(value) == VALUE_ARRAY) return write_names(out, value, first);
     if (value_kind(value) == VALUE_BOOL)
         return csv_write(out, value_is_true(value) ? STR("yes") : STR("no"), first);
@@ -139,7 +157,7 @@ static int write_cell(struct buf *out, const struct value *value, bool first) {
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns) {
     int status = 0;
     for (size_t i = 0; i < columns->count && !status; i++)
-        status = write_cell(out, value_member(identity, columns->names[i]), i == 0);
+        status = write_cell(out, identity, columns->names[i], i == 0);
     return status || buf_append_text(out, "\r\n") ? -1 : 0;
 }
 

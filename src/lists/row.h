@@ -7,12 +7,13 @@
 #include "wire/value.h"
 
 // The functions that append to a buffer return -1 if out of memory. A row includes its line ending.
-#define ROW_COLUMNS_MOST (13 + USER_ATTRIBUTE_COUNT)
+#define ROW_COLUMNS_MOST (16 + USER_ATTRIBUTE_COUNT)
 
 // The columns to write, in order.
 struct row_columns {
     const char *names[ROW_COLUMNS_MOST];
     size_t count;
+    bool read_only; // They include last_active, has_password or second_factors, which are never a default.
 };
 // These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups,
 // bot and the user attributes.
@@ -26,6 +27,10 @@ int row_names(unsigned set, struct buf *out); // appends "email, groups"; return
 void row_usual(bool secrets, unsigned filled, struct row_columns *columns);
 // Parses a list of account fields, such as "login,email,groups". Returns -1 and sets `err` if it is invalid.
 int row_choose(const char *list, struct row_columns *columns, struct err *err);
+
+// Returns a date, "never" or "not since DATE" for a user who was requested with activity=true. It may use `text`.
+#define ROW_LAST_ACTIVE_SIZE 32
+struct str row_last_active(const struct value *identity, char text[ROW_LAST_ACTIVE_SIZE]);
 
 int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.

@@ -3,7 +3,9 @@
     Command  ──stdout──► a thread ──► `out`  ──► wait_out
              ──stderr──► a thread ──► `err`  ──► wait_err"""
 
+import contextlib
 import os
+import pty
 import re
 import signal
 import subprocess
@@ -47,6 +49,19 @@ def herald_run(home, *words, input=None, seconds=None, under=(), **changes):
     done.stderr = done.stderr.decode("utf-8", "backslashreplace")
     assert not REPORTS.search(done.stderr) and not FOR_PROGRAMS.search(done.stderr), done.stderr
     return done
+
+
+def terminal_lines(home: Path, *words: str, **changes: str | None) -> list[str]:
+    """Runs herald with a terminal as its standard output, and returns the lines. They must fit in the terminal's buffer."""
+    ours, theirs = pty.openpty()
+    with open(ours, "rb", buffering=0) as screen:
+        with open(theirs, "wb") as output, contextlib.closing(Command(home, *words, stdout=output, **changes)) as command:
+            command.expect_exit(DONE)
+        shown = b""
+        with contextlib.suppress(OSError):  # A closed terminal ends with EIO.
+            while piece := screen.read(4096):
+                shown += piece
+    return shown.decode().splitlines()
 
 
 class Command:

@@ -5,6 +5,7 @@
 #include "cli/manage/exchange.h"
 #include "cli/manage/file_get.h"
 #include "cli/manage/file_transfer.h"
+#include "cli/manage/lookup.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/picture.h"
 #include "render/plain.h"
@@ -98,10 +99,7 @@ static enum exits purge(struct api *api) {
     const char *user = api->args->words[0];
     char size[SIZE_TEXT_SIZE];
     struct uploader uploader = {0};
-    struct uuid uuid;
-    bool is_uuid = uuid_parse(str_of(user), &uuid);
-    if (is_uuid) uuid_format(&uuid, uploader.uuid);
-    enum exits outcome = is_uuid ? EXIT_DONE : api_find_uuid(api, user, uploader.uuid);
+    enum exits outcome = lookup_user(api, user, uploader.uuid);
     if (outcome != EXIT_DONE) return outcome;
     if (!confirm(api->args, api->signals, "this permanently deletes all files of %s", user))
         return EXIT_REFUSED;

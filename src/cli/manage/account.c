@@ -10,7 +10,6 @@
 #include "cli/local/password.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/mail.h"
-#include "cli/manage/pages.h"
 #include "cli/manage/picture.h"
 #include "render/plain.h"
 #include "wire/email.h"
@@ -24,46 +23,6 @@
 #define IDENTITIES "/v1/identities"
 
 // --- showing --------------------------------------------------------------------------------------------
-
-// What only they and admins are told.
-static int add_own(struct buf *line, const struct value *identity) {
-    struct str email = value_member_text(identity, "email");
-    bool verified = value_is_true(value_member(identity, "email_verified"));
-    int status = email.len > 0 ? plain_append_after(line, "\ne-mail    ", email) ||
-                                     (verified && buf_append_text(line, " (verified)"))
-                               : 0;
-    if (!status && value_is_true(value_member(identity, "disabled")))
-        status = buf_append_text(line, "\ndisabled  cannot log in");
-    if (!status && value_is_true(value_member(identity, "admin")))
-        status = buf_append_text(line, "\nadmin     yes");
-    if (!status && value_is_true(value_member(identity, "bot")))
-        status = buf_append_text(line, "\nbot       yes");
-    return status;
-}
-
-// The first word of an attribute's label fits the column of labels.
-static int add_attribute_lines(struct buf *line, const struct value *identity) {
-    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
-        const struct user_attribute_row *row = &user_attributes[each];
-        struct str value = value_member_text(identity, row->field);
-        if (value.len > 0 && (buf_printf(line, "\n%-9.*s ", (int)strcspn(row->label, " "), row->label) ||
-                              plain_append(line, value)))
-            return -1;
-    }
-    return 0;
-}
-
-static int describe(struct buf *line, const struct value *identity) {
-    struct str from = value_member_text(identity, "created_from"); // some servers keep it to themselves
-    return plain_append_after(line, "login     ", value_member_text(identity, "login")) ||
-           plain_append_after(line, "\nname      ", value_member_text(identity, "name")) ||
-           add_attribute_lines(line, identity) ||
-           plain_append_after(line, "\nuuid      ", value_member_text(identity, "uuid")) ||
-           plain_append_after(line, "\ncreated   ", value_member_text(identity, "created_at")) ||
-           (from.len > 0 && plain_append_after(line, " from ", from)) ||
-           plain_append_after(line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
-           add_own(line, identity);
-}
 
 // "created alice: 7c9e6679-7425-40de-944b-e07fc1f90ae7"
 static enum exits show_done(struct api *api, const struct value *identity, const char *did) {
@@ -88,11 +47,12 @@ static bool has_attributes(const struct args *args) {
 
 // Only `create` has this default. With a first or last name, the full name stays empty, and the server joins them.
 static bool uses_unix_name(const struct args *args) {
-    return args->command == CLI_create && args->word_count == 1 && !has_attributes(args);
+    return args->command == CLI_create && args->word_count == 1 && !args->name && !has_attributes(args);
 }
 
 // Takes the full name from the arguments, or else from the Unix user who runs the command.
 static int write_name(const struct args *args, struct buf *name) {
+    if (args->name) return buf_append_text(name, args->name);
     if (args->word_count > 1) {
         int status = 0;
         for (size_t i = 1; i < args->word_count && !status; i++)
@@ -198,6 +158,8 @@ static enum exits create(struct api *api, const struct args_password *password, 
     struct intent intent;
     struct ask ask;
     if (!password_is_utf8(password)) return EXIT_REFUSED;
+    enum exits outcome = user_groups_check(api);
+    if (outcome != EXIT_DONE) return outcome;
     int status = write_name(args, &name) || buf_append_text(body, "{") ||
                  add_member(body, "login", str_of(args->words[0])) ||
                  add_member(body, "name", buf_str(&name)) || add_attributes(body, args) ||
@@ -210,9 +172,10 @@ static enum exits create(struct api *api, const struct args_password *password, 
     api_fill(api, &ask, "POST", IDENTITIES, (struct str){0});
     ask.body = buf_str(body);
     ask.type = JSON_TYPE;
-    enum exits outcome = api_change(api, &ask, &intent, password_text(password));
+    outcome = api_change(api, &ask, &intent, password_text(password));
     if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "created ");
     if (outcome == EXIT_DONE && !args->json) say_after_create(api, &ask, password->given);
+    if (outcome == EXIT_DONE) outcome = user_groups_join(api, api_value(api, &ask));
     if ((ask.status == 401 || ask.status == 403) && args->command != CLI_create &&
         api_authorization(api) == NULL)
         say("to add the user with an admin's password instead of a token, add --user ADMIN");
@@ -225,6 +188,11 @@ static enum exits create(struct api *api, const struct args_password *password, 
 
 // Without quotes, `--last-name von Berg` would make "Berg" the full name.
 static bool check_full_name(const struct args *args) {
+    if (args->name && args->word_count > 1) {
+        say("--name: the full name is also given after the login; give it once, and quote a name that has "
+            "spaces");
+        return false;
+    }
     for (size_t i = 0; i < args->listed_count && args->word_count > 1; i++) {
         enum cli_option option = args->listed[i].option;
         if (option != CLI_OPTION_first_name && option != CLI_OPTION_last_name) continue;
@@ -280,35 +248,6 @@ enum exits account_add(struct args *args) {
         return EXIT_USAGE;
     }
     return has_new ? create_without_user(args, &args->new_password, "--new-password") : account_create(args);
-}
-
-// --- lookup ---------------------------------------------------------------------------------------------
-
-static enum exits look_up(struct api *api) {
-    const struct args *args = api->args;
-    const struct value *identity;
-    struct uuid uuid;
-    bool by_uuid = args->command != CLI_lookup && uuid_parse(str_of(args->words[0]), &uuid);
-    enum exits outcome =
-        exchange_get(api, by_uuid ? IDENTITIES "/" : IDENTITIES "?login=", args->words[0], &identity);
-    return outcome == EXIT_DONE ? output_value(args, api->parser, identity, describe) : outcome;
-}
-
-// With --user, `herald user` needs a password or a token. The short forms continue without either, as released.
-static enum exchange_credentials credentials_to_read(const struct args *args) {
-    return args->noun == CLI_user && args->user ? CREDENTIALS_REQUIRED : CREDENTIALS_OPTIONAL;
-}
-
-enum exits account_lookup(struct args *args) {
-    return exchange_run(args, args->user, credentials_to_read(args), look_up);
-}
-
-enum exits account_reverse_lookup(struct args *args) {
-    struct uuid uuid;
-    if (uuid_parse(str_of(args->words[0]), &uuid)) return account_lookup(args);
-    say("%s is not a UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald user list shows the UUIDs",
-        args->words[0]);
-    return EXIT_USAGE;
 }
 
 // --- modify, delete -------------------------------------------------------------------------------------
@@ -509,59 +448,4 @@ static enum exits create_link(struct api *api) {
 
 enum exits account_link(struct args *args) {
     return exchange_run(args, args->user, CREDENTIALS_REQUIRED, create_link);
-}
-
-// --- list -----------------------------------------------------------------------------------------------
-
-static int add_padded(struct buf *line, struct str text, size_t columns) {
-    size_t start = line->len;
-    if (plain_append(line, text)) return -1;
-    size_t width = plain_width((struct str){line->data + start, line->len - start});
-    return buf_printf(line, "%*s  ", width < columns ? (int)(columns - width) : 0, "");
-}
-
-static int add_login(struct buf *out, const struct value *identity) {
-    return plain_append(out, value_member_text(identity, "login"));
-}
-
-static int add_uuid(struct buf *out, const struct value *identity) {
-    return plain_append(out, value_member_text(identity, "uuid"));
-}
-
-static int add_row(struct buf *out, const struct value *identity) {
-    return add_padded(out, value_member_text(identity, "uuid"), 36) ||
-           add_padded(out, value_member_text(identity, "created_at"), 24) ||
-           add_padded(out, value_member_text(identity, "login"), 16) ||
-           plain_append(out, value_member_text(identity, "name"));
-}
-
-// Returns NULL if the first argument of `herald list` is unknown.
-static output_describe *columns_of(const struct args *args) {
-    if (args->command != CLI_list || strcmp(args->words[0], "all") == 0) return add_row;
-    return strcmp(args->words[0], "users") == 0   ? add_login
-           : strcmp(args->words[0], "uuids") == 0 ? add_uuid
-                                                  : NULL;
-}
-
-static enum exits list(struct api *api) {
-    const struct args *args = api->args;
-    size_t first = args->command == CLI_list ? 1 : 0;
-    struct buf words = {0};
-    int status = 0;
-    for (size_t i = first; i < args->word_count && !status; i++)
-        status = buf_append_text(&words, i > first ? " " : "") || buf_append_text(&words, args->words[i]);
-    const char *path = words.len > 0 ? IDENTITIES "?" PAGES_LIMIT "&begins=" : IDENTITIES "?" PAGES_LIMIT;
-    enum exits outcome = status || buf_append(&words, "", 1)
-                             ? output_out_of_memory()
-                             : pages_print(api, path, words.data, "identities", columns_of(args));
-    buf_free(&words);
-    return outcome;
-}
-
-enum exits account_list(struct args *args) {
-    if (args->noun == CLI_user && args->word_count > 0 && text_has("users uuids all", str_of(args->words[0])))
-        say("%s is used as a filter; to list all users, run: herald user list", args->words[0]);
-    if (columns_of(args) != NULL) return exchange_run(args, args->user, credentials_to_read(args), list);
-    say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
-    return EXIT_USAGE;
 }

@@ -33,6 +33,18 @@ enum exits exchange_get(struct api *api, const char *path, const char *tail, con
     return exchange_send(api, &ask, response);
 }
 
+enum exits exchange_try(struct api *api, const char *path, const char *tail, const struct value **response) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", path, str_of(tail));
+    // api_wait reports a failed sign-in, which is a POST, in place of the request.
+    bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED && str_equal_text(STR("GET"), ask.method);
+    if (!answered || (ask.status != 400 && ask.status != 403 && ask.status != 404))
+        return exchange_finish(api, &ask, response);
+    *response = NULL;
+    ask_fini(&ask);
+    return EXIT_DONE;
+}
+
 enum exits exchange_write(struct api *api, const char *method, const char *path, const char *tail,
                           const char *body, const struct value **response) {
     struct ask ask;

@@ -5,8 +5,10 @@
 #include "base/clock.h"
 #include "cli/local/place.h"
 #include "cli/manage/group_settings.h"
+#include "cli/manage/lookup.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/progress.h"
+#include "cli/manage/server_features.h"
 #include "cli/manage/user.h"
 #include "lists/row.h"
 
@@ -69,8 +71,9 @@ static enum exits check_columns(const struct export *export) {
 static enum exits write_all(struct export *export) {
     struct buf heading = {0};
     enum exits outcome = EXIT_REFUSED;
-    char path[80];
-    (void)snprintf(path, sizeof path, "/v1/identities?%s%s" PAGES_LIMIT,
+    char path[128];
+    (void)snprintf(path, sizeof path, "/v1/identities?%s%s%s" PAGES_LIMIT,
+                   export->columns.read_only ? "activity=true&has_password=true&" : "",
                    export->api.args->with_secrets ? "secrets=true&" : "",
                    export->groups ? "groups=true&" : "");
     if (export->csv && row_heading(&heading, &export->columns)) {
@@ -149,6 +152,12 @@ static enum exits write_settings(struct export *export) {
 
 // --- the file -------------------------------------------------------------------------------------------
 
+static enum exits check_read_only(struct api *api) {
+    const char *what = "the columns last_active, has_password and second_factors";
+    enum exits outcome = lookup_require_admin(api, what);
+    return outcome == EXIT_DONE ? server_features_require(api, FEATURE_HISTORY, what) : outcome;
+}
+
 static enum exits begin(struct export *export, const char *path, enum list_format format) {
     if (path) format = list_format_of(path, format);
     if (format == LIST_LDIF) format = LIST_ANY; // is only read
@@ -172,7 +181,8 @@ static enum exits begin(struct export *export, const char *path, enum list_forma
         say("%s: unknown file type; use --format csv or --format jsonl", path);
         return EXIT_USAGE;
     }
-    return place_output(&export->out, path);
+    enum exits outcome = export->columns.read_only ? check_read_only(&export->api) : EXIT_DONE;
+    return outcome == EXIT_DONE ? place_output(&export->out, path) : outcome;
 }
 
 static void report(struct export *export, const char *path) {

@@ -11,6 +11,7 @@
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/retention.h"
+#include "cli/manage/server_features.h"
 #include "cli/manage/unix.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
@@ -18,6 +19,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define GROUPS "/v1/groups"
 
@@ -115,7 +117,8 @@ static int describe_group(struct buf *out, const struct value *group) {
 }
 
 static int describe_member(struct buf *out, const struct value *member) {
-    return plain_append(out, value_member_text(member, "login")) || add_roles(out, member);
+    return plain_append(out, value_member_text(member, "login")) || add_roles(out, member) ||
+           (value_is_true(value_member(member, "disabled")) && buf_append_text(out, " (disabled)"));
 }
 
 static bool check_list(const struct args *args) {
@@ -130,7 +133,10 @@ static enum exits list(struct api *api) {
     if (api->args->word_count == 0)
         return pages_print(api, GROUPS "?" PAGES_LIMIT, NULL, "groups", describe_group);
     if (need_group(&talk) != EXIT_DONE) return EXIT_REFUSED;
-    (void)snprintf(path, sizeof path, GROUPS "/%s/members?%s" PAGES_LIMIT, talk.uuid,
+    // Scripts get the released lines, and servers before 0.2.0 refuse the parameter.
+    bool with_status = !api->args->json && isatty(STDOUT_FILENO) && server_features_has(api, "rooms");
+    (void)snprintf(path, sizeof path, GROUPS "/%s/members?%s%s" PAGES_LIMIT, talk.uuid,
+                   with_status ? "status=true&" : "",
                    args_listed(api->args, CLI_OPTION_online) ? "online=true&" : "");
     return pages_print(api, path, NULL, "members", describe_member);
 }
@@ -179,13 +185,38 @@ static enum exits change_members(struct talk *talk, const struct deed *deed) {
     return worst;
 }
 
+// Refuses to create a group if none of its members exists, or if the arguments are in the wrong order.
+static enum exits check_first_members(struct api *api) {
+    const struct args *args = api->args;
+    char uuid[UUID_TEXT_SIZE];
+    bool any = false;
+    for (size_t i = 1; i < args->word_count; i++) {
+        const struct value *user, *group = NULL;
+        enum exits outcome = exchange_try(api, "/v1/identities?login=", args->words[i], &user);
+        any |= user != NULL;
+        if (outcome == EXIT_DONE && user == NULL)
+            outcome = exchange_try(api, GROUPS "?name=", args->words[i], &group);
+        if (outcome != EXIT_DONE) return outcome;
+        if (group == NULL) continue;
+        say("%s is a group, not a user; put the group first: herald group add GROUP LOGIN...",
+            args->words[i]);
+        return EXIT_REFUSED;
+    }
+    if (any || args->word_count == 1) return EXIT_DONE;
+    for (size_t i = 1; i < args->word_count && !api->interrupted; i++)
+        (void)api_find_uuid(api, args->words[i], uuid); // It prints the cause.
+    say("the group %s was not created", args->words[0]);
+    return EXIT_REFUSED;
+}
+
 static enum exits add(struct api *api) {
     struct talk talk = {.api = api};
     const char *name = api->args->words[0];
     int found = find_group(&talk, name, talk.uuid);
     if (found < 0) return EXIT_REFUSED;
     if (found == 0) {
-        enum exits outcome = send_name(&talk, "POST", GROUPS, name);
+        enum exits outcome = check_first_members(api);
+        if (outcome == EXIT_DONE) outcome = send_name(&talk, "POST", GROUPS, name);
         if (outcome == EXIT_DONE)
             outcome = tell(&talk, NULL, say_wording("made", "created"), "\"made\":true");
         if (outcome != EXIT_DONE) return outcome;
@@ -375,9 +406,10 @@ static const struct cli_row subcommands[] = {
     {"list", "[GROUP]", 0, 1, "list the groups, or the members of a group", .action = list,
      .check = check_list, .options = "--online",
      .more = "Users who are not admins see only their own groups. GROUP can be @general.",
-     .manual = "The list shows which members are muted or moderators."},
+     .manual =
+         "The list shows which members are muted or moderators, and on a terminal also which are disabled."},
     {"add", "GROUP [LOGIN...]", 1, -1, "create a group, or add members", .action = add,
-     .more = "The group is created if it does not exist.\n" NEEDS_ADMIN},
+     .more = "The group is created if it does not exist, unless all the logins are unknown.\n" NEEDS_ADMIN},
     {"remove", "GROUP LOGIN...", 2, -1, "remove members from a group", .action = take_out,
      .more = NEEDS_ADMIN},
     {"rename", "GROUP NAME", 2, 2, "rename a group", .action = rename_it, .more = NEEDS_ADMIN},

@@ -2,6 +2,7 @@
 #include "cli/manage/local_admin.h"
 
 #include "cli/local/place.h"
+#include "lists/row.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -32,7 +33,14 @@ static unsigned need_to_change(const struct args *args) {
 static unsigned need_of_user(const struct args *args) {
     if (is_among(args, "add")) return need_to_create(args);
     if (is_among(args, "show")) return args->json ? LOCAL_DIRECTORY : LOCAL_ADMIN_VIEW;
-    return is_among(args, "list") && args->listed_count == 0 ? LOCAL_DIRECTORY : LOCAL_ADMIN;
+    if (!is_among(args, "list") || args->listed_count > 0) return LOCAL_ADMIN;
+    return !args->json && isatty(STDOUT_FILENO) ? LOCAL_ADMIN_VIEW : LOCAL_DIRECTORY;
+}
+
+static unsigned need_to_copy(const struct args *args) {
+    struct row_columns columns = {0};
+    if (args->columns != NULL) (void)row_choose(args->columns, &columns, NULL);
+    return args->with_secrets || args->both_ways || columns.read_only ? LOCAL_ADMIN : LOCAL_DIRECTORY;
 }
 
 unsigned local_need(const struct args *args) {
@@ -47,7 +55,7 @@ unsigned local_need(const struct args *args) {
     case CLI_list: return LOCAL_DIRECTORY;
     case CLI_top: return LOCAL_METRICS;
     case CLI_export:
-    case CLI_mirror: return args->with_secrets || args->both_ways ? LOCAL_ADMIN : LOCAL_DIRECTORY;
+    case CLI_mirror: return need_to_copy(args);
     case CLI_settings: return is_among(args, "get list watch") ? LOCAL_DIRECTORY : LOCAL_ADMIN;
     case CLI_cluster: return is_among(args, "status events") ? LOCAL_DIRECTORY : LOCAL_ADMIN;
     case CLI_backup:

@@ -4,6 +4,7 @@
 #include "cli/local/known.h"
 #include "cli/local/place.h"
 #include "cli/manage/control.h"
+#include "cli/manage/lookup.h"
 
 #include <string.h>
 
@@ -52,8 +53,8 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
     if (title.len == 0)
         status = buf_printf(room, "unexpected HTTP status %u; this may not be a Herald server", ask->status);
     else
-        status = buf_append_str(room, title) || (detail.len > 0 && buf_append_text(room, ": ")) ||
-                 buf_append_str(room, detail);
+        status = buf_append_str(room, title) || lookup_append_missing(room, ask, problem) ||
+                 (detail.len > 0 && buf_append_text(room, ": ")) || buf_append_str(room, detail);
     if (status || buf_append(room, "", 1)) return "out of memory";
     return room->data;
 }

@@ -3,6 +3,7 @@
 
 #include "base/boolean.h"
 #include "cli/manage/exchange.h"
+#include "cli/manage/lookup.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/server_features.h"
 #include "render/plain.h"
@@ -37,16 +38,9 @@ static bool check_options(const struct args *args) {
 }
 
 static enum exits put_group(struct api *api, struct json_writer *json, const char *name) {
-    const struct value *group;
-    struct ask ask;
-    api_fill(api, &ask, "GET", "/v1/groups?name=", str_of(name));
-    if (api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 404) {
-        say("group %s does not exist; create it with herald group create", name);
-        ask_fini(&ask);
-        return EXIT_REFUSED;
-    }
-    enum exits outcome = exchange_finish(api, &ask, &group);
-    if (outcome == EXIT_DONE) json_put_str(json, NULL, value_member_text(group, "uuid"));
+    char uuid[UUID_TEXT_SIZE];
+    enum exits outcome = lookup_group(api, name, uuid);
+    if (outcome == EXIT_DONE) json_put_text(json, NULL, uuid);
     return outcome;
 }
 
@@ -120,28 +114,64 @@ static enum exits list_requests(struct api *api) {
 
 // The error does not quote the argument, which may be a link with its secret.
 static bool check_ids(const struct args *args) {
+    bool of_link = subcommand_is(args->subcommand, "delete");
     for (size_t i = 0; i < args->word_count; i++) {
-        if (uuid_parse(str_of(args->words[i]), &(struct uuid){0})) continue;
-        say("an ID must be a UUID from the first column of herald signup %s",
-            subcommand_is(args->subcommand, "delete") ? "list" : "requests");
+        struct str word = str_of(args->words[i]);
+        bool is_login = login_parse(word, &(struct login){0}, NULL) == 0 && !strstr(word.ptr, "#signup=");
+        if (uuid_parse(word, &(struct uuid){0}) || (is_login && !of_link)) continue;
+        say(of_link ? "an ID must be a UUID from the first column of herald signup list"
+                    : "name each request by its login or ID, as herald signup requests shows them");
         return false;
     }
     return true;
 }
 
-// Continues after a refusal that concerns only one ID.
+struct search {
+    struct login login;
+    char id[UUID_TEXT_SIZE]; // empty if no request has the login
+};
+
+static int match_request(void *context, struct buf *out, const struct value *request) {
+    struct search *search = context;
+    struct login login;
+    (void)out;
+    if (login_parse(value_member_text(request, "login"), &login, NULL) == 0 &&
+        strcmp(login.fold, search->login.fold) == 0)
+        (void)str_copy(value_member_text(request, "id"), search->id, sizeof search->id);
+    return 0;
+}
+
+// A UUID is never taken for a login, so an applicant cannot capture the approval of another request.
+static enum exits find_id(struct api *api, const char *word, struct search *search) {
+    if (uuid_parse(str_of(word), &(struct uuid){0})) {
+        (void)str_copy(str_of(word), search->id, sizeof search->id);
+        return EXIT_DONE;
+    }
+    (void)login_parse(str_of(word), &search->login, NULL); // check_ids has accepted it.
+    return pages_visit(api, REQUESTS "?" PAGES_LIMIT, NULL, "requests", match_request, search);
+}
+
+// Continues after a refusal that concerns only one argument.
 static enum exits write_each(struct api *api, const char *method, const char *path, const char *done) {
     enum exits result = EXIT_DONE;
     for (size_t i = 0; i < api->args->word_count; i++) {
-        const char *id = api->args->words[i];
+        const char *word = api->args->words[i];
+        struct search search = {0};
         struct ask ask;
-        api_fill(api, &ask, method, path, str_of(id));
+        enum exits outcome = find_id(api, word, &search);
+        if (outcome != EXIT_DONE) return outcome;
+        if (search.id[0] == '\0') {
+            say("no waiting request has the login %s; see herald signup requests", word);
+            result = EXIT_REFUSED;
+            continue;
+        }
+        api_fill(api, &ask, method, path, str_of(search.id));
         ask.changes = true;
         bool skipped =
             api_wait(api, &ask) && ask.end == ASK_ANSWERED && (ask.status == 404 || ask.status == 409);
-        if (skipped) say("%s was not %s", id, done);
-        enum exits outcome = exchange_finish(api, &ask, NULL);
-        if (outcome == EXIT_DONE) outcome = output_done(api->args, done, id);
+        if (skipped) say("%s was not %s", word, done);
+        outcome = exchange_finish(api, &ask, NULL);
+        if (outcome == EXIT_DONE) outcome = output_done(api->args, done, api->args->json ? search.id : word);
         if (outcome != EXIT_DONE && !skipped) return outcome;
         if (skipped) result = outcome;
     }
@@ -182,9 +212,9 @@ static const struct cli_row subcommands[] = {
      .more = "Its accounts and its waiting requests remain.\n" NEEDS_ADMIN},
     {"requests", "", 0, 0, "list the requests that await approval", .action = list_requests,
      .more = NEEDS_ADMIN},
-    {"approve", "ID...", 1, -1, "create the accounts of these requests", .check = check_ids,
+    {"approve", "LOGIN|ID...", 1, -1, "create the accounts of these requests", .check = check_ids,
      .action = approve_requests, .more = NEEDS_ADMIN},
-    {"reject", "ID...", 1, -1, "delete these requests", .check = check_ids, .action = reject_requests,
+    {"reject", "LOGIN|ID...", 1, -1, "delete these requests", .check = check_ids, .action = reject_requests,
      .more = NEEDS_ADMIN},
     {0},
 };

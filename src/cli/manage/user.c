@@ -9,21 +9,37 @@ static void append_columns(struct buf *out) {
 
 static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
-     .options = "--email --email-verified --first-name --last-name --new-password --new-password-file",
+     .options = "--name --group --email --email-verified --first-name --last-name --new-password "
+                "--new-password-file",
      .more = "Use an admin token or an admin's --user. A server with open registration needs neither.\n"
              "--new-password sets the new user's password. Without --user, --password does the same. With "
              "--user, --password is the admin's password.\n"
              "If the new user gets no password, the command shows how to create a link for choosing one.\n\n"
              "  herald user add bob Bob Stone --email bob@example.org --user admin\n"
-             "  herald user add bob Bob Stone --new-password",
+             "  herald user add bob --name 'Bob Stone' --group staff --new-password",
      .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
                "delete an account that has no password. The command fails if the login is taken, whereas "
-               "`user import` skips existing users."},
-    {"list", "[WORD...]", 0, -1, "list users, oldest first", .run = account_list,
-     .more = "Each line has the UUID, the time of creation, the login and the full name. Each WORD filters "
-             "by the start of the login or of a word in the full name, ignoring case and accents."},
-    {"show", "LOGIN | UUID", 1, 1, "show a user", .run = account_lookup,
+               "`user import` skips existing users. --group needs an admin, and the group must exist."},
+    {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive", .run = user_list_run,
+     .options = "--app --inactive --without",
+     .more = "On a terminal, an admin gets a table with the last activity, passwords and second factors. "
+             "Otherwise, each line has the UUID, the time of creation, the login and the full name, oldest "
+             "first.\n"
+             "Each WORD filters by the start of the login or of a word in the full name, ignoring case and "
+             "accents. "
+             "The other filters need an admin. A user must match all filters.\n\n"
+             "  herald user list --without activity                  users who never signed in\n"
+             "  herald user list --app wiki --without second_factor",
+     .manual = "With an admin's filter, --json adds `last_active`, `has_password` and `second_factors`."},
+    {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run,
+     .more = "Without --json, admins also see whether there is a password, and the second factors, last "
+             "activity, "
+             "groups, applications and Unix account.",
      .manual = "An argument in the form of a UUID is never taken for a login."},
+    {"history", "LOGIN | UUID", 1, 1, "show an account's sign-ins and changes, newest first",
+     .run = user_history_run,
+     .more = "The command needs the user's password, an admin token, or an admin's --user and --password.",
+     .manual = "In the column BY, `user` is anyone who had the account's own credentials."},
     {"modify", "LOGIN [NEW LOGIN]", 1, 2, "change a user's login, name, password, e-mail, avatar or status",
      .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
      .more = "NEW LOGIN is short for --login. The command needs the user's password (it prompts if none is "
@@ -82,6 +98,8 @@ static const struct cli_row subcommands[] = {
      .manual =
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
          "email_verified, disabled, groups, first_name` and `last_name` if an account has a value for them. "
+         "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "
+         "import skips. "
          "The command reports what the file leaves out. The file appears only when it is complete."},
     {"export-data", "LOGIN|UUID DIR", 2, 2, "write one user's account, messages and files to a new folder",
      .run = user_data_export_run,
@@ -90,7 +108,8 @@ static const struct cli_row subcommands[] = {
              "both sides of direct conversations. The command reads a temporary backup, so the disk of DIR "
              "needs space "
              "for all of the server's data.\n" NEEDS_ADMIN,
-     .manual = "The scope `backup` is enough for the token. DIR gets mode 0700, and is removed after a "
+     .manual = "The server's audit log names the user. The scope `backup` is enough for the token. DIR gets "
+               "mode 0700, and is removed after a "
                "failure. Files "
                "that are missing on the server cause a warning, and the exit status is still 0."},
     {0},
@@ -133,7 +152,7 @@ const struct cli_row lookup_command = {
     .most = 1,
     .does = "like user show, for a login",
     .section = CLI_SHORT_FORMS,
-    .run = account_lookup,
+    .run = user_show_run,
     .long_form = "--lookup",
     .short_form = "-l",
 };
@@ -145,7 +164,7 @@ const struct cli_row reverse_lookup_command = {
     .most = 1,
     .does = "like user show, for a UUID",
     .section = CLI_SHORT_FORMS,
-    .run = account_reverse_lookup,
+    .run = user_show_by_uuid,
     .long_form = "--reverse-lookup",
     .short_form = "-r",
 };
@@ -157,7 +176,7 @@ const struct cli_row list_command = {
     .most = -1,
     .does = "like user list, and can print only the logins or the UUIDs",
     .section = CLI_SHORT_FORMS,
-    .run = account_list,
+    .run = user_list_run,
     .long_form = "--get",
     .short_form = "-g",
     .more =

@@ -1,18 +1,30 @@
 // The functions behind the rows of `herald user` and its short forms (user.c).
 #pragma once
 
-#include "cli/args.h"
+#include "cli/manage/exchange.h"
+
+// This feature of the server stands for the history, the last activity, and the filters and order of the list.
+#define FEATURE_HISTORY "account_history"
 
 // account.c
 enum exits account_add(struct args *args);
 enum exits account_create(struct args *args);
-enum exits account_lookup(struct args *args);
-enum exits account_reverse_lookup(struct args *args);
-enum exits account_list(struct args *args);
 enum exits account_modify(struct args *args);
 enum exits account_delete(struct args *args);
 enum exits account_link(struct args *args);
 
+// user_groups.c. The check comes before the account is created, so that a mistake leaves nothing behind.
+enum exits user_groups_check(struct api *api);
+enum exits user_groups_join(struct api *api, const struct value *user);
+
+// user_show.c
+enum exits user_show_run(struct args *args);
+enum exits user_show_by_uuid(struct args *args);
+// With --user, `herald user` needs a password or a token. The short forms continue without either, as released.
+enum exchange_credentials user_credentials_to_read(const struct args *args);
+
+enum exits user_list_run(struct args *args);        // user_list.c
+enum exits user_history_run(struct args *args);     // user_history.c
 enum exits user_token_run(struct args *args);       // user_token.c
 enum exits user_erase_run(struct args *args);       // user_erase.c
 enum exits user_data_export_run(struct args *args); // user_data_export.c

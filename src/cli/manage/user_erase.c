@@ -3,6 +3,7 @@
 
 #include "cli/confirm.h"
 #include "cli/manage/exchange.h"
+#include "cli/manage/lookup.h"
 #include "cli/manage/server_features.h"
 
 #include <stdio.h>
@@ -11,12 +12,7 @@
 #define FIELD(object, name) (int)value_member_text(object, name).len, value_member_text(object, name).ptr
 
 static enum exits find_uuid(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]) {
-    struct uuid parsed;
-    if (uuid_parse(str_of(user), &parsed)) {
-        uuid_format(&parsed, uuid);
-        return EXIT_DONE;
-    }
-    enum exits outcome = api_find_uuid(api, user, uuid);
+    enum exits outcome = lookup_user(api, user, uuid);
     if (outcome == EXIT_REFUSED)
         say("if the account was deleted, give its UUID, which the server's log has with "
             "event=account_deleted");

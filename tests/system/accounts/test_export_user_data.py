@@ -107,7 +107,8 @@ def test_a_deleted_account_is_exported_without_what_a_pending_purge_hides(school
 
 
 def test_the_audit_log_names_a_user_only_if_the_backup_request_does(school):
-    for query, fields in (f"?for_user={school.uuid}", f"login={LEAVER} uuid={school.uuid} "), ("?for_user=Ida", "login=Ida "), ("", ""):
+    for query, fields in [(f"?for_user={school.uuid}", f"login={LEAVER} uuid={school.uuid} "),
+                          ("?for_user=Ida", "login=Ida "), ("", "")]:
         with Http(school.server) as http:
             token = admin(school.server)
             assert http.request("GET", "/v1/backup?for_user=a%20b", token=token).json["field"] == "for_user"

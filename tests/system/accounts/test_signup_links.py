@@ -287,6 +287,19 @@ def test_the_command_manages_links_and_requests(site, home):
         assert link.secret not in herald(site, home, "signup", *words.split(), status=USAGE).stderr
 
 
+def test_requests_are_approved_and_rejected_by_login(site, home):
+    link = Link(site, approve=True, uses=3)
+    approved, rejected = link.use().json, link.use().json
+    assert link.use(rejected["id"]).status == 202
+    result = herald(site, home, "signup", "approve", "nobody", approved["login"].upper(), "--json", status=REFUSED)
+    assert json.loads(result.stdout) == {"approved": approved["id"]} and "has the login nobody" in result.stderr
+    site.sign_in(User("", approved["login"], PASSWORD))
+    assert herald(site, home, "signup", "reject", rejected["login"]).stdout == f"rejected {rejected['login']}\n"
+    herald(site, home, "signup", "approve", rejected["id"], status=REFUSED)  # A login that imitates an ID does not match.
+    assert rejected["login"] not in waiting(site) and rejected["id"] in waiting(site)
+    assert link.secret not in herald(site, home, "signup", "approve", link.created["url"], status=USAGE).stderr
+
+
 def test_the_lists_have_pages(site):
     for _ in range(2):
         Link(site, approve=True).use()

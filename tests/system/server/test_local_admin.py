@@ -85,7 +85,7 @@ def administer(shell, site):
     password = site.add(user, site.sign_in(user), "app_password", label="phone")
     assert site.request("POST", "/v1/rooms", {"name": "lunch"}, user=(user.login, user.password)).status == 201
     for line in f"""user add bob --password 'correct horse' --email bob@example.org
-            user list; user show bob; lookup bob; reverse-lookup {user.uuid}; list users; create dora
+            user list; user show bob; user history bob; lookup bob; reverse-lookup {user.uuid}; list users; create dora
             group add staff ann bob; group add ops; group list; group list staff; group mute staff bob; group unmute staff bob
             group promote staff ann; group demote staff ann; group speakers staff ops; group speakers staff ''
             group options staff --past all; group remove staff bob; group rename ops night; group delete night

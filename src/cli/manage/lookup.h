@@ -1,0 +1,18 @@
+// Looks up the users and groups that a command names. Each function that returns an exit status has printed the
+// cause unless the status is EXIT_DONE.
+#pragma once
+
+#include "cli/manage/api.h"
+
+// `user` is a login or a UUID. A UUID is not checked, so it can name a deleted account.
+enum exits lookup_user(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]);
+enum exits lookup_group(struct api *api, const char *name, char uuid[UUID_TEXT_SIZE]);
+// Finds out whether the server grants the credentials an admin's rights. api->is_admin does not prove that, because a
+// token may have scopes, and an admin may need a second factor.
+enum exits lookup_admin_rights(struct api *api, bool *granted);
+// Fails without those rights. `what` names the options that need them.
+enum exits lookup_require_admin(struct api *api, const char *what);
+
+// If `problem` reports a missing user, group or application, appends the name from the request's query, as in
+// " (bob)". The name is not escaped. Returns nonzero if out of memory.
+int lookup_append_missing(struct buf *out, const struct ask *ask, const struct value *problem);

@@ -1,0 +1,227 @@
+// `herald user list` and its short form. On a terminal, an admin gets a table that is sorted by login. Scripts get the
+// released lines in the order of creation, with or without filters.
+#include "cli/manage/user.h"
+
+#include "base/clock.h"
+#include "cli/manage/lookup.h"
+#include "cli/manage/pages.h"
+#include "cli/manage/server_features.h"
+#include "cli/table.h"
+#include "lists/row.h"
+#include "render/plain.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define DAY_MS  UINT64_C(86400000)
+#define HEADING "LOGIN\tSTATUS\tLAST ACTIVE\tPASSWORD\tSECOND FACTOR\tNAME\n"
+
+struct listing {
+    struct api *api;
+    bool as_table;
+    struct buf table;
+    size_t count;
+    // The filters claim that the users were inactive from this time on. It is UINT64_MAX without such a filter.
+    uint64_t inactive_from_ms;
+    size_t uncertain; // the users whose activity was not yet recorded at that time
+    char recorded_since[sizeof "2026-12-31"];
+};
+
+// --- filters -----------------------------------------------------------------------------------------------
+
+static bool has_filters(const struct args *args) {
+    return args_listed(args, CLI_OPTION_user_app) || args_listed(args, CLI_OPTION_inactive) ||
+           args_listed(args, CLI_OPTION_without);
+}
+
+enum without { WITHOUT_PASSWORD, WITHOUT_SECOND_FACTOR, WITHOUT_ACTIVITY, WITHOUT_UNKNOWN };
+static const char *const without_names[WITHOUT_UNKNOWN] = {"password", "second_factor", "activity"};
+
+// Returns a bit for each value of --without.
+static unsigned parse_without(const struct args *args) {
+    unsigned set = 0;
+    for (size_t i = 0; i < args->listed_count; i++) {
+        if (args->listed[i].option != CLI_OPTION_without) continue;
+        const char *at = args->listed[i].value;
+        do {
+            struct str name = {at, strcspn(at, ",")};
+            enum without each = 0;
+            while (each < WITHOUT_UNKNOWN && !str_equal_text(name, without_names[each])) each++;
+            set |= 1u << each;
+            at += name.len;
+        } while (*at++ == ',');
+    }
+    return set;
+}
+
+static bool check_filters(const struct args *args) {
+    struct str days = str_of(args_listed(args, CLI_OPTION_inactive));
+    if (args_count(args, CLI_OPTION_user_app) > 1 || args_count(args, CLI_OPTION_inactive) > 1)
+        say("--app and --inactive can each be given only once");
+    else if (args_listed(args, CLI_OPTION_inactive) &&
+             (!text_parse_duration(days, &(uint64_t){0}) || days.ptr[days.len - 1] != 'd'))
+        say("--inactive: needs a number of days, such as 90d");
+    else if (parse_without(args) & 1u << WITHOUT_UNKNOWN)
+        say("--without: must be password, second_factor or activity");
+    else
+        return true;
+    return false;
+}
+
+static uint64_t inactive_from(const struct args *args) {
+    uint64_t now_ms = (uint64_t)clock_wall_ms(), period_ms;
+    if (parse_without(args) & 1u << WITHOUT_ACTIVITY) return 0;
+    if (!text_parse_duration(str_of(args_listed(args, CLI_OPTION_inactive)), &period_ms)) return UINT64_MAX;
+    return period_ms < now_ms ? now_ms - period_ms : 0;
+}
+
+// Returns nonzero if out of memory.
+static int add_filters(struct ask *ask, const struct args *args) {
+    struct buf without = {0}, words = {0};
+    unsigned set = parse_without(args);
+    int status = 0;
+    for (enum without each = 0; each < WITHOUT_UNKNOWN; each++)
+        if (set & 1u << each)
+            status |= buf_printf(&without, "%s%s", without.len > 0 ? "," : "", without_names[each]);
+    for (size_t i = args->command == CLI_list ? 1 : 0; i < args->word_count; i++)
+        status |= buf_printf(&words, "%s%s", words.len > 0 ? " " : "", args->words[i]);
+    status |= buf_append(&without, "", 1) | buf_append(&words, "", 1);
+    if (status == 0) {
+        api_add_parameter(ask, "without", set != 0 ? without.data : NULL);
+        api_add_parameter(ask, "inactive", args_listed(args, CLI_OPTION_inactive));
+        api_add_parameter(ask, "app", args_listed(args, CLI_OPTION_user_app));
+        api_add_parameter(ask, "begins", words.len > 1 ? words.data : NULL);
+    }
+    buf_free(&without);
+    buf_free(&words);
+    return status;
+}
+
+// --- rows --------------------------------------------------------------------------------------------------
+
+static int add_padded(struct buf *line, struct str text, size_t columns) {
+    size_t start = line->len;
+    if (plain_append(line, text)) return -1;
+    size_t width = plain_width((struct str){line->data + start, line->len - start});
+    return buf_printf(line, "%*s  ", width < columns ? (int)(columns - width) : 0, "");
+}
+
+static int mark_disabled(struct buf *out, const struct value *identity) {
+    return value_is_true(value_member(identity, "disabled")) &&
+           buf_append_text(out, say_wording("", "  (disabled)"));
+}
+
+static int add_login(struct buf *out, const struct value *identity) {
+    return plain_append(out, value_member_text(identity, "login")) || mark_disabled(out, identity);
+}
+
+static int add_uuid(struct buf *out, const struct value *identity) {
+    return plain_append(out, value_member_text(identity, "uuid"));
+}
+
+static int add_row(struct buf *out, const struct value *identity) {
+    return add_padded(out, value_member_text(identity, "uuid"), 36) ||
+           add_padded(out, value_member_text(identity, "created_at"), 24) ||
+           add_padded(out, value_member_text(identity, "login"), 16) ||
+           plain_append(out, value_member_text(identity, "name")) || mark_disabled(out, identity);
+}
+
+// Returns NULL if the first argument of `herald list` is unknown.
+static output_describe *columns_of(const struct args *args) {
+    if (args->command != CLI_list || strcmp(args->words[0], "all") == 0) return add_row;
+    return strcmp(args->words[0], "users") == 0   ? add_login
+           : strcmp(args->words[0], "uuids") == 0 ? add_uuid
+                                                  : NULL;
+}
+
+static int add_status(struct buf *out, const struct value *user) {
+    static const char *const flags[] = {"disabled", "admin", "bot"};
+    size_t start = out->len;
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
+        if (value_is_true(value_member(user, flags[i])) &&
+            buf_printf(out, "%s%s", out->len > start ? ", " : "\t", flags[i]))
+            return -1;
+    return out->len == start && buf_append_text(out, "\t-");
+}
+
+// The full name comes last, so that it cannot pass for another column.
+static int add_table_row(struct buf *out, const struct value *user) {
+    char active[ROW_LAST_ACTIVE_SIZE];
+    return plain_append(out, value_member_text(user, "login")) || add_status(out, user) ||
+           plain_append_after(out, "\t", row_last_active(user, active)) ||
+           buf_append_text(out, value_is_true(value_member(user, "has_password")) ? "\tyes" : "\tnone") ||
+           output_names(out, "\t", value_member(user, "second_factors")) ||
+           plain_append_after(out, "\t", value_member_text(user, "name")) || buf_append_text(out, "\n");
+}
+
+static void count_user(struct listing *listing, const struct value *user) {
+    struct str since = value_member_text(user, "not_active_since");
+    uint64_t since_ms;
+    listing->count++;
+    // The recording may have begun as late as the end of its first day.
+    if (since.len == 0 || !clock_parse_since(since, 0, &since_ms) ||
+        since_ms + DAY_MS <= listing->inactive_from_ms)
+        return;
+    listing->uncertain++;
+    (void)str_copy(since, listing->recorded_since, sizeof listing->recorded_since);
+}
+
+static int add_user(void *context, struct buf *out, const struct value *user) {
+    struct listing *listing = context;
+    const struct args *args = listing->api->args;
+    count_user(listing, user);
+    if (listing->as_table) return add_table_row(&listing->table, user);
+    return (args->json ? value_write(listing->api->parser, user, out) : columns_of(args)(out, user)) ||
+           buf_append_text(out, "\n");
+}
+
+// --- the command -------------------------------------------------------------------------------------------
+
+static enum exits print_users(struct listing *listing) {
+    struct api *api = listing->api;
+    struct ask first;
+    const char *details = listing->as_table || has_filters(api->args) ? "true" : NULL;
+    api_fill(api, &first, "GET", "/v1/identities?" PAGES_LIMIT, STR(""));
+    api_add_parameter(&first, "activity", details);
+    api_add_parameter(&first, "has_password", details);
+    api_add_parameter(&first, "order", listing->as_table ? "login" : NULL);
+    if (add_filters(&first, api->args) || buf_append_text(&listing->table, HEADING))
+        return output_out_of_memory();
+    enum exits outcome = pages_visit(api, first.path, NULL, "identities", add_user, listing);
+    if (outcome != EXIT_DONE || !listing->as_table) return outcome;
+    if (buf_printf(&listing->table, "%zu user%s\n", listing->count, listing->count == 1 ? "" : "s"))
+        return output_out_of_memory();
+    return table_print(buf_str(&listing->table));
+}
+
+static enum exits list(struct api *api) {
+    const struct args *args = api->args;
+    struct listing listing = {.api = api, .inactive_from_ms = inactive_from(args)};
+    enum exits outcome = EXIT_DONE;
+    listing.as_table = args->noun == CLI_user && !args->json && isatty(STDOUT_FILENO);
+    if (has_filters(args)) {
+        outcome = lookup_require_admin(api, "--app, --inactive or --without");
+        if (outcome == EXIT_DONE)
+            outcome = server_features_require(api, FEATURE_HISTORY, "--app, --inactive or --without");
+    } else if (listing.as_table) {
+        outcome = lookup_admin_rights(api, &listing.as_table);
+        listing.as_table = listing.as_table && server_features_has(api, FEATURE_HISTORY);
+    }
+    if (outcome == EXIT_DONE) outcome = print_users(&listing);
+    if (listing.uncertain > 0)
+        say("warning: activity has been recorded only since %s, so %zu of these users may have been active "
+            "before that day",
+            listing.recorded_since, listing.uncertain);
+    buf_free(&listing.table);
+    return outcome;
+}
+
+enum exits user_list_run(struct args *args) {
+    if (args->noun == CLI_user && args->word_count > 0 && text_has("users uuids all", str_of(args->words[0])))
+        say("%s is used as a filter; to list all users, run: herald user list", args->words[0]);
+    if (!check_filters(args)) return EXIT_USAGE;
+    if (has_filters(args)) return exchange_run(args, args->user, CREDENTIALS_REQUIRED, list);
+    if (columns_of(args) != NULL) return exchange_run(args, args->user, user_credentials_to_read(args), list);
+    say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
+    return EXIT_USAGE;
+}

@@ -1,0 +1,148 @@
+// `herald user show` and its short forms. Only `user show` adds the lines about access, after the released lines.
+#include "cli/manage/user.h"
+
+#include "cli/manage/server_features.h"
+#include "lists/row.h"
+#include "render/plain.h"
+#include "wire/user_attributes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define IDENTITIES "/v1/identities"
+
+// --- the account -------------------------------------------------------------------------------------------
+
+// Only the user and admins receive these fields.
+static int add_own(struct buf *line, const struct value *identity) {
+    struct str email = value_member_text(identity, "email");
+    bool verified = value_is_true(value_member(identity, "email_verified"));
+    int status = email.len > 0 ? plain_append_after(line, "\ne-mail    ", email) ||
+                                     (verified && buf_append_text(line, " (verified)"))
+                               : 0;
+    if (!status && value_is_true(value_member(identity, "disabled")))
+        status = buf_append_text(line, "\ndisabled  cannot log in");
+    if (!status && value_is_true(value_member(identity, "admin")))
+        status = buf_append_text(line, "\nadmin     yes");
+    if (!status && value_is_true(value_member(identity, "bot")))
+        status = buf_append_text(line, "\nbot       yes");
+    return status;
+}
+
+// The first word of an attribute's label fits the column of labels.
+static int add_attribute_lines(struct buf *line, const struct value *identity) {
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
+        const struct user_attribute_row *row = &user_attributes[each];
+        struct str value = value_member_text(identity, row->field);
+        if (value.len > 0 && (buf_printf(line, "\n%-9.*s ", (int)strcspn(row->label, " "), row->label) ||
+                              plain_append(line, value)))
+            return -1;
+    }
+    return 0;
+}
+
+static int describe(struct buf *line, const struct value *identity) {
+    struct str from = value_member_text(identity, "created_from"); // some servers keep it to themselves
+    return plain_append_after(line, "login     ", value_member_text(identity, "login")) ||
+           plain_append_after(line, "\nname      ", value_member_text(identity, "name")) ||
+           add_attribute_lines(line, identity) ||
+           plain_append_after(line, "\nuuid      ", value_member_text(identity, "uuid")) ||
+           plain_append_after(line, "\ncreated   ", value_member_text(identity, "created_at")) ||
+           (from.len > 0 && plain_append_after(line, " from ", from)) ||
+           plain_append_after(line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
+           add_own(line, identity);
+}
+
+// --- access, for admins ------------------------------------------------------------------------------------
+
+static int describe_sign_in(struct buf *line, const struct value *user) {
+    const struct value *factors = value_member(user, "second_factors");
+    char active[ROW_LAST_ACTIVE_SIZE];
+    return buf_printf(line, "password  %s",
+                      value_is_true(value_member(user, "has_password")) ? "yes" : "none") ||
+           (factors != NULL && (output_names(line, "\nfactors   ", factors) ||
+                                plain_append_after(line, "\nactive    ", row_last_active(user, active)))) ||
+           output_names(line, "\ngroups    ", value_member(user, "groups"));
+}
+
+static int describe_apps(struct buf *line, const struct value *response) {
+    struct value_walk apps = value_walk(value_member(response, "apps"));
+    const char *before = "apps      ";
+    for (const struct value *app; (app = value_next(&apps)) != NULL; before = ", ") {
+        struct str lacks = value_member_text(app, "lacks");
+        if (str_equal_text(lacks, "second_factor")) lacks = STR("a second factor");
+        if (str_equal_text(lacks, "unix_account")) lacks = STR("a Unix account");
+        if (plain_append_after(line, before, value_member_text(app, "name")) ||
+            (lacks.len > 0 && (plain_append_after(line, " (needs ", lacks) || buf_append_text(line, ")"))))
+            return -1;
+    }
+    return line->len == 0 && buf_printf(line, "%snone", before);
+}
+
+static int describe_unix(struct buf *line, const struct value *response) {
+    struct value_walk entries = value_walk(value_member(response, "entries"));
+    const struct value *entry = value_next(&entries);
+    if (entry == NULL) return buf_append_text(line, "unix      none");
+    return plain_append_after(line, "unix      ", value_member_text(entry, "name")) ||
+           plain_append_after(line, ", UID ", value_member_text(entry, "id")) ||
+           plain_append_after(line, ", ", value_member_text(entry, "home")) ||
+           plain_append_after(line, ", ", value_member_text(entry, "shell"));
+}
+
+// Prints nothing unless the client has an admin's rights.
+static enum exits show_access(struct api *api, const struct value *user) {
+    char uuid[UUID_TEXT_SIZE], path[128];
+    (void)str_copy(value_member_text(user, "uuid"), uuid, sizeof uuid);
+    bool has_activity = server_features_has(api, FEATURE_HISTORY);
+    const struct {
+        const char *before, *after; // the path around the UUID
+        output_describe *describe;
+    } parts[] = {
+        {IDENTITIES "/",
+         has_activity ? "?groups=true&has_password=true&activity=true" : "?groups=true&has_password=true",
+         describe_sign_in},
+        {IDENTITIES "/", "/apps?all=true", describe_apps},
+        {"/v1/unix?user=", "", describe_unix},
+    };
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        const struct value *response;
+        (void)snprintf(path, sizeof path, "%s%s%s", parts[i].before, uuid, parts[i].after);
+        enum exits outcome = exchange_try(api, path, "", &response);
+        if (response != NULL) outcome = output_value(api->args, api->parser, response, parts[i].describe);
+        if (outcome != EXIT_DONE || (i == 0 && response == NULL)) return outcome;
+    }
+    if (!has_activity)
+        say("some details, such as second factors and the last activity, are missing; upgrade heraldd on "
+            "every node");
+    return EXIT_DONE;
+}
+
+// --- the commands ------------------------------------------------------------------------------------------
+
+static enum exits look_up(struct api *api) {
+    const struct args *args = api->args;
+    const struct value *identity;
+    struct uuid uuid;
+    bool by_uuid = args->command != CLI_lookup && uuid_parse(str_of(args->words[0]), &uuid);
+    enum exits outcome =
+        exchange_get(api, by_uuid ? IDENTITIES "/" : IDENTITIES "?login=", args->words[0], &identity);
+    if (outcome == EXIT_DONE) outcome = output_value(args, api->parser, identity, describe);
+    bool with_access = args->noun == CLI_user && !args->json && api_authorization(api) != NULL;
+    return outcome == EXIT_DONE && with_access ? show_access(api, identity) : outcome;
+}
+
+enum exchange_credentials user_credentials_to_read(const struct args *args) {
+    return args->noun == CLI_user && args->user ? CREDENTIALS_REQUIRED : CREDENTIALS_OPTIONAL;
+}
+
+enum exits user_show_run(struct args *args) {
+    return exchange_run(args, args->user, user_credentials_to_read(args), look_up);
+}
+
+enum exits user_show_by_uuid(struct args *args) {
+    struct uuid uuid;
+    if (uuid_parse(str_of(args->words[0]), &uuid)) return user_show_run(args);
+    say("%s is not a UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald user list shows the UUIDs",
+        args->words[0]);
+    return EXIT_USAGE;
+}
