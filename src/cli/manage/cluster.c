@@ -259,13 +259,17 @@ static enum exits token_here(const struct args *args) {
     return outcome;
 }
 
-static enum exits cluster_run(struct args *args) {
-    if (args->data != NULL && args->subcommand->action == token) return token_here(args);
-    if (args->data != NULL &&
-        local_is_overridden(args)) // Released versions accept the option, so it is no error.
+static enum exits run_action(struct api *api) {
+    const struct args *args = api->args;
+    if (args->data != NULL && !api->local.active) // Released versions accept the option, so it is no error.
         say("warning: herald cluster %s ignores --data; name the node with --server or HERALD_SERVERS",
             args->subcommand->name);
-    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, args->subcommand->action);
+    return args->subcommand->action(api);
+}
+
+static enum exits cluster_run(struct args *args) {
+    if (args->data != NULL && args->subcommand->action == token) return token_here(args);
+    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, run_action);
 }
 
 static const struct cli_row subcommands[] = {
