@@ -245,7 +245,7 @@ static enum exits run_add(struct args *args) {
     return outcome;
 }
 
-#define NEEDS_OWNER "The command needs the user's password, or an admin's credentials."
+#define NEEDS_OWNER "Run it on the server, or use the user's password or an admin's credentials."
 
 static const struct cli_row subcommands[] = {
     {"list", "LOGIN", 1, 1, "list a user's second factors, app passwords and SSH keys", .action = list,

@@ -19,7 +19,7 @@ static const struct {
     {"changes_gone", "to see the current settings: herald settings list"},
     {"no_such_resource", "the server may be older than this client; compare with herald --version"},
 };
-// By who has asked.
+// This advice depends on the credentials that were sent.
 static const char wrong_password[] = "check the login and the password; an admin can reset a forgotten "
                                      "password: herald user modify LOGIN --new-password";
 static const char no_password[] =

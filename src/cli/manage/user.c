@@ -11,12 +11,13 @@ static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
                 "--new-password-file",
-     .more = "Use an admin token or an admin's --user. A server with open registration needs neither.\n"
-             "--new-password sets the new user's password. Without --user, --password does the same. With "
-             "--user, --password is the admin's password.\n"
-             "If the new user gets no password, the command shows how to create a link for choosing one.\n\n"
-             "  herald user add bob Bob Stone --email bob@example.org --user admin\n"
-             "  herald user add bob --name 'Bob Stone' --group staff --new-password",
+     .more =
+         "Run it on the server, or use an admin token or an admin's --user, unless registration is open.\n"
+         "--new-password sets the new user's password. Without --user, --password does the same. With "
+         "--user, --password is the admin's password.\n"
+         "If the new user gets no password, the command shows how to create a link for choosing one.\n\n"
+         "  herald user add bob Bob Stone --email bob@example.org --user admin\n"
+         "  herald user add bob --name 'Bob Stone' --group staff --new-password",
      .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
                "delete an account that has no password. The command fails if the login is taken, whereas "
                "`user import` skips existing users. --group needs an admin, and the group must exist."},
@@ -38,11 +39,13 @@ static const struct cli_row subcommands[] = {
      .manual = "An argument in the form of a UUID is never taken for a login."},
     {"history", "LOGIN | UUID", 1, 1, "show an account's sign-ins and changes, newest first",
      .run = user_history_run,
-     .more = "The command needs the user's password, an admin token, or an admin's --user and --password.",
+     .more = "Except on the server, it needs the user's password, an admin token, or an admin's --user and "
+             "--password.",
      .manual = "In the column BY, `user` is anyone who had the account's own credentials."},
     {"modify", "LOGIN [NEW LOGIN]", 1, 2, "change a user's login, name, password, e-mail, avatar or status",
      .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
-     .more = "NEW LOGIN is short for --login. The command needs the user's password (it prompts if none is "
+     .more = "NEW LOGIN is short for --login. Except on the server, herald user modify needs the user's "
+             "password (it prompts if none is "
              "given), an admin token, or an admin's --user and --password. A new login, a new password or "
              "--disabled yes logs the user out everywhere. Only admins can change the first and last name.",
      .manual =
@@ -50,7 +53,8 @@ static const struct cli_row subcommands[] = {
          "connections. An admin's account can be changed by an admin user, but not with an admin token."},
     {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
      .long_form = "--delete", .short_form = "-d",
-     .more = "The command needs the user's password (it prompts if none is given), an admin token, or an "
+     .more = "Except on the server, herald user delete needs the user's password (it prompts if none is "
+             "given), an admin token, or an "
              "admin's --user and --password. The user's messages and files stay; herald user erase removes "
              "them too."},
     {"erase", "LOGIN | UUID", 1, 1, "delete a user with all messages, reactions, files and names",
@@ -61,7 +65,8 @@ static const struct cli_row subcommands[] = {
          "with --yes. Give the UUID to erase a deleted account's data, or to finish an interrupted erasure. "
          "Admins cannot be erased.\n" NEEDS_ADMIN},
     {"link", "LOGIN", 1, 1, "create a link to set or reset a user's password", .run = account_link,
-     .more = "The link works once and expires in 7 days. The command needs an admin token, or an admin's "
+     .more = "The link works once and expires in 7 days. Run it on the server, or use an admin token, or an "
+             "admin's "
              "--user and --password. An admin token cannot create a link for an admin. --mail sends the link "
              "to the user.",
      .manual = "The link starts with the server's `address` option, or else with the address that the "
@@ -75,7 +80,8 @@ static const struct cli_row subcommands[] = {
      .more =
          "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF, htpasswd or "
          "Authelia's YAML. Existing users with the same login and name are skipped. To resume an interrupted "
-         "import, run the same command again. A large import needs an admin token (herald help admin), or an "
+         "import, run the same command again. A large import needs --data on the server, an admin token, or "
+         "an "
          "admin's --user and --password.\n\n"
          "  herald user import people.csv --dry-run                    preview the changes\n"
          "  herald user import people.csv --passwords logins.csv       create accounts and a password list\n"

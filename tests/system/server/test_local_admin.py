@@ -85,7 +85,7 @@ def administer(shell, site):
     password = site.add(user, site.sign_in(user), "app_password", label="phone")
     assert site.request("POST", "/v1/rooms", {"name": "lunch"}, user=(user.login, user.password)).status == 201
     for line in f"""user add bob --password 'correct horse' --email bob@example.org
-            user list; user show bob; user history bob; lookup bob; reverse-lookup {user.uuid}; list users; create dora
+            user list; user show bob; lookup bob; reverse-lookup {user.uuid}; list users; create dora
             group add staff ann bob; group add ops; group list; group list staff; group mute staff bob; group unmute staff bob
             group promote staff ann; group demote staff ann; group speakers staff ops; group speakers staff ''
             group options staff --past all; group remove staff bob; group rename ops night; group delete night
@@ -101,7 +101,8 @@ def administer(shell, site):
             webhook add alerts --to staff --as robot; webhook list; webhook resume alerts; webhook delete alerts
             backup /mnt/all.backup; user export-data ann /mnt/ann; mirror /mnt/mirror --once --both-ways
             message delete {stored["id"]}; message purge --by ann; file usage; file logo /mnt/logo.png; file purge ann
-            room list; room add lunch cleo; room joins lunch; user delete dora; user erase bob --yes""".replace("\n", ";").split(";"):
+            room list; room add lunch cleo; room joins lunch
+            user delete dora; user erase bob --yes""".replace("\n", ";").split(";"):
         shell(line)
     cleo = site.manage("GET", "/v1/identities?login=cleo")
     assert (cleo["name"], cleo["admin"]) == ("Cleopatra", True)
@@ -117,6 +118,8 @@ def test_every_administrative_command_runs_without_credentials_and_leaves_no_tok
     administer(shell, site)
     for line in "mail test ann@example.org", "mail status", "group add new", "mail invite new", "mail invitations":
         shell(line)
+    history = [json.loads(line) for line in shell("user history cleo --json").stdout.splitlines()]
+    assert {event["by"]["kind"] for event in history} == {"server"}
     shell.background("top").wait_out()
     watch = shell.background("settings watch")
     eventually(lambda: shell("settings set motto again") and watch.out, "the watch prints a change")
@@ -152,6 +155,11 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
     for line in "user show ann", "user export --with-secrets", f"user export --data {site.server.directory}":
         assert "ann@example.org" in shell(line).stdout
     shell("user add dora --email dora@example.org --email-verified yes")
+    shell("group add staff")
+    shell("user add emil --group staff")
+    assert "staff" in shell("user show emil").stdout
+    assert "ann" not in shell("user list --without password --inactive 90d").stdout.split()
+    assert "never" in shell("user export --format csv --columns login,last_active").stdout
     shell("admin private on")
     assert "dora" in shell("user list").stdout and "ann@example.org" in shell("user show ann --json").stdout
 
