@@ -65,8 +65,12 @@ static bool is_open_server(const char *address) {
         .method = "GET", .url = url, .connect_ms = SERVERS_CONNECT_MS, .answer_ms = SERVERS_CONNECT_MS};
     struct err err;
     struct http_client *client = http_client_open(&err);
-    bool is_open = client != NULL && http_client_send(client, &request, &err) == 0 &&
-                   http_client_wait(client, SERVERS_CONNECT_MS, -1) != NULL && request.status == 200;
+    bool sent = client != NULL && http_client_send(client, &request, &err) == 0, ended = false;
+    // http_client_wait also returns when the request has only made progress.
+    for (uint64_t until = clock_monotonic_ms() + SERVERS_CONNECT_MS;
+         sent && !ended && clock_monotonic_ms() < until;)
+        ended = http_client_wait(client, SERVERS_CONNECT_MS, -1) != NULL;
+    bool is_open = ended && request.status == 200;
     http_client_close(client);
     buf_wipe(&request.answer);
     return is_open;
