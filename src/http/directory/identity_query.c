@@ -136,12 +136,14 @@ bool identity_query_read(struct call *call, struct identity_query *query) {
 }
 
 bool identity_query_refuse_filters(struct call *call) {
+    // Released clients may send `after`, `begins` and `email`, over which `login` takes precedence.
+    static const char *const refused[] = {"order", "app", "inactive", "without"};
     struct str rest = call->request->query, name, value;
     while (http_parameter(&rest, &name, &value))
-        for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
-            if (parameters[i].read != read_after && str_equal_text(name, parameters[i].name))
+        for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
+            if (str_equal_text(name, refused[i]))
                 return refuse(
-                    call, parameters[i].name,
+                    call, refused[i],
                     "this parameter applies to a list, but login returns one user; omit one of them");
     return true;
 }

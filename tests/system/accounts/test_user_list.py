@@ -76,8 +76,8 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
                "without": ["", "email", "password,", ",password", "password&without=activity"], "activity": ["yes"],
                "after": [by_login, f"{by_creation}&order=login", "k00&order=login", f"k{'61' * 900}&order=login"]}
     queries = [f"{name}={value}" for name, values in invalid.items() for value in values]
-    queries += [f"{query}&login=ann"
-                for query in ("app=a", "inactive=1d", "without=password", "order=login", "begins=a", "email=a@b.c")]
+    queries += [f"{query}&login=ann" for query in ("app=a", "inactive=1d", "without=password", "order=login")]
+    assert get(site, login="ann", begins="b", email="b@example.org")["login"] == "ann"  # Released clients may send these.
     for query in queries:
         response = site.request("GET", f"/v1/identities?{query}", token=site.admin)
         assert (response.status, response.json["field"]) == (400, query.split("=")[0]), query
