@@ -710,14 +710,14 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
         assert write_devices(Sessions(node, ADDRESS), service)
         write_names(node, home)
     write_at(cluster, 0, 1)
-    site = Workspace(cluster.members[1], service, start.keep(Receiver()))
-    site.await_delivered("first")
-    expected = site.describe()
-    assert empty_tables(site.server) <= EMPTY_TABLES
     upgraded = Site(cluster.members[0], ADDRESS)
     history = f"/v1/identities/{upgraded.add_user().uuid}/history"
     assert "runs Herald 0.3.0" in upgraded.request("GET", history, token=upgraded.admin).json["detail"]
     assert "account_history" in empty_tables(upgraded.server)
+    site = Workspace(cluster.members[1], service, start.keep(Receiver()))
+    site.await_delivered("first")
+    expected = site.describe()
+    assert empty_tables(site.server) <= EMPTY_TABLES
     for number in 1, 2:
         restart(cluster, number)
         await_equal_tables(cluster)
