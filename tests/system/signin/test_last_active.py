@@ -54,7 +54,8 @@ def test_every_use_of_a_credential_counts(provider, calendar):
     with closing(Ldap(provider.server)) as ldap:
         assert ldap.bind(user_dn("ldap"), users["ldap"].password) == 0
     assert provider.is_signed_in(session)
-    assert provider.refresh(app, tokens).status == provider.client_token(service).status == hook.post({"text": "up"}).status == 200
+    assert provider.refresh(app, tokens).status == provider.client_token(service).status == 200
+    assert hook.post({"text": "up"}).status == 200
     calendar.go_to(1, 2)
     calendar.await_days(provider.server, dict.fromkeys([*users, hook.bot["login"]], 1))
 

@@ -12,7 +12,8 @@ HOME, AWAY = "127.0.0.2", "127.0.0.3"
 
 
 def open_provider(start, **options):
-    provider = factors.Site(start(**OPTIONS, address=factors.ADDRESS, forwarded_from="127.0.0.1", shards=1, **options), factors.ADDRESS)
+    server = start(**OPTIONS, address=factors.ADDRESS, forwarded_from="127.0.0.1", shards=1, **options)
+    provider = factors.Site(server, factors.ADDRESS)
     provider.add_app(directory=True)
     return provider
 
@@ -43,7 +44,8 @@ def test_every_new_session_is_logged_with_its_method_but_a_password_without_its_
     assert provider.session(user, code=app.next_code()).status == provider.session(user, code=app.recovery_codes[0]).status == 201
     assert provider.use_passkey(passkey).status == 201
     assert logged(provider, "signed_in", "address", "login", "uuid", "method") == [
-        ("127.0.0.1", user.login, user.uuid, method) for method in ("link", "password", "password", "totp", "recovery_code", "passkey")]
+        ("127.0.0.1", user.login, user.uuid, method)
+        for method in ("link", "password", "password", "totp", "recovery_code", "passkey")]
     sessions = provider.manage("GET", f"/v1/identities/{user.uuid}/sessions")["sessions"]
     # The enrolment has ended the first two sessions.
     assert set(logged(provider, "signed_in", "session")[2:]) == {(session["id"],) for session in sessions}
@@ -57,7 +59,8 @@ def test_repeated_credentials_are_logged_once_a_day_for_each_address_and_protoco
     calendar = Calendar(tmp_path)
     provider = open_provider(start, env=calendar.env)
     user, site = provider.add_user(), Site(provider, app_passwords=True)
-    general, monitor = provider.add(user, provider.sign_in(user), "app_password", label="Mail"), add_password(provider, user, site.name)
+    general = provider.add(user, provider.sign_in(user), "app_password", label="Mail")
+    monitor = add_password(provider, user, site.name)
     fields = "address", "method", "protocol", "id", "app"
     expected = logged(provider, "signed_in", *fields)
     for day, address in (0, HOME), (0, AWAY), (1, AWAY):
@@ -66,7 +69,8 @@ def test_repeated_credentials_are_logged_once_a_day_for_each_address_and_protoco
             try_everywhere(provider.server, *user.basic, address)
             try_everywhere(provider.server, user.login, general["password"], address)
             assert site.check(headers=basic(user.login, monitor["password"]) | {"X-Forwarded-For": address}).status == 200
-        expected += [(address, method, protocol, used, None) for method, used in (("password", None), ("app_password", general["id"]))
+        expected += [(address, method, protocol, used, None)
+                     for method, used in (("password", None), ("app_password", general["id"]))
                      for protocol in ("http", "tcp", "ldap")] + [(address, "app_password", "forward", monitor["id"], site.name)]
     provider.change_user(user, password="another long password")
     try_everywhere(provider.server, user.login, "another long password", AWAY)
