@@ -89,13 +89,17 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of the users who match all given filters. With `app`, `inactive`, `without` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: app
           in: query
           schema: {type: string}
           description: "Return only the users who can open the application with this name. Admins only."
+        - name: group
+          in: query
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "Return only the members of this group. Admins only."
         - name: inactive
           in: query
           schema: {type: string, pattern: '^[0-9]{1,5}d$'}

@@ -60,6 +60,8 @@ const struct openapi_parameter core_parameters[] = {
      "Include the user's last activity and second factors. Admins only."},
     {"app", "query", "{type: string}",
      "Return only the users who can open the application with this name. Admins only."},
+    {"group", "query", "{$ref: '#/components/schemas/Uuid'}",
+     "Return only the members of this group. Admins only."},
     {"inactive", "query", "{type: string, pattern: '^[0-9]{1,5}d$'}",
      "Return only users with no recorded activity today or in this many days before, such as `90d`. "
      "Admins only."},

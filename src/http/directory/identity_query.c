@@ -9,6 +9,7 @@
 #include "http/cursor.h"
 #include "http/messaging/features.h"
 #include "http/signin/credentials.h"
+#include "store/directory/directory.h"
 #include "store/directory/last_active.h"
 
 #include <string.h>
@@ -73,6 +74,21 @@ static bool read_app(struct call *call, struct str value, struct identity_query 
     return false;
 }
 
+static bool read_group(struct call *call, struct str value, struct identity_query *query) {
+    struct uuid uuid;
+    struct group group;
+    struct err err;
+    if (!uuid_parse(value, &uuid)) return refuse(call, "group", "group must be a UUID from GET /v1/groups");
+    int found = store_group(worker_store(call->worker), &uuid, &group, &err);
+    if (found == 1)
+        query->filter.group = group.created;
+    else if (found < 0)
+        call_broken(call, &err);
+    else if (call_saw_all(call))
+        call_problem(call, PROBLEM_NO_GROUP, "no group has this UUID; it may have been deleted", "group");
+    return found == 1;
+}
+
 static bool read_inactive(struct call *call, struct str value, struct identity_query *query) {
     uint64_t days;
     if (value.len == 0 || value.ptr[value.len - 1] != 'd' ||
@@ -119,7 +135,7 @@ static const struct {
 } parameters[] = {{"order", true, read_order},       {"after", false, read_after},
                   {"email", true, read_email},       {"app", true, read_app},
                   {"inactive", true, read_inactive}, {"without", true, read_without},
-                  {"begins", false, read_begins}};
+                  {"group", true, read_group},       {"begins", false, read_begins}};
 
 bool identity_query_read(struct call *call, struct identity_query *query) {
     *query = (struct identity_query){0};

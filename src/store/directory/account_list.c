@@ -139,10 +139,17 @@ static int add_app(struct query *query, const struct app *app) {
 
 static int add_filters(struct query *query) {
     const struct account_filter *filter = query->filter;
-    query->cost += (unsigned)(filter->without_password + filter->inactive + (filter->app != NULL));
+    query->cost += (unsigned)(filter->without_password + filter->inactive + (filter->app != NULL) +
+                              (filter->group != 0));
     if (filter->without_password)
         add_join(query, " CROSS JOIN (SELECT created AS passwordless_id FROM accounts INDEXED BY"
                         " accounts_passwordless WHERE secret_hash IS NULL) ON passwordless_id = +created");
+    if (filter->group != 0)
+        query->rc |=
+            buf_printf(&query->joins,
+                       " CROSS JOIN (SELECT account AS member_id FROM membership WHERE grp = %" PRIu64
+                       ") ON member_id = +created",
+                       filter->group);
     if (filter->inactive) {
         add_join(query, " LEFT JOIN last_active ON last_active.account = created");
         query->rc |=

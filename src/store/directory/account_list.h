@@ -12,6 +12,7 @@ struct account_filter {
     const struct str *begins; // as in store_search_with_email, or NULL
     const char *email;        // a case-folded address, or NULL
     const struct app *app;    // It admits the account, which also meets its requirement. May be NULL.
+    uint64_t group;           // `created` of a group that the account is in, or 0
     bool without_password, without_second_factor;
     bool inactive;          // No activity is recorded on `inactive_since` or later.
     int64_t inactive_since; // days since 1970

@@ -63,6 +63,7 @@ def test_only_admins_use_the_filters_the_order_and_the_activity(site):
                {"token": site.control("scoped_token_add", label="backend", scopes=["act-as"],
                                       act_for=site.add_group(user)["name"])["token"]}]
     for suffix in (f"?app={app.name}", "?app=unknown", "?inactive=1d", "?without=password", "?order=login", "?activity=true",
+                   f"?group={site.add_group(user)['uuid']}",
                    f"?login={user.login}&activity=true", f"/{user.uuid}?activity=true", f"/{user.uuid}/apps?all=true"):
         statuses = [site.request("GET", f"/v1/identities{suffix}", **credentials).status
                     for credentials in ({"Cookie": session}, {}, *refused)]
@@ -74,6 +75,7 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
     by_login, by_creation = (get(site, order=order, limit=1)["next"] for order in ("login", "created"))
     invalid = {"inactive": ["", "90", "d", "12h", "-1d", "1.5d", "36501d", "9" * 30 + "d"], "order": ["", "name"],
                "without": ["", "email", "password,", ",password", "password&without=activity"], "activity": ["yes"],
+               "group": ["", "staff"],
                "after": [by_login, f"{by_creation}&order=login", "k00&order=login", f"k{'61' * 900}&order=login"]}
     queries = [f"{name}={value}" for name, values in invalid.items() for value in values]
     queries += [f"{query}&login=ann" for query in ("app=a", "inactive=1d", "without=password", "order=login")]
@@ -81,6 +83,7 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
     for query in queries:
         response = site.request("GET", f"/v1/identities?{query}", token=site.admin)
         assert (response.status, response.json["field"]) == (400, query.split("=")[0]), query
+    assert site.request("GET", f"/v1/identities?group={site.add_user().uuid}", token=site.admin).status == 404
 
 
 # --- the activity -------------------------------------------------------------------------------------------
@@ -249,7 +252,7 @@ def crowd(tmp_path_factory):
     """A server with more users than one request examines, and its users in order of creation."""
     dice, site = new_dice(), Site(Server(tmp_path_factory.mktemp("list") / "data"))
     users = {user["login"]: user for user in (random_user(dice, number) for number in range(EXAMINED + 400))}
-    groups = {name: site.manage("POST", "/v1/groups", {"name": name})["uuid"] for name in ("most", "some", "few")}
+    groups = site.groups = {name: site.manage("POST", "/v1/groups", {"name": name})["uuid"] for name in ("most", "some", "few")}
     fields = "login", "name", "email", "password_hash", "disabled"
     created = send_all(site, [("POST", "/v1/identities", {name: user[name] for name in fields if user[name]})
                               for user in users.values()])
@@ -283,6 +286,8 @@ def matches(user, name, value, day):
         app = APPS[value]
         return not user["disabled"] and ("groups" not in app or set(app["groups"]) & set(user["groups"])) and (
             "second_factor" not in app or factors_of(user))
+    if name == "group":
+        return value in user["groups"]
     if name == "inactive":
         return user["day"] is None or (day - user["day"]).days > int(value[:-1])
     if name == "without":
@@ -297,7 +302,7 @@ def matches(user, name, value, day):
 def random_query(dice):
     choices = {"app": list(APPS), "inactive": ["0d", "1d", "90d", "36500d"], "order": ["login", "login", "login", "created"],
                "without": [",".join(dice.sample(["password", "second_factor", "activity"], dice.randint(1, 3)))],
-               "begins": ["a", "e", "b1", "lee", "ann roy", "work", "desk7", "nobody", ""],
+               "begins": ["a", "e", "b1", "lee", "ann roy", "work", "desk7", "nobody", ""], "group": ["most", "some", "few"],
                "email": ["all@home.example", "desk7@work.example"], "activity": ["true"], "secrets": ["true"], "groups": ["true"]}
     return {name: dice.choice(values) for name, values in choices.items()
             if dice.random() < {"order": 0.7, "email": 0.15}.get(name, 0.4)}
@@ -309,6 +314,8 @@ def test_random_filters_and_page_sizes_agree_with_a_model(crowd, rounds):
     for _ in range(rounds):
         query, day, listed, after = random_query(dice), today(), [], ""
         expected = [user for user in users if all(matches(user, name, value, day) for name, value in query.items())]
+        if "group" in query:
+            query["group"] = site.groups[query["group"]]
         if query.get("order") == "login":
             expected.sort(key=lambda user: user["login"].lower())
         with Http(site.server) as http:
