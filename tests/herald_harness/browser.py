@@ -50,6 +50,12 @@ BEYOND = """
         return box.width > 0 && (box.right > innerWidth + 1 || box.left < -1);
     }).map((one) => one.outerHTML.slice(0, 200));"""
 
+# WebDriver scrolls up only until an element is under the navigation bar. Scrolls further in that case, and returns true.
+UNCOVER = """
+    if (!scrollY || !(arguments[0].getBoundingClientRect().top < document.querySelector('.bar')?.offsetHeight)) return false;
+    arguments[0].scrollIntoView({ block: 'center' });
+    return true;"""
+
 # What is against a rule of axe-core: WCAG 2 A and AA, with contrast and the names of controls, and good practice.
 BARRIERS = """
     const done = arguments[0];
@@ -205,11 +211,19 @@ class Window:
         self.wait("document.querySelector(a[0])?.checkVisibility()", selector)
         return self.ask("POST", "/element", {"using": "css selector", "value": selector})[ELEMENT]
 
+    def _click_element(self, element):
+        try:
+            return self.ask("POST", f"/element/{element}/click")
+        except Trouble as trouble:
+            if not str(trouble).startswith("element click intercepted") or not self.run(UNCOVER, {ELEMENT: element}):
+                raise
+        return self.ask("POST", f"/element/{element}/click")
+
     def _click(self, find):
         deadline = Deadline()
         while True:
             try:
-                return self.ask("POST", f"/element/{find()}/click")
+                return self._click_element(find())
             except Trouble as trouble:  # what is live may be drawn anew between being found and being clicked
                 if not str(trouble).startswith(("stale element", "no such element")) or deadline.passed():
                     raise

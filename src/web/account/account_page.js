@@ -4,7 +4,8 @@ import { ownAvatar } from "./account_avatar.js";
 import { emailAddress } from "./account_email.js";
 import { adminNotice, appPasswords, authenticatorApp, passkeys } from "./account_factors.js";
 import { ownFiles } from "./account_files.js";
-import { isSecondFactor } from "./account_section.js";
+import { accountHistory } from "./account_history.js";
+import { isSecondFactor, section } from "./account_section.js";
 import { sshKeys } from "./account_ssh_keys.js";
 import "../admin_styles.js";
 import { waitingApplication } from "./detours.js";
@@ -32,6 +33,18 @@ function applicationNotice({ credentials }) {
   );
 }
 
+/** @param {AccountState} state */
+async function ownHistory({ page: { herald } }) {
+  if (!(await herald.supports("account_history"))) return null;
+  const { whole, load } = accountHistory(herald, herald.me?.uuid || "");
+  await load();
+  return section(
+    t("Account history"),
+    make("p", "soft", t("If you do not recognize an event, change your password and tell an admin.")),
+    whole,
+  );
+}
+
 /** @type {((state: AccountState) => HTMLElement | null | Promise<HTMLElement | null>)[]} */
 const SECTIONS = [
   applicationNotice,
@@ -42,6 +55,7 @@ const SECTIONS = [
   passkeys,
   appPasswords,
   sshKeys,
+  ownHistory,
   ownFiles,
 ];
 

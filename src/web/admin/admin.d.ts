@@ -5,6 +5,11 @@ interface Person {
   email_verified?: true;
   has_password?: boolean;
   moderator?: true;
+  first_name?: string;
+  last_name?: string;
+  last_active?: string | null;
+  not_active_since?: string;
+  second_factors?: string[];
 }
 interface Server {
   subscribers?: number;
@@ -45,6 +50,9 @@ interface Privacy {
   unknown_origin: Logins;
   federation: string[];
 }
+
+// The search and the filters of the Users page, as parameters of the API. `inactive` can also be "never".
+type UserCriteria = Record<"begins" | "group" | "app" | "inactive" | "without", string>;
 
 // A user who gets a password or an invitation link. `tag` is the ETag with which the account was read.
 interface Recipient extends Person {

@@ -8,10 +8,10 @@ import { address, byName, list, search } from "../list.js";
 import { columns, Edits, Entry, panel } from "../panel.js";
 import { allGroups } from "./users.js";
 
-/** @param {Page} page @param {string} id The name of the application. @param {{close: () => void, changed: () => void}} on */
+/** @param {AppPage} page @param {string} id The name of the application. @param {{close: () => void, changed: () => void}} on */
 async function application({ herald, about }, id, on) {
   const entry = new Entry(herald, `/v1/apps/${encodeURIComponent(id)}`);
-  const [groups] = await Promise.all([allGroups(herald), entry.read()]);
+  const [groups, hasFilters] = await Promise.all([allGroups(herald), herald.supports("account_history"), entry.read()]);
   const app = () => /** @type {App} */ (entry.now);
   const values = appValues(herald, entry.path);
 
@@ -56,6 +56,7 @@ async function application({ herald, about }, id, on) {
   values.draw(app());
   const whole = panel(on.close, name(id), make("span", "mark", TYPES[typeOf(app())][0]));
   whole.append(
+    hasFilters ? make("p", {}, make("a", { href: address("people", { app: id }) }, "Show who can open it")) : "",
     values.whole,
     make("section", {}, make("h3", {}, "Settings"), settings.whole),
     make(

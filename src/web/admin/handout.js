@@ -423,10 +423,11 @@ export function welcome(page, user) {
   );
   const dialog = box(`Password or invitation for ${user.login}`, body);
   /** @type {HTMLElement} */ (body.querySelector(":checked")).focus();
+  return dialog;
 }
 
 /**
- * Opens the dialog that creates passwords or invitation links.
+ * Opens the dialog that creates passwords or invitation links, and resolves to it.
  * @param {Page} page @param {string} title @param {{uuid: string, moderator?: true}[]} candidates @param {Kind} [kind] The preselected kind.
  * @param {() => void} [finished] Called after the first attempt for the chosen users has ended.
  */
@@ -458,4 +459,5 @@ export async function handOut(page, title, candidates, kind = "passwords", finis
     );
   }
   /** @type {HTMLElement | null} */ (body.querySelector(":checked, button"))?.focus();
+  return dialog;
 }

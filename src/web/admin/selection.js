@@ -14,20 +14,29 @@ export class Selection {
   #owners = new WeakMap();
   /** @type {HTMLInputElement | undefined} The checkbox at which a Shift-click starts its range. */
   #anchor;
+  // Whether "Select all" has added users beyond the rows.
+  #exceedsRows = false;
+  /** @type {Promise<Person[] | null> | null} The users for whom "Select all" waits. */
+  #awaited = null;
   #count = make("b", { role: "status" });
 
   /**
    * @param {HTMLElement} body The table body that holds the rows.
    * @param {(deleted: string[]) => void} changed Called after an action, with the UUIDs of deleted users.
    * @param {[string, () => unknown][]} actions The label and the function of each button.
+   * @param {() => Promise<Person[] | null>} [loadAll] Loads the whole list, also beyond its rows. Null means that it has changed.
    */
-  constructor(body, changed, actions) {
+  constructor(body, changed, actions, loadAll) {
     this.body = body;
     this.changed = changed;
     this.all = make("input", {
       type: "checkbox",
-      "aria-label": "Select all listed users",
-      onchange: () => this.#set(this.#boxes(), this.all.checked),
+      "aria-label": loadAll ? "Select all matching users" : "Select all listed users",
+      onchange: () => {
+        if (loadAll && this.all.checked) this.#selectAll(loadAll());
+        else if (this.#exceedsRows || this.#awaited) this.reset();
+        else this.#set(this.#boxes(), this.all.checked);
+      },
     });
     // On a phone, many buttons would cover the list, so this button unfolds them.
     const unfold = make(
@@ -84,6 +93,7 @@ export class Selection {
 
   /** @param {HTMLInputElement[]} boxes @param {boolean} selected */
   #set(boxes, selected) {
+    this.#awaited = null;
     for (const user of boxes.map((input) => this.#owner(input))) {
       if (selected) this.#users.set(user.uuid, user);
       else this.#users.delete(user.uuid);
@@ -91,9 +101,32 @@ export class Selection {
     this.#draw();
   }
 
-  #clear() {
-    this.#users.clear();
+  // A failure selects nobody, because a part of the list would be mistaken for all of it.
+  /** @param {Promise<Person[] | null>} loading */
+  async #selectAll(loading) {
+    this.#awaited = loading;
     this.#draw();
+    const users = await loading.catch((why) => void toast(`The users could not be selected. ${why.message}`));
+    if (this.#awaited !== loading) return;
+    this.#awaited = null;
+    for (const user of users ?? []) this.#users.set(user.uuid, user);
+    this.#exceedsRows ||= !!users && users.length > this.#boxes().length;
+    this.#draw();
+  }
+
+  // Only users whom the admin has seen stay selected during another search.
+  searchChanged() {
+    if (this.#exceedsRows) this.reset();
+  }
+
+  reset() {
+    this.#users.clear();
+    this.#awaited = null;
+    this.#draw();
+  }
+
+  #clear() {
+    this.reset();
     this.all.focus();
   }
 
@@ -102,10 +135,15 @@ export class Selection {
       total = this.#users.size;
     for (const input of boxes) input.checked = this.#users.has(this.#owner(input).uuid);
     const listed = boxes.filter(({ checked }) => checked).length;
-    this.all.checked = listed > 0 && listed === boxes.length;
-    this.all.indeterminate = listed > 0 && listed < boxes.length;
-    this.#count.textContent = `${people(total)} selected${total > listed ? `, ${total - listed} not listed here` : ""}`;
-    this.bar.hidden = !total;
+    const waits = !!this.#awaited;
+    this.#exceedsRows &&= total > 0;
+    this.all.checked = waits || (listed > 0 && listed === boxes.length);
+    this.all.indeterminate = listed > 0 && !this.all.checked;
+    this.#count.textContent = waits
+      ? "Selecting…"
+      : `${people(total)} selected${total > listed ? `, ${(total - listed).toLocaleString()} not listed here` : ""}`;
+    for (const action of this.bar.lastElementChild?.querySelectorAll("button") ?? []) action.disabled = waits;
+    this.bar.hidden = !total && !waits;
   }
 
   /**
@@ -123,7 +161,7 @@ export class Selection {
     const failed = new Set(failures.map(({ item }) => item)),
       done = users.filter((user) => !failed.has(user));
     const summary = `${people(done.length)} ${result}.`;
-    this.#users = new Map(Array.from(failed, (user) => [user.uuid, user]));
+    this.#users = new Map(Array.from(this.#users).filter(([, user]) => failed.has(user)));
     this.#draw();
     this.changed(result === "deleted" ? done.map(({ uuid }) => uuid) : []);
     if (failures.length && dialog.open) {
@@ -141,19 +179,29 @@ export class Selection {
 export class UserSelection extends Selection {
   /**
    * @param {Page} page @param {HTMLElement} body
-   * @param {() => {groups: Group[], shown: string}} groups Returns all groups, and the UUID of the one that is shown.
-   * @param {(deleted: string[]) => void} changed
+   * @param {object} list
+   * @param {() => {groups: Group[], shown: string}} list.groups Returns all groups, and the UUID of the one that is shown.
+   * @param {(deleted: string[]) => void} list.changed @param {() => Promise<Person[] | null>} list.loadAll
+   * @param {() => void} list.handedOut Called when the dialog for passwords or links has closed.
    */
-  constructor(page, body, groups, changed) {
-    super(body, changed, [
-      ["Add to group…", () => this.#membership(true)],
-      ["Remove from group…", () => this.#membership(false)],
-      ["New passwords…", () => handOut(page, "New passwords", this.chosen(), "passwords")],
-      ["Invitation links…", () => handOut(page, "Invitation links", this.chosen(), "links")],
-      ["Disable…", () => this.#status(true)],
-      ["Enable…", () => this.#status(false)],
-      ["Delete…", () => this.#delete()],
-    ]);
+  constructor(page, body, { groups, changed, loadAll, handedOut }) {
+    /** @param {string} title @param {"passwords" | "links"} kind */
+    const handOutTo = async (title, kind) =>
+      (await handOut(page, title, this.chosen(), kind)).addEventListener("close", handedOut);
+    super(
+      body,
+      changed,
+      [
+        ["Add to group…", () => this.#membership(true)],
+        ["Remove from group…", () => this.#membership(false)],
+        ["New passwords…", () => handOutTo("New passwords", "passwords")],
+        ["Invitation links…", () => handOutTo("Invitation links", "links")],
+        ["Disable…", () => this.#status(true)],
+        ["Enable…", () => this.#status(false)],
+        ["Delete…", () => this.#delete()],
+      ],
+      loadAll,
+    );
     this.page = page;
     this.groups = groups;
   }

@@ -65,8 +65,9 @@ class UnixSection {
   #loads = 0;
   whole = make("section", "form unix", this.#heading, this.#content);
 
-  /** @param {Herald} herald @param {"user" | "group"} kind @param {string} uuid */
-  constructor(herald, kind, uuid) {
+  /** @param {Herald} herald @param {"user" | "group"} kind @param {string} uuid @param {() => void} [changed] */
+  constructor(herald, kind, uuid, changed) {
+    this.changed = changed;
     this.herald = herald;
     this.kind = kind;
     this.uuid = uuid;
@@ -131,6 +132,7 @@ class UnixSection {
   // Reloading replaces the button that opened the dialog, so the heading gets the focus.
   /** @param {HTMLDialogElement} dialog @param {string} result */
   async #finish(dialog, result) {
+    this.changed?.();
     await this.load();
     dialog.close();
     this.#heading.focus();
@@ -219,16 +221,16 @@ class UnixSection {
 
 /**
  * Resolves to the loaded section, or to null on a site that has neither an application for Linux hosts nor a Unix name.
- * @param {AppPage["herald"]} herald @param {"user" | "group"} kind @param {string} uuid
+ * @param {AppPage["herald"]} herald @param {"user" | "group"} kind @param {string} uuid @param {() => void} [changed]
  */
-export async function unixSection(herald, kind, uuid) {
+export async function unixSection(herald, kind, uuid, changed) {
   if (!(await herald.supports("unix"))) return null;
   const [{ apps }, { entries }] = await Promise.all([
     herald.request("GET", "/v1/apps"),
     herald.request("GET", "/v1/unix?limit=1"),
   ]);
   if (!entries.length && !apps.some((/** @type {App} */ app) => app.unix)) return null;
-  const section = new UnixSection(herald, kind, uuid);
+  const section = new UnixSection(herald, kind, uuid, changed);
   await section.load();
   return section;
 }

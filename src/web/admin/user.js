@@ -1,4 +1,4 @@
-// The detail panel of a user: profile, permissions, groups and sessions.
+// The detail panel of a user: overview, profile, permissions, groups and sessions.
 import { keyRemovalFields } from "../account/account_section.js";
 import { sshKeyList } from "../account/credential_list.js";
 import { signedIn } from "../account/session_list.js";
@@ -9,6 +9,7 @@ import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
 import { confirmErasure } from "./erasure.js";
 import { confirmRemoval } from "./room_options.js";
 import { unixSection } from "./unix.js";
+import { userOverview } from "./user_overview.js";
 import { avatarOf, called } from "../avatar.js";
 import { t } from "../view_language.js";
 
@@ -99,8 +100,8 @@ function tick(entry, label, hint, is, checked, set) {
 }
 
 // Summarizes a user's second factors, and offers to reset them. It also lists the user's SSH keys.
-/** @param {Herald} herald @param {Entry} entry @param {string} path */
-async function credentialSections(herald, entry, path) {
+/** @param {Herald} herald @param {Entry} entry @param {string} path @param {() => void} changed */
+async function credentialSections(herald, entry, path, changed) {
   const summary = make("p", "soft");
   const keys = make("div", { tabIndex: -1 });
   const reset = make(
@@ -123,6 +124,7 @@ async function credentialSections(herald, entry, path) {
             async () => {
               await herald.request("DELETE", path);
               dialog.close();
+              changed();
               await draw();
               toast("Second factors reset.");
             },
@@ -154,6 +156,7 @@ async function credentialSections(herald, entry, path) {
   };
   // The button that had the focus is replaced.
   const refresh = async () => {
+    changed();
     await draw();
     (keys.hidden ? factors : keys).focus();
   };
@@ -186,6 +189,10 @@ const FIELDS = {
   email_verified: "verification of the e-mail address",
 };
 
+// Updates the overview of the user whose panel is in `root`. Unsaved edits and the focus stay.
+/** @param {HTMLElement} root */
+export const refreshPerson = (root) => root.querySelector("aside")?.dispatchEvent(new Event("refresh"));
+
 /**
  * @param {AppPage} page @param {string} uuid @param {Group[]} groups All groups on the server.
  * @param {{close: () => void, changed: () => void}} on
@@ -194,14 +201,21 @@ export async function person({ herald, about }, uuid, groups, on) {
   const path = `/v1/identities/${uuid}`;
   const self = uuid === herald.me?.uuid;
   const entry = new Entry(herald, path);
-  const [{ groups: theirs }, [places, end], credentials, unix] = await Promise.all([
+  /** @returns {void} */
+  const refresh = () => {
+    overview.load();
+    on.changed();
+  };
+  const [{ groups: theirs }, [places, end], credentials, unix, overview] = await Promise.all([
     herald.request("GET", `${path}/groups?limit=1000`),
     signedIn(herald, uuid),
-    credentialSections(herald, entry, `${path}/credentials`),
-    unixSection(herald, "user", uuid),
+    credentialSections(herald, entry, `${path}/credentials`, refresh),
+    unixSection(herald, "user", uuid, refresh),
+    userOverview(herald, uuid),
     entry.read(),
   ]);
   const whole = panel(on.close);
+  whole.addEventListener("refresh", overview.load);
   const record = () => /** @type {Person} */ (entry.now);
   const draw = () => whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
   // Only the avatar is taken over, because the form must notice other changes of the record when it is saved.
@@ -213,7 +227,7 @@ export async function person({ herald, about }, uuid, groups, on) {
     admin.input.checked = !!entry.now.admin;
     disabled.input.checked = !!entry.now.disabled;
     draw();
-    on.changed();
+    refresh();
   };
 
   const reset = () => {
@@ -223,6 +237,7 @@ export async function person({ herald, about }, uuid, groups, on) {
       async () => {
         const { address, until } = await herald.request("POST", `${path}/links`);
         dialog.close();
+        refresh();
         once("Reset link", [name(login), ` can use this link once to set a password. It expires on ${date(until)}.`], address);
       },
       { hidden: self || !!entry.now.disabled },
@@ -232,6 +247,7 @@ export async function person({ herald, about }, uuid, groups, on) {
       async () => {
         const { to } = await herald.request("POST", `${path}/invitations`);
         dialog.close();
+        refresh();
         toast(make("span", {}, "A link is on its way to ", name(to), "."));
       },
       { hidden: self || !!entry.now.disabled || !about.mail || !entry.now.email },
@@ -261,6 +277,7 @@ export async function person({ herald, about }, uuid, groups, on) {
           await entry.change({ password, ...(removeKeys && { remove_ssh_keys: true }) });
           if (self) await herald.renew(() => herald.signIn(login, password));
           dialog.close();
+          refresh();
           once("Password", ["New password for ", name(login), ":"], password);
           await credentials.draw();
         },
@@ -278,18 +295,13 @@ export async function person({ herald, about }, uuid, groups, on) {
   ].map((field) => ({ ...field, value: entry.now[field.name] || "" }));
   // "Verified" is preselected for an address that the admin enters, but not for one that the user has entered.
   const preselected = () => !entry.now.email || !!entry.now.email_verified;
-  const fields = form(
-    [...texts, { ...VERIFIED, checked: preselected() }],
-    "Save",
-    async () => {
-      await edits.save();
-      // Reload after renaming the current user, because the old username appears throughout the UI.
-      if (self && entry.now.login !== herald.me?.login) location.reload();
-      changed();
-      toast("Saved.");
-    },
-    make("button", { onclick: reset }, "Reset password…"),
-  );
+  const fields = form([...texts, { ...VERIFIED, checked: preselected() }], "Save", async () => {
+    await edits.save();
+    // Reload after renaming the current user, because the old username appears throughout the UI.
+    if (self && entry.now.login !== herald.me?.login) location.reload();
+    changed();
+    toast("Saved.");
+  });
   const input = (/** @type {string} */ field) => /** @type {HTMLInputElement} */ (fields.elements.namedItem(field));
   const [email, verified] = [input("email"), input("verified")];
   const edits = new Edits(entry, {
@@ -373,13 +385,16 @@ export async function person({ herald, about }, uuid, groups, on) {
       tick(entry, name(group.name), "", `in ${group.name}`, their.has(group.uuid), async (wanted) => {
         if (!wanted && !(await confirmRemoval(entry.now.login, group))) return false;
         await herald.request(wanted ? "PUT" : "DELETE", `/v1/groups/${group.uuid}/members/${uuid}`, wanted ? {} : undefined);
-        on.changed();
+        refresh();
       }).whole,
   );
 
   draw();
   whole.append(
-    fields,
+    overview.facts,
+    inRow(make("button", { onclick: reset }, "Reset password…")),
+    overview.history,
+    make("section", {}, make("h3", {}, "Profile"), fields),
     picture ? make("div", {}, make("h3", {}, "Avatar"), picture) : "",
     make(
       "fieldset",

@@ -1,12 +1,15 @@
-// The Users admin page: finds users by a prefix of their username or full name, or by group.
-import { button, form, box, closer, make, name, toast } from "../dom.js";
-import { address, byLogin, byName, list, search, sheet } from "../list.js";
+// The Users admin page: finds users by a prefix of their username or full name, and by filters.
+import { button, fill, form, box, closer, make, name } from "../dom.js";
+import { address, byName, list, search } from "../list.js";
 import { columns } from "../panel.js";
 import { loadRecipient, welcome } from "./handout.js";
 import { UserSelection } from "./selection.js";
-import { NAME_PARTS, newPassword, person, VERIFIED } from "./user.js";
+import { NAME_PARTS, newPassword, person, refreshPerson, VERIFIED } from "./user.js";
+import { exportUsers } from "./user_export.js";
+import { FILTER_NAMES, NO_FILTERS, UserFilters } from "./user_filters.js";
+import { lastActive, secondFactors } from "./user_overview.js";
+import { PAGE_ROWS, recordsActivity, UserQuery } from "./user_query.js";
 import { avatarOf, called } from "../avatar.js";
-import { memberPage } from "../chat/chat_people.js";
 
 // Splits text into words as the server's search does, ignoring case and accents.
 /** @param {string} text */
@@ -18,12 +21,6 @@ const words = (text) =>
     .split(/[^\p{L}\p{N}]+/u)
     .filter(Boolean);
 
-/** @param {string} text @param {Person} one */
-function begins(text, one) {
-  const of = words(`${one.login} ${one.name}`);
-  return words(text).every((word) => of.some((whole) => whole.startsWith(word)));
-}
-
 // Returns the first 1,000 groups, sorted by name.
 /** @param {Herald} herald @returns {Promise<Group[]>} */
 export async function allGroups(herald) {
@@ -33,15 +30,23 @@ export async function allGroups(herald) {
 
 /** @param {Partial<Person>} one */
 export const marks = (one) =>
-  [one.admin && "admin", one.bot && "bot", one.moderator && "moderator", one.disabled && "disabled", one.muted && "muted"]
+  [
+    one.admin && "admin",
+    one.bot && "bot",
+    one.moderator && "moderator",
+    one.disabled && "disabled",
+    one.muted && "muted",
+    one.has_password === false && !one.bot && "no password",
+  ]
     .filter(Boolean)
     .map((text) => make("span", "mark", /** @type {string} */ (text)));
 
 /**
  * Opens the "Add user" dialog, prefilled from the current search `at`.
- * @param {Page} page @param {{begins: string, group: string}} at @param {Group | undefined} group @param {(uuid: string) => void} made
+ * @param {Page} page @param {{begins: string, group: string}} at @param {Group | undefined} group
+ * @param {{made: (uuid: string) => void, welcomed: () => void}} on
  */
-function create(page, at, group, made) {
+function create(page, at, group, on) {
   const { herald } = page;
   const real = /\s/.test(at.begins.trim());
   // The idempotency key makes it safe to resubmit after a lost response.
@@ -67,8 +72,8 @@ function create(page, at, group, made) {
       if (group && member) await herald.request("PUT", `/v1/groups/${group.uuid}/members/${uuid}`, {});
       const user = await loadRecipient(herald, uuid);
       dialog.close();
-      made(uuid);
-      welcome(page, user);
+      on.made(uuid);
+      welcome(page, user).addEventListener("close", on.welcomed);
     },
     closer("Cancel"),
   );
@@ -76,81 +81,47 @@ function create(page, at, group, made) {
   const dialog = box("Add user", make("p", "soft", "In the next step, you give the user a password or an invitation."), fields);
 }
 
-// Formats group names as a CSV cell, such as "7b; choir", like src/lists/row.c. A name that an import would
-// split or alter is escaped in LDAP syntax.
-/** @param {string[]} names */
-function cell(names) {
-  const text = names
-    .map((one) =>
-      /;|^\/|^cn=|^[\da-f-]{36}$/i.test(one)
-        ? `cn=${one.replace(/[;,|\\]/g, (sign) => `\\${sign.charCodeAt(0).toString(16)}`)}`
-        : one,
-    )
-    .join("; ");
-  return /^[^;]*[,|][^;]*$/.test(text) ? `${text};` : text;
-}
-
-// Exports all users regardless of the current search. The download starts only after all pages have loaded.
-/** @param {Herald} herald */
-async function exportAll(herald) {
-  const rows = [["login", "name", "email", "groups", "disabled"]];
-  const verified = ["email_verified"];
-  const parts = [["first_name", "last_name"]];
-  let next = "";
-  do {
-    const part = await herald.request(
-      "GET",
-      `/v1/identities?groups=true&limit=1000${next && `&after=${encodeURIComponent(next)}`}`,
-    );
-    for (const one of part.identities)
-      rows.push([one.login, one.name || "", one.email || "", cell(one.groups || []), one.disabled ? "yes" : "no"]);
-    for (const one of part.identities) verified.push(one.email_verified ? "yes" : "");
-    for (const one of part.identities) parts.push([one.first_name || "", one.last_name || ""]);
-    next = part.next;
-  } while (next);
-  if (verified.includes("yes")) rows.forEach((row, at) => row.push(verified[at]));
-  if (parts.slice(1).flat().some(Boolean)) rows.forEach((row, at) => row.push(...parts[at]));
-  sheet("people.csv", rows).click();
-  toast("Saved people.csv. It leaves out passwords, admin permissions, bot flags, mutes, posting restrictions and empty groups.");
-}
-
 /** @type {Tab} */
 export const open = (root, page) => {
   const { herald } = page;
-  const at = { begins: "", group: "", open: "" };
+  const at = { begins: "", ...NO_FILTERS, open: "" };
   /** @type {Group[]} */
   let groups = [];
   const here = (/** @type {Partial<typeof at>} */ change = {}) => address("people", { ...at, ...change });
   const ours = () => groups.find(({ uuid }) => uuid === at.group);
 
-  /** @type {Person | null} */
-  let first = null;
+  let result = new UserQuery(herald, at);
+  let choicesLoaded = Promise.resolve();
+  const reload = () => {
+    result.stop();
+    result = new UserQuery(herald, at);
+    return people.load();
+  };
+  // The list's cursor is the number of rows that it shows.
   const ask = async (/** @type {string} */ after) => {
-    if (at.group) {
-      // An older node cannot search members, so they are also filtered here.
-      const search = at.begins.trim() && (await herald.supports("details")) ? `&begins=${encodeURIComponent(at.begins)}` : "";
-      const { members, next } = await memberPage(herald, `/v1/groups/${at.group}`, search + after);
-      return { rows: members.filter((/** @type {Person} */ one) => begins(at.begins, one)).sort(byLogin), next };
+    const query = result,
+      start = Number(new URLSearchParams(after).get("after")),
+      stop = start + PAGE_ROWS;
+    const [users] = await Promise.all([query.load(stop), choicesLoaded]);
+    if (query === result) {
+      table.classList.toggle("no-activity", !query.hasActivity);
+      filters.describe(query);
     }
-    const looked = at.begins.trim() && `&begins=${encodeURIComponent(at.begins)}`;
-    const { identities, next } = await herald.request("GET", `/v1/identities?groups=true&limit=100${looked}${after}`);
-    // Put an exact username match first, because it may not be among the first 100 results.
-    if (!after)
-      first =
-        looked &&
-        next &&
-        (await herald
-          .request("GET", `/v1/identities?groups=true&login=${encodeURIComponent(at.begins.trim())}`)
-          .catch(() => null));
-    const rows = identities.filter((/** @type {Person} */ { uuid }) => uuid !== first?.uuid);
-    return { rows: first && !after ? [first, ...rows] : rows, next };
+    return { rows: users.slice(start, stop), next: users.length > stop || !query.complete ? `${stop}` : null };
+  };
+  const loadAll = async () => {
+    const query = result,
+      users = await query.load();
+    if (query !== result) return null;
+    filters.describe(query);
+    return users;
   };
   const row = (/** @type {Person} */ one) => {
     const link = make(
       "a",
       { href: here({ open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
       avatarOf(one),
-      make("span", {}, called(one.login), ...marks(one), make("span", "narrow soft small", name(one.name))),
+      make("span", {}, called(one.login), ...marks(one), make("span", "full-name soft small", name(one.name))),
     );
     link.dataset.uuid = one.uuid;
     return make(
@@ -158,14 +129,18 @@ export const open = (root, page) => {
       {},
       make("td", "pick", make("label", {}, selection.checkbox(one))),
       make("td", "who", link),
-      make("td", "wide", name(one.name)),
-      make("td", "wide soft", name((one.groups || []).sort(byName).join(", "))),
+      make("td", "full-name", name(one.name)),
+      make("td", "groups soft", name((one.groups || []).sort(byName).join(", "))),
+      make("td", { className: "activity", "data-label": "Last active" }, result.hasActivity && lastActive(one)),
+      make("td", { className: "activity", "data-label": "Second factors" }, result.hasActivity && secondFactors(one)),
     );
   };
   const end = (/** @type {number} */ count) => {
     const text = at.begins.trim();
     const where = ours() ? [" in ", name(ours()?.name || "")] : [];
     const whose = text ? [" matching “", name(text), "”"] : [];
+    // A user who is not found may still exist, so creating one is not offered.
+    if (at.app || at.inactive || at.without) return [!count && "No users match these filters."];
     if (count) return [make("span", {}, count === 1 ? "1 user" : `All ${count} users`, ...where, ...whose)];
     // If the search matches a group name, offer that group instead of offering to create a user with that
     // name.
@@ -180,30 +155,35 @@ export const open = (root, page) => {
           className: "main",
         }),
       ),
-      button(text && !meant.length ? `Create ${text}` : "Add user", async () => create(page, at, ours(), made), {
+      button(text && !meant.length ? `Create ${text}` : "Add user", async () => create(page, at, ours(), creation), {
         className: meant.length ? "" : "main",
       }),
     ];
   };
   const body = make("tbody");
   const people = list(body, ask, row, end);
-  const selection = new UserSelection(
-    page,
-    body,
-    () => ({ groups, shown: at.group }),
-    (deleted) => {
-      people.load();
+  const refresh = () => {
+    reload();
+    refreshPerson(root);
+  };
+  const selection = new UserSelection(page, body, {
+    groups: () => ({ groups, shown: at.group }),
+    loadAll,
+    handedOut: refresh,
+    changed: (deleted) => {
+      reload();
       // The open user may have changed too.
       if (deleted.includes(at.open)) close();
-      else if (at.open && !root.querySelector(".unsaved"))
-        look(person(page, at.open, groups, { close, changed: people.load }), find.input);
+      else if (root.querySelector(".unsaved")) refreshPerson(root);
+      else if (at.open) look(person(page, at.open, groups, { close, changed: reload }), find.input);
     },
-  );
+  });
   const find = search("Search users", "Name or e-mail…", body, async (text) => {
     const { open } = at;
     at.begins = text;
     history.replaceState(null, "", here());
-    await people.load();
+    selection.searchChanged();
+    await reload();
     // Close the panel if its user is no longer listed, so that it is not mistaken for a result. Unsaved edits
     // keep it open.
     if (!open || open !== at.open || root.hidden || root.querySelector(`.unsaved, [data-uuid="${CSS.escape(open)}"]`)) return;
@@ -211,18 +191,18 @@ export const open = (root, page) => {
     history.replaceState(null, "", here());
     look(null, /** @type {HTMLElement} */ (document.activeElement));
   });
-  const choice = make("select", {
-    "aria-label": "Group",
-    onchange: () => (location.hash = here({ group: choice.value, open: "" })),
-  });
-  const made = (/** @type {string} */ uuid) => {
-    people.load();
-    location.hash = here({ open: uuid });
+  const filters = new UserFilters((chosen) => (location.hash = here({ ...chosen, open: "" })));
+  const creation = {
+    made: (/** @type {string} */ uuid) => {
+      reload();
+      location.hash = here({ open: uuid });
+    },
+    welcomed: refresh,
   };
   const close = () => (location.hash = here({ open: "" }));
   const table = make(
     "table",
-    {},
+    "user-list",
     make(
       "thead",
       {},
@@ -231,8 +211,10 @@ export const open = (root, page) => {
         {},
         make("td", "pick", make("label", {}, selection.all)),
         make("th", {}, "Username"),
-        make("th", "wide", "Full name"),
-        make("th", "wide", "Groups"),
+        make("th", "full-name", "Full name"),
+        make("th", "groups", "Groups"),
+        make("th", "activity", "Last active"),
+        make("th", "activity", "Second factors"),
       ),
     ),
     body,
@@ -244,44 +226,56 @@ export const open = (root, page) => {
     [
       make("a", { href: "#signups" }, "Sign-up links"),
       make("a", { href: "#import" }, "Import users"),
-      button("Export", () => exportAll(herald)),
-      button("Add user", async () => create(page, { begins: "", group: at.group }, ours(), made), { className: "main" }),
+      button("Export", () => exportUsers(new UserQuery(herald, at))),
+      button("Add user", async () => create(page, { begins: "", group: at.group }, ours(), creation), { className: "main" }),
     ],
-    [find.whole, choice, make("span", "soft small wide", make("kbd", {}, "/"), " to search")],
+    [find.whole, make("span", "soft small wide", make("kbd", {}, "/"), " to search")],
     [table, people.foot],
     close,
   );
-  table.closest(".left")?.append(selection.bar);
+  // The bar appears below the rows, but the keyboard reaches it without passing them.
+  table.closest(".rows")?.before(filters.whole, selection.bar);
 
   let seen = false;
-  const loadGroups = async () => {
-    groups = await allGroups(herald);
-    choice.replaceChildren(
-      ...[{ uuid: "", name: "All groups" }, ...groups].map((one) =>
-        make("option", { value: one.uuid, selected: one.uuid === at.group }, one.name),
-      ),
-    );
+  const loadChoices = async () => {
+    const [all, { apps }, hasActivity] = await Promise.all([
+      allGroups(herald),
+      herald.request("GET", "/v1/apps"),
+      recordsActivity(herald),
+    ]);
+    filters.offer((groups = all), apps, hasActivity);
   };
   return {
     shown: async (query) => {
-      const next = { begins: query.get("begins") || "", group: query.get("group") || "", open: query.get("open") || "" };
-      const moved = next.open !== at.open;
-      const same = next.begins === at.begins && next.group === at.group;
-      const left = at.open;
-      Object.assign(at, next);
+      const before = { ...at };
+      Object.assign(at, Object.fromEntries(Object.keys(at).map((key) => [key, query.get(key) || ""])));
+      const filtered = FILTER_NAMES.some((key) => at[key] !== before[key]),
+        searched = at.begins !== before.begins,
+        // Each arrow key changes a filter, so its control must keep the focus.
+        control = filters.whole.contains(document.activeElement) && /** @type {HTMLElement} */ (document.activeElement);
+      if (searched) selection.searchChanged();
+      if (filtered) {
+        // No action may reach a user whom the new filters hide, even if their result is late or fails.
+        selection.reset();
+        fill(body);
+        fill(people.foot);
+        filters.describe(null);
+      }
       table.classList.toggle("one-group", at.group !== "");
-      // Reload when the tab is shown or the search changes.
-      if (!seen || !moved || !same) {
-        await loadGroups().catch(() => void herald.persist(loadGroups).catch(() => {}));
+      // Reload unless only the open user has changed.
+      if (!seen || filtered || searched || at.open === before.open) {
+        if (!control) choicesLoaded = loadChoices().catch(() => void herald.persist(loadChoices).catch(() => {}));
         find.input.value = at.begins;
-        people.load();
+        filters.show(at);
+        reload();
       }
       seen = true;
+      await choicesLoaded;
       const links = Array.from(body.querySelectorAll("a"));
       for (const link of links) link.ariaCurrent = link.dataset.uuid === at.open ? "true" : null;
       await look(
-        at.open ? person(page, at.open, groups, { close, changed: people.load }) : null,
-        links.find(({ dataset }) => dataset.uuid === left) || find.input,
+        at.open ? person(page, at.open, groups, { close, changed: reload }) : null,
+        control || links.find(({ dataset }) => dataset.uuid === before.open) || find.input,
       );
     },
   };

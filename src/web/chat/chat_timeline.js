@@ -654,7 +654,7 @@ export class Timeline {
 /** @param {Room} room */
 function introduction({ isPublic, isDirect, isGeneral, info }) {
   if (isPublic) return t("The public stream shows only recent messages. It is not private.");
-  if (isDirect) return t("Only the two of you can see this conversation.");
+  if (isDirect) return t("Only the two of you take part in this conversation. Admins can export it.");
   if (!info?.history) return t("This room keeps no history. Members see only the messages that arrive while they are connected.");
   if (isGeneral) return t("Every user can see this room.");
   if (info.private) return t("Only members can see this room. Admins can join it.");

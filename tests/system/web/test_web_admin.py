@@ -296,7 +296,7 @@ def test_the_first_and_last_name_of_an_added_user_are_exported(window, roll, sta
     window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
     window.press("Export")
     eventually(lambda: saved.exists() and saved.stat().st_size > 0, "the file is saved")
-    assert b'"\'=Nora","van der Veen"\r\n' in saved.read_bytes(), "a spreadsheet does not take the name for a formula"
+    assert b'"\'=Nora","van der Veen",' in saved.read_bytes(), "a spreadsheet does not take the name for a formula"
     other = start()
     other.token = admin(other)
     load(other, saved.read_text())

@@ -196,7 +196,7 @@ def test_users_mention_reply_edit_delete_and_write_to_each_other(team, browse):
     assert ann.texts() == ["Yes."]
     assert re.search(r"Online · 2.*Bob Stone.*Offline · 2.*Mara Keller\s+Moderator", ann.text(), re.S)
     ann.press("Send message")
-    ann.reads("Only the two of you can see this conversation.")
+    ann.reads("Only the two of you take part in this conversation. Admins can export it.")
     ann.send("Just for you.")
     bob.counts(Ann_Lee=1)
     bob.enter("ann")

@@ -94,7 +94,7 @@ def write(window, selector, new):
 def test_people_are_found_by_their_first_letters_and_by_their_group(window):
     window.show("people")
     window.keys("car")  # the search has the focus
-    lists(window, "carol", "carla.m", "tom", "carys")
+    lists(window, "carla.m", "carol", "carys", "tom")
     write(window, "[type=search]", "7b")
     window.press("Show group 7b")
     lists(window, "carol", "tom")
@@ -119,7 +119,7 @@ def test_people_are_found_by_their_first_letters_and_by_their_group(window):
 @pytest.mark.long
 def test_a_new_password_is_shown_once_and_lets_in(window, roll):
     window.show(f"people?open={roll.uuid('carol')}")
-    window.click("aside .main + button")
+    window.press("Reset password…")
     window.press("Set password")
     password = text(window, ".secret")
     assert roll.lets_in("carol", password)
@@ -129,7 +129,7 @@ def test_a_new_password_is_shown_once_and_lets_in(window, roll):
 
 def test_a_link_lets_somebody_choose_a_password(window, roll):
     window.show(f"people?open={roll.uuid('tom')}")
-    window.click("aside .main + button")
+    window.press("Reset password…")
     window.press("Create reset link")
     secret = text(window, ".secret").split("#link=")[1]
     window.press("Done")
@@ -176,7 +176,7 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     lists(window, "bea")
     window.keys("Down", "Enter")
     window.wait("document.activeElement.matches('aside h2')")
-    window.keys("Tab", "Tab", "Tab", "Control+a", "Bea Lund", "Enter")  # past Close and the login
+    window.keys(*["Tab"] * 4, "Control+a", "Bea Lund", "Enter")  # past Close, Reset password and the login
     window.reads("Saved.")
     assert roll.ask("GET", "/v1/identities?login=bea")["name"] == "Bea Lund"
     window.keys("Escape")
@@ -252,10 +252,11 @@ def test_many_come_a_hundred_at_a_time(window, roll):
         roll.ask("PUT", f"/v1/groups/{group}/members/{uuid}", {})
     roll.ask("POST", "/v1/identities", {"login": "ZZ"})
     window.show("people?begins=zz")
-    window.wait(f"{ROWS}.length === 101 && {ROWS}[0] === 'ZZ'")  # who is called so comes first
+    window.wait(f"{ROWS}.length === 100 && {ROWS}[0] === 'ZZ'")  # who is called so comes first
     window.press("More")
     window.reads("All 131 users matching")
-    assert window.run("return document.activeElement.textContent").endswith(f"zz{100 * 7 % 130}")
+    focused = window.run("return document.activeElement.querySelector('bdi').textContent")
+    assert focused == sorted(f"zz{n}" for n in range(130))[99]
     window.show(f"groups?open={group}")  # members are in order, over all hundreds
     window.press("More")
     window.wait("document.querySelectorAll('.members a').length === 130")

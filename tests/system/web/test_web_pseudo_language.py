@@ -25,7 +25,7 @@ import translations  # noqa: E402
 LANGUAGE = os.environ.get("HERALD_WALK", PSEUDO_TAG)
 EMAIL, PASSWORD = "ann@example.org", "correct horse battery"
 DATA = [*NAMES, *NAMES.values(), EMAIL, "Herald", "General", "7b", "10a", "Wiki", "wiki.example", "Chrome, Linux", "Laptop",
-        "lunch", "chess", "Ahoy", "Pizza", "boat", ".png", ".txt", "@all"]
+        "lunch", "chess", "Ahoy", "Pizza", "boat", ".png", ".txt", "@all", "a test"]
 
 
 @pytest.fixture(scope="module")
@@ -284,7 +284,7 @@ def test_the_account(page, site):
     page.close()
     page.dialog("New recovery codes…")
     page.dialog("Remove authenticator app…")
-    page.check("account")
+    page.check("account", "Authenticator app added")
     site.manage("DELETE", f"/v1/identities/{user.uuid}/sessions")
     window.look(360, 740)
     page.check("session-ended", "Sign in again")

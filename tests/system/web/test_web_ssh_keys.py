@@ -100,7 +100,8 @@ def test_an_admin_removes_a_key_and_a_new_password_removes_the_rest(site, window
     enter(window, site.add_admin(), f"people?open={user.uuid}")
     window.click("[aria-label='Remove: Laptop']")
     window.press("Remove")
-    window.wait("!document.body.innerText.includes('Laptop')")
+    window.wait("!document.querySelector(a[0])", "[aria-label='Remove: Laptop']")
+    window.reads("SSH key removed · Laptop")
     assert site.kinds(user) == ["ssh_key"]
     check_screen(window, "ssh-admin")
     window.press("Reset password…")

@@ -1,0 +1,47 @@
+// Saves the result of the Users page as a CSV file, which the import accepts.
+import { toast } from "../dom.js";
+import { people, sheet } from "../list.js";
+
+// Formats group names as a CSV cell, such as "7b; choir", like src/lists/row.c. A name that an import would
+// split or alter is escaped in LDAP syntax.
+/** @param {string[]} names */
+function cell(names) {
+  const text = names
+    .map((one) =>
+      /;|^\/|^cn=|^[\da-f-]{36}$/i.test(one)
+        ? `cn=${one.replace(/[;,|\\]/g, (sign) => `\\${sign.charCodeAt(0).toString(16)}`)}`
+        : one,
+    )
+    .join("; ");
+  return /^[^;]*[,|][^;]*$/.test(text) ? `${text};` : text;
+}
+
+// The download starts only after all pages have loaded.
+/** @param {import("./user_query.js").UserQuery} query */
+export async function exportUsers(query) {
+  const users = await query.load();
+  /** @type {Record<string, (user: Person) => string | undefined>} */
+  const columns = {
+    login: (user) => user.login,
+    name: (user) => user.name,
+    email: (user) => user.email,
+    groups: (user) => cell(user.groups || []),
+    disabled: (user) => (user.disabled ? "yes" : "no"),
+  };
+  if (users.some((user) => user.email_verified)) columns.email_verified = (user) => user.email_verified && "yes";
+  if (users.some((user) => user.first_name || user.last_name)) {
+    columns.first_name = (user) => user.first_name;
+    columns.last_name = (user) => user.last_name;
+  }
+  // The import of an older node does not know these columns.
+  if (query.hasActivity) {
+    columns.last_active = (user) => user.last_active ?? (user.not_active_since ? `not since ${user.not_active_since}` : "never");
+    columns.has_password = (user) => (user.has_password ? "yes" : "no");
+    columns.second_factors = (user) => user.second_factors?.join("; ");
+  }
+  const rows = users.map((user) => Object.values(columns).map((read) => read(user) || ""));
+  sheet("people.csv", [Object.keys(columns), ...rows]).click();
+  toast(
+    `Saved people.csv with ${people(users.length)}. It leaves out passwords, admin permissions, bot flags, mutes, posting restrictions and empty groups.`,
+  );
+}

@@ -1,0 +1,69 @@
+// The top of a user's panel: how the user signs in, what the user can open, and what has happened to the account.
+import { accountHistory } from "../account/account_history.js";
+import { fill, loadFailure, make, name } from "../dom.js";
+import { locale } from "../language.js";
+import { byName } from "../list.js";
+import { recordsActivity } from "./user_query.js";
+
+// The server counts days in UTC. West of it, the local time zone would show the day before.
+const days = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeZone: "UTC" });
+
+/** @param {string} date */
+export const utcDay = (date) => days.format(Date.parse(date));
+
+/** @param {Person} user */
+export const lastActive = ({ last_active: last, not_active_since: since }) =>
+  last ? utcDay(last) : since ? `Not since ${utcDay(since)}` : "Never";
+
+/** @param {Person} user */
+export const secondFactors = ({ second_factors: kinds = [] }) =>
+  kinds.map((kind) => ({ totp: "Authenticator app", passkey: "Passkey" })[kind] ?? kind).join(", ") || "None";
+
+/** @param {UserApp & {lacks?: string}} app */
+const appTitle = ({ display_name: title, lacks }) =>
+  lacks ? `${title} (needs ${{ second_factor: "a second factor", unix_account: "a Unix account" }[lacks] ?? lacks})` : title;
+
+/** @param {string[]} texts */
+const names = (texts) => (texts.length ? texts.sort(byName).flatMap((text, index) => [index && ", ", name(text)]) : ["None"]);
+
+/** @param {string} term @param {Content} content */
+const fact = (term, ...content) => [make("dt", {}, term), make("dd", {}, ...content)];
+
+/** @param {Herald} herald @param {string} uuid @param {boolean} hasActivity @param {boolean} hasUnix */
+async function readFacts(herald, uuid, hasActivity, hasUnix) {
+  const path = `/v1/identities/${uuid}`;
+  const [user, admitting, unix] = await Promise.all([
+    herald.request("GET", `${path}?groups=true&has_password=true${hasActivity ? "&activity=true" : ""}`),
+    hasActivity && herald.request("GET", `${path}/apps?all=true`),
+    hasUnix && herald.request("GET", `/v1/unix?user=${uuid}`),
+  ]);
+  const facts = [
+    hasActivity && fact("Last active", lastActive(user)),
+    fact("Password", user.has_password ? "Set" : make("b", {}, "No password")),
+    hasActivity && fact("Second factors", secondFactors(user)),
+    fact("Groups", ...names(user.groups ?? [])),
+    admitting && fact("Applications", ...names(admitting.apps.map(appTitle))),
+    unix?.entries?.[0] && fact("Unix account", name(unix.entries[0].name)),
+  ];
+  return make("dl", "user-facts names", ...facts.flat());
+}
+
+// Resolves to the loaded parts. `load` updates both, and shows a failure in their place.
+/** @param {SessionClient} herald @param {string} uuid */
+export async function userOverview(herald, uuid) {
+  const [hasActivity, hasUnix] = await Promise.all([recordsActivity(herald), herald.supports("unix")]);
+  const facts = make("div"),
+    history = hasActivity ? accountHistory(herald, uuid) : null;
+  let loads = 0;
+  /** @returns {Promise<void>} */
+  const load = async () => {
+    const number = ++loads;
+    const [content] = await Promise.all([
+      readFacts(herald, uuid, hasActivity, hasUnix).catch((why) => loadFailure(why, load)),
+      history?.load(),
+    ]);
+    if (number === loads) fill(facts, content);
+  };
+  await load();
+  return { facts, history: history ? make("section", {}, make("h3", {}, "History"), history.whole) : "", load };
+}

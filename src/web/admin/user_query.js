@@ -1,0 +1,130 @@
+// Loads the users that match a search and filters, page by page and only as far as they are needed.
+import { Refused } from "../herald.js";
+
+export const PAGE_ROWS = 100;
+const REQUEST_MOST = 1000;
+
+/** @type {WeakSet<Herald>} A server never loses the feature, so it is not asked again. */
+const confirmed = new WeakSet();
+
+// Returns whether every node records activity. Unlike supports(), it throws after a failure, which must not turn a filter off.
+/** @param {Herald} herald */
+export async function recordsActivity(herald) {
+  if (confirmed.has(herald)) return true;
+  const { features } = await herald.request("GET", "/v1/features").catch((why) => {
+    if (why instanceof Refused && why.status === 404) return { features: [] };
+    throw why;
+  });
+  if (features.includes("account_history")) confirmed.add(herald);
+  return confirmed.has(herald);
+}
+
+/** @param {Record<string, string | number | boolean | null>} values Empty values are left out. */
+const queryOf = (values) =>
+  new URLSearchParams(Object.entries(values).flatMap(([key, value]) => (value ? [[key, `${value}`]] : [])));
+
+// Returns the moderators and the muted members of a group by their UUIDs.
+/** @param {Herald} herald @param {string} group */
+async function flaggedMembers(herald, group) {
+  /** @type {Map<string, Partial<Person>>} */
+  const flags = new Map();
+  for (let after = ""; after !== null;) {
+    const page = await herald.request(
+      "GET",
+      `/v1/groups/${group}/members?${queryOf({ flagged: true, limit: REQUEST_MOST, after })}`,
+    );
+    for (const { uuid, moderator, muted } of page.members) flags.set(uuid, { moderator, muted });
+    after = page.next;
+  }
+  return flags;
+}
+
+export class UserQuery {
+  // Whether the users are sorted, and have their last activity and second factors. It is known after the first load().
+  hasActivity = false;
+  /** @type {Map<string, Person>} A user who is renamed between two requests can be in both pages. */
+  #users = new Map();
+  /** @type {Map<string, Partial<Person>>} */
+  #flags = new Map();
+  // It is set only if the server cannot filter by group.
+  #groupName = "";
+  /** @type {string | null} */
+  #next = "";
+  /** @type {Promise<void> | null} */
+  #request = null;
+  #stopped = false;
+
+  /** @param {Herald} herald @param {UserCriteria} criteria */
+  constructor(herald, criteria) {
+    this.herald = herald;
+    this.criteria = { ...criteria, begins: criteria.begins.trim() };
+  }
+
+  // The users that are loaded so far.
+  get users() {
+    return Array.from(this.#users.values());
+  }
+
+  get complete() {
+    return this.#next === null;
+  }
+
+  get isFiltered() {
+    const { group, app, inactive, without } = this.criteria;
+    return !!(group || app || inactive || without);
+  }
+
+  // Makes every load() end after its current request, with an incomplete result.
+  stop() {
+    this.#stopped = true;
+  }
+
+  // Loads at least `count` users, or all of them. A short or empty page is not the last while it has `next`.
+  async load(count = Infinity) {
+    while (this.#users.size < count && !this.complete && !this.#stopped)
+      await (this.#request ??= this.#loadPage(count > PAGE_ROWS ? REQUEST_MOST : PAGE_ROWS).finally(
+        () => (this.#request = null),
+      ));
+    return this.users;
+  }
+
+  async #prepare() {
+    const { herald } = this,
+      { group, app, inactive, without } = this.criteria;
+    this.hasActivity = await recordsActivity(herald);
+    // An older node could ignore the filters, and an action would then affect all users.
+    if (!this.hasActivity && (app || inactive || without))
+      throw new Error("These filters work once every node of the cluster is upgraded. Until then, clear the filters.");
+    if (group) this.#flags = await flaggedMembers(herald, group);
+    if (group && !this.hasActivity) this.#groupName = (await herald.request("GET", `/v1/groups/${group}`)).name;
+  }
+
+  /** @param {Parameters<typeof queryOf>[0]} parameters */
+  #get(parameters) {
+    const fields = { groups: true, has_password: true, activity: this.hasActivity };
+    return this.herald.request("GET", `/v1/identities?${queryOf({ ...fields, ...parameters })}`);
+  }
+
+  /** @param {number} limit */
+  async #loadPage(limit) {
+    const { begins, group, app, inactive, without } = this.criteria,
+      after = this.#next,
+      never = inactive === "never";
+    if (!after) await this.#prepare();
+    const { identities, next } = await this.#get({
+      ...(this.hasActivity && { order: "login", group }),
+      begins,
+      app,
+      inactive: !never && inactive,
+      without: [without, never && "activity"].filter(Boolean).join(),
+      limit: this.#groupName ? REQUEST_MOST : limit,
+      after,
+    });
+    // Put an exact username match first, because it may not be in the first page. It might not pass a filter.
+    const exact = !after && next && begins && !this.isFiltered && (await this.#get({ login: begins }).catch(() => null));
+    for (const user of exact ? [exact, ...identities] : identities)
+      if (!this.#groupName || user.groups?.includes(this.#groupName))
+        this.#users.set(user.uuid, { ...user, ...this.#flags.get(user.uuid) });
+    this.#next = next;
+  }
+}

@@ -1,0 +1,377 @@
+"""The web UI shows who has access, and what has happened to an account."""
+
+import csv
+from contextlib import closing
+from datetime import date
+
+import pytest
+from herald_harness import binary, eventually
+from herald_harness.admin_page import ADMIN, check_screen, load, sign_in, tick, with_admin
+from herald_harness.browser import Driver
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.factors import Site
+from herald_harness.places import WallClock
+from herald_harness.unreliable_proxy import UnreliableProxy
+
+PUPILS = [f"pupil{number:03}" for number in range(247)]
+CHOIR = PUPILS[::2]
+LOGINS = "Array.from(document.querySelectorAll('.user-list tbody a'), (one) => one.querySelector('bdi').textContent)"
+# A click is one action, and so is typing a word. Choosing from a drop-down list is two, of which WebDriver sends no click.
+COUNT_ACTIONS = """
+    window.actions = 0;
+    addEventListener('click', ({ target }) => (actions += !target.closest('select')), true);
+    addEventListener('change', ({ target }) => (actions += 2 * target.matches('select')), true);
+    addEventListener('input', ({ target }) => (actions += target.matches('input')), true);"""
+# Holds back the requests for users until release() is called.
+HOLD_USERS = """
+    const real = fetch, released = new Promise((resolve) => (window.release = resolve));
+    window.fetch = async (...request) => (`${request[0]}`.includes('/v1/identities?') && await released, real(...request));"""
+
+
+def add_school(server):
+    """Creates 250 users, in reverse order. Only the admin, ann and bob sign in, and only ann has a second factor."""
+    site = Site(with_admin(server))
+    load(server, "login,name,groups\n" + "".join(f"{one},Pupil {one[5:]},{'choir' * (one in CHOIR)}\n" for one in PUPILS[::-1]))
+    site.bob, site.ann = site.add_user("bob", name="Bob Marsh"), site.add_user("ann", name="Ann Lee")
+    site.enrol(site.ann)
+    site.add(site.bob, site.sign_in(site.bob), "app_password", label="Unknown phone")
+    site.add_app(name="scores", groups=["choir"])
+    return site
+
+
+@pytest.fixture(scope="module")
+def school(shared_server):
+    return add_school(shared_server)
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with Driver() as driver:
+        yield driver.open("about:blank")
+
+
+@pytest.fixture
+def window(browser):
+    yield browser
+    assert not [line for line in browser.log() if "Uncaught" in line or "Content Security Policy" in line]
+    browser.go("about:blank")
+
+
+def enter(window, address, place="people", login=ADMIN[0]):
+    window.go("about:blank")
+    window.tell("Network.clearBrowserCookies")
+    window.go(f"{address}/#{place}")
+    sign_in(window, login, "#me button")
+
+
+def choose(window, text):
+    window.click_found("Array.from(document.querySelectorAll('.user-filters option')).find((one) => one.text === a[0])", text)
+
+
+def says(window, selector, text):
+    window.wait("document.querySelector(a[0]).innerText.replace(/\\s+/g, ' ').includes(a[1])", selector, text)
+
+
+def lists(window, logins, count):
+    window.wait(f"{LOGINS}.join() === a[0].join()", logins[:100])
+    window.wait("document.querySelector('.user-filters .row b').textContent === a[0]", count)
+
+
+def export(window, folder):
+    saved = folder / "people.csv"
+    saved.unlink(missing_ok=True)
+    window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+    window.press("Export")
+    eventually(lambda: saved.exists() and saved.stat().st_size > 0, "the file is saved")
+    return {row["login"]: row for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines())}
+
+
+def has_selection(window):
+    return window.run("return !!document.querySelector('.selection:not([hidden]), .user-list :checked')")
+
+
+def last_active(site, user):
+    return site.manage("GET", f"/v1/identities/{user.uuid}?activity=true")["last_active"]
+
+
+def test_each_of_four_questions_takes_at_most_three_actions(window, school):
+    def begin():
+        window.press("Chat")
+        window.find(".composer textarea")
+        window.run("actions = 0")
+        window.press("Users")
+        lists(window, ["ann", "bob", "mara", *PUPILS], "250 users")
+
+    enter(window, school.issuer, "stream")
+    window.run(COUNT_ACTIONS)
+    for choice, logins in ("Never signed in", PUPILS), ("No second factor", ["bob", "mara", *PUPILS]), ("scores", CHOIR):
+        begin()
+        choose(window, choice)
+        lists(window, logins, f"{len(logins)} users match")
+        assert window.run("return actions") == 3
+    begin()
+    window.paste("marsh")
+    lists(window, ["bob"], "1 user matches")
+    window.click("tbody a")
+    says(window, ".account-history", "App password added · Unknown phone")
+    says(window, ".account-history", "Signed in with the password")
+    assert window.run("return actions") == 3
+    assert window.run("return document.querySelector('.account-history').getBoundingClientRect().bottom < innerHeight")
+
+
+def test_markup_stays_text_in_the_list_and_in_both_histories(window, start):
+    login, chief, label, group, title, token = (f"<img/src=x/onerror=alert({number})>{{name}}" for number in range(6))
+    site = Site(start())
+    site.admin = site.control("token_add", label=token)["token"]
+    user = site.add_user("ann")
+    cookie = site.sign_in(user)
+    site.add(user, cookie, "app_password", label=label)
+    site.tokens(site.add_app(name="wiki", display_name=title), cookie)
+    site.manage("POST", "/v1/groups", {"name": group})
+    site.change_user(user, login=login, password=ADMIN[1])
+    site.add_user(chief, password=ADMIN[1])
+    site.control("admin_add", login=chief)
+
+    def check_history():
+        says(window, ".account-history", f"Added to a group · {group}")
+        window.run("document.querySelector('.account-history button').focus()")
+        window.keys("Enter")
+        for text in label, f"ann → {login}", f"by the admin {chief}", f"by the admin token {token}", "to an application · wiki":
+            says(window, ".account-history", text)
+        assert window.run("return document.querySelector('[onerror]')") is None
+
+    enter(window, site.issuer, f"people?app=wiki&open={user.uuid}", chief)
+    tick(window, group)
+    lists(window, [login, chief], "2 users match")
+    says(window, ".user-list", group)
+    says(window, ".user-facts", f"Groups {group} Applications {title}")
+    says(window, "[data-filter=app]", title)
+    check_history()
+    enter(window, site.issuer, "account", login)
+    check_history()
+
+
+def test_an_action_covers_the_whole_result_and_nobody_whom_a_filter_hides(window, school):
+    target = school.add_group()
+    enter(window, school.issuer)
+    window.click("[aria-label='Select ann']")
+    window.run(HOLD_USERS)
+    choose(window, "No password")
+    lists(window, [], "")
+    assert not has_selection(window)
+    window.click("thead input")
+    says(window, ".selection", "Selecting…")
+    choose(window, "scores")
+    window.wait("document.querySelector('.selection').hidden")
+    window.run("release()")
+    lists(window, CHOIR, "124 users match")
+    assert not has_selection(window)
+    window.click("thead input")
+    says(window, ".selection", "124 users selected")
+    window.type(".admin [type=search]", "p")
+    assert not has_selection(window), "users whom the admin has not seen do not outlast a search"
+    window.click("thead input")
+    says(window, ".selection", "124 users selected")
+    window.press("Add to group…")
+    window.run("document.querySelector('dialog select').value = arguments[0]", target["uuid"])
+    window.press("Add to group")
+    window.reads("124 users added")
+    members = school.manage("GET", f"/v1/groups/{target['uuid']}/members?limit=1000")["members"]
+    assert sorted(one["login"] for one in members) == CHOIR
+
+
+@pytest.mark.long
+def test_the_export_has_the_whole_result_of_the_filters_and_the_search(window, school, tmp_path):
+    enter(window, school.issuer)
+    lists(window, ["ann", "bob", "mara", *PUPILS], "250 users")
+    rows = export(window, tmp_path)
+    assert [[rows[login][key] for key in ("last_active", "has_password", "second_factors")] for login in ("ann", "pupil246")] == [
+        [last_active(school, school.ann), "yes", "totp"], ["never", "no", ""]]
+    choose(window, "choir")
+    lists(window, CHOIR, "124 users match")
+    assert list(export(window, tmp_path)) == CHOIR
+    choose(window, "Never signed in")
+    window.reads("does not see logins with SSH keys")
+    assert "recorded only since" not in window.text()
+    window.type(".admin [type=search]", "pupil1")
+    window.reload()
+    lists(window, CHOIR[50:100], "50 users match")
+    assert list(export(window, tmp_path)) == CHOIR[50:100]
+    window.press("Applications")
+    window.click(".keys a")
+    window.reads("Show who can open it")
+    check_screen(window, "access-application")
+    window.press("Show who can open it")
+    lists(window, CHOIR, "124 users match")
+
+
+@pytest.mark.long
+def test_a_failed_page_selects_and_exports_nobody(window, school):
+    with closing(UnreliableProxy(school.server.http_port)) as proxy:
+        proxy.rule = lambda request: "502" if "/v1/identities?" in request and "limit=1000" in request else "pass"
+        enter(window, proxy.address, "people?without=password")
+        lists(window, PUPILS, "At least 100 users match")
+        window.press("Export")
+        window.find("#toasts > div")
+        window.click("thead input")
+        window.reads("The users could not be selected.")
+        assert not has_selection(window) and "Saved people.csv" not in window.text()
+        proxy.rule = lambda request: "pass"
+        window.click("thead input")
+        says(window, ".selection", "247 users selected")
+        window.go(f"{proxy.address}/#people?app=deleted")
+        window.find(".foot .wrong")
+        lists(window, [], "")
+        says(window, "[data-filter=app] :checked", "deleted")
+
+
+@pytest.mark.long
+def test_a_users_page_is_current_after_each_action_of_the_admin(window, start):
+    site = add_school(start())
+    site.control("app_add", body={"name": "hosts", "unix": True, "everyone": True})
+
+    def press(*labels):
+        for label in labels:
+            window.press(label)
+
+    def shows(event, fact):
+        says(window, ".account-history li", event)
+        says(window, ".account-history li", "by the admin mara")
+        says(window, ".user-facts", fact)
+
+    enter(window, site.issuer, f"people?begins=ann&open={site.ann.uuid}")
+    says(window, ".user-facts", "Second factors Authenticator app Groups None Applications hosts (needs a Unix account)")
+    press("Add Unix account…", "Add Unix account")
+    says(window, ".user-facts", "Applications hosts Unix account ann")
+    tick(window, "choir")
+    shows("Added to a group · choir", "Groups choir Applications hosts, scores")
+    press("Reset second factors", "Reset")
+    shows("Second factors reset", "Second factors None")
+    says(window, ".user-list tbody", "None")
+    site.change_user(site.ann, password=None)
+    press("Reset password…", "Create reset link", "Done")
+    shows("Password link created", "No password")
+    press("Reset password…", "Set password", "Done")
+    shows("Password changed", "Password Set")
+    window.type("aside [name=login]", "a\n")
+    shows("Username changed · ann → anna", "")
+    window.type("aside [name=name]", " unsaved")
+    window.click("[aria-label='Select anna']")
+    press("Disable…", "Disable")
+    shows("Account disabled", "Applications None")
+    press("Add user")
+    window.type("dialog [name=login]", "annika\n")
+    says(window, ".user-facts", "Last active Never Password No password")
+    press("Continue", "Done", "Close anyway")
+    shows("Password changed", "Password Set")
+    window.click("[aria-label='Select annika']")
+    site.manage("PATCH", f"/v1/identities/{site.manage('GET', '/v1/identities?login=annika')['uuid']}", {"password": None})
+    press("Invitation links…", "Create 1 invitation link", "Done", "Close anyway")
+    shows("Password link created", "No password")
+
+
+@pytest.mark.long
+def test_the_screens_work_by_keyboard_and_pass_axe(window, school):
+    window.tell("Emulation.setTimezoneOverride", timezoneId="Pacific/Honolulu")
+    enter(window, school.issuer)
+    lists(window, ["ann", "bob", "mara", *PUPILS], "250 users")
+    shown = window.run("return document.querySelector('td.activity').textContent")
+    assert str(date.fromisoformat(last_active(school, school.ann)).day) in shown.replace(",", "").split()
+    check_screen(window, "access-list")
+    window.keys("Tab", "Tab", "Tab", "Down")
+    lists(window, PUPILS, "247 users match")
+    window.keys("Tab", "Tab", "Tab", "Space")
+    says(window, ".selection", "247 users selected")
+    check_screen(window, "access-filtered")
+    window.keys(*["Shift+Tab"] * 3, "Enter")
+    window.reads("Disable 247 users?")
+    window.keys("Escape", *["Shift+Tab"] * 6, "Enter")
+    lists(window, ["ann", "bob", "mara", *PUPILS], "250 users")
+    window.keys("/", "Down", "Down", "Enter")
+    says(window, ".account-history", "Unknown phone")
+    check_screen(window, "access-user")
+    for _ in range(2):
+        assert school.session(login=ADMIN[0], password=ADMIN[1]).status == 201
+    window.go(f"{school.issuer}/#account")
+    says(window, ".single .account-history", "times since")
+    window.look(360, 740)
+    window.run("document.querySelector('.single .account-history').scrollIntoView()")
+    check_screen(window, "access-account")
+    window.tell("Emulation.setTimezoneOverride", timezoneId="")
+
+
+@pytest.mark.long
+def test_20000_users_are_loaded_only_on_request_and_empty_pages_are_followed(window, start, tmp_path):
+    site = Site(with_admin(start()))
+    logins = [f"user{number:05}" for number in range(19_999)]
+    load(site.server, "login,name\n" + "".join(f"{login},Zoe\n" for login in logins[:-1]))
+    site.add_app(name="rare", groups=[site.add_group(site.add_user("zoe"))["name"]])
+    with closing(UnreliableProxy(site.server.http_port)) as proxy:
+        enter(window, proxy.address)
+        lists(window, ["mara", *logins], "At least 1,100 users")
+        assert proxy.count("GET /v1/identities?groups") == 2
+        window.press("Count all")
+        lists(window, ["mara", *logins], "20,000 users")
+        window.click("thead input")
+        says(window, ".selection", "20,000 users selected")
+        assert proxy.count("GET /v1/identities?groups") == 21
+        assert len(export(window, tmp_path)) == 20_000
+        choose(window, "rare")
+        lists(window, ["zoe"], "1 user matches")
+        window.go(f"{proxy.address}/#people?begins=zoe")
+        window.wait(f"{LOGINS}.slice(0, 2).join() === 'zoe,user00000'")
+        choose(window, "No password")  # The exact match has a password.
+        window.wait(f"{LOGINS}[0] === 'user00000'")
+
+
+@pytest.mark.long
+def test_a_filter_warns_only_if_it_reaches_back_before_the_recording(window, start, tmp_path, monkeypatch):
+    clock, current = WallClock(tmp_path), binary()
+    clock.jump(-60 * 86400)
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
+    old = with_admin(start(data=tmp_path / "data", env=clock.env))
+    load(old, "login\nann\n")
+    old.stop()
+    monkeypatch.setenv("HERALDD", str(current))
+    site = Site(start(data=tmp_path / "data", env=clock.env))
+    site.sign_in(site.add_user("bob"))
+    site.server.stop()
+    enter(window, Site(start(data=tmp_path / "data")).issuer, "people?inactive=30d")
+    lists(window, ["ann", "bob"], "2 users match")
+    says(window, ".user-list tbody tr", "Not since")
+    assert "recorded only since" not in window.text()
+    choose(window, "Not for 90 days")
+    lists(window, ["ann"], "1 user matches")
+    window.reads("recorded only since")
+    check_screen(window, "access-warning")
+
+
+@needs_etcd
+@pytest.mark.long
+def test_a_mixed_cluster_has_the_list_and_refuses_the_new_filters(window, start, tmp_path, monkeypatch):
+    cluster, current = Cluster(start, tmp_path), binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
+    cluster.found()
+    cluster.grow(2)
+    monkeypatch.setenv("HERALDD", str(current))
+    site = add_school(upgrade(cluster, 0))
+    enter(window, site.issuer, "account")
+    window.reads("App passwords")
+    assert "Account history" not in window.text()
+    window.go(f"{site.issuer}/#people?inactive=never")
+    window.reads("once every node of the cluster is upgraded")
+    lists(window, [], "")
+    window.press("Clear filters")
+    says(window, ".user-filters", "250 users")
+    choose(window, "choir")
+    says(window, ".user-filters", "124 users match")
+    assert sorted(rows := export(window, tmp_path)) == CHOIR and "last_active" not in rows[CHOIR[0]]
+    window.click("tbody a")
+    says(window, ".user-facts", "No password Groups choir")
+    assert not any(text in window.text() for text in ("Last active", "Never", "History"))
+    upgrade(cluster, 1)
+    eventually(lambda: "account_history" in site.manage("GET", "/v1/features")["features"], "both nodes have the feature")
+    window.press("Users")
+    says(window, ".user-list", "Not since")
