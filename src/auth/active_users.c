@@ -21,11 +21,11 @@ struct active_users {
     struct store *store;
     struct mailbox *home;
     _Atomic int64_t today;
-    int64_t now_ms, flush_ms,
-        retry_ms;        // the last tick, the next flush, and the end of the pause after a failure
-    unsigned due;        // the number of entries that the current flush has yet to take
-    unsigned writes;     // the number of proposals without a result
-    atomic_uint dropped; // the number of uses that did not fit, since the last warning
+    int64_t now_ms, flush_ms; // the last tick and the next flush
+    int64_t retry_ms;         // the end of the pause after a failure
+    unsigned due;             // the number of entries that the current flush has yet to take
+    unsigned writes;          // the number of proposals without a result
+    atomic_uint dropped;      // the number of uses that did not fit, since the last warning
 
     pthread_mutex_t mutex;
     struct use_entry *table; // It iterates from the oldest entry.
@@ -109,15 +109,15 @@ static void on_written(struct proposal *proposal, void *context) {
     free(write);
 }
 
-// Takes up to `most` entries, and proposes those that the database lacks. With 0, it proposes the upkeep. If memory runs
-// out, the entries wait for the next flush.
+// Takes up to `most` entries, and proposes those that the database lacks. With 0, it only begins the recording. If
+// memory runs out, the entries wait for the next flush.
 static void write_uses(struct active_users *users, unsigned most) {
     struct account_use use;
     struct use_write *write = calloc(1, sizeof *write);
     if (write == NULL) return;
     if (buf_reserve(&write->value, (size_t)most * ACCOUNT_USE_BYTES) == 0)
         for (unsigned i = 0; i < most && take_oldest(users, &use); i++)
-            if (store_use_is_news(users->store, &use, NULL) != 0)
+            if (store_use_is_news(users->store, &use, users->now_ms, NULL) != 0)
                 account_use_code(&(struct coder){.out = &write->value}, &use);
     if (most > 0 && write->value.len == 0) {
         buf_free(&write->value);
@@ -139,7 +139,6 @@ static void continue_flush(struct active_users *users) {
     write_uses(users, most);
 }
 
-// The upkeep happens only here, so a clock that is behind for less than an hour, as after booting, lowers no day.
 static void begin_hourly_flush(struct active_users *users) {
     unsigned dropped = atomic_exchange(&users->dropped, 0);
     if (dropped > 0)
@@ -148,7 +147,7 @@ static void begin_hourly_flush(struct active_users *users) {
             L_UINT("uses", dropped));
     users->flush_ms = users->now_ms + ACTIVE_USERS_FLUSH_MS;
     users->due = count(users);
-    if (store_last_active_needs_upkeep(users->store, users->now_ms, NULL) == 1) write_uses(users, 0);
+    if (store_last_active_needs_start(users->store, NULL) == 1) write_uses(users, 0);
 }
 
 // A tick writes one change at most for the uses, so that a large flush does not delay logins.

@@ -12,7 +12,7 @@ int merge_last_active_step(struct store *had, struct store *has, uint64_t *posit
     int more = 1;
     for (unsigned rows = 0; rows < ACCOUNT_USES_MAX && more == 1; rows++) {
         more = store_next_use(had, position, &use, err);
-        int is_news = more == 1 ? store_use_is_news(has, &use, err) : 0;
+        int is_news = more == 1 ? store_use_is_news(has, &use, clock_wall_ms(), err) : 0;
         if (is_news == 1) account_use_code(&coder, &use);
         if (is_news < 0) more = -1;
     }

@@ -12,7 +12,7 @@ static int64_t at_most(int64_t day, int64_t limit) {
     return day < limit ? day : limit;
 }
 
-// Returns the last day that the upkeep accepts. Another node may have passed midnight already, and a clock that is
+// Returns the last day that rule 4 leaves alone. Another node may have passed midnight already, and a clock that is
 // evidently behind must correct nothing.
 static int64_t last_credible_day(int64_t now_ms) {
     return utc_day(now_ms) < EARLIEST_DAY ? INT64_MAX : utc_day(now_ms) + 1;
@@ -46,9 +46,10 @@ int store_last_active(struct store *store, const struct account *account, int64_
     return begun < 0 ? -1 : 0;
 }
 
-int store_use_is_news(struct store *store, const struct account_use *use, struct err *err) {
+int store_use_is_news(struct store *store, const struct account_use *use, int64_t now_ms, struct err *err) {
     struct row row = row_begin_with_id(store, STATEMENT_LAST_ACTIVE_IS_NEWS, &use->account);
     row_put_number(&row, use->day);
+    row_put_number(&row, last_credible_day(now_ms));
     return row_exists(&row, err);
 }
 
@@ -65,24 +66,17 @@ int store_next_use(struct store *store, uint64_t *position, struct account_use *
     return found;
 }
 
-int store_last_active_needs_upkeep(struct store *store, int64_t now_ms, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE_NEEDS_UPKEEP);
-    row_put_number(&row, last_credible_day(now_ms));
+int store_last_active_needs_start(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE_NEEDS_START);
     return row_exists(&row, err);
 }
 
 // --- changes -----------------------------------------------------------------------------------------------
 
-static int raise_day(struct store *store, const struct uuid *account, int64_t day, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_LAST_ACTIVE_RAISE, account);
-    row_put_number(&row, day);
-    return row_run(&row, err);
-}
-
-static int lower_days(struct store *store, enum statement which, int64_t now_ms, struct err *err) {
-    struct row row = row_begin(store, which);
+static int record_use(struct store *store, struct account_use use, int64_t now_ms, struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_LAST_ACTIVE_RAISE, &use.account);
+    row_put_number(&row, at_most(use.day, utc_day(now_ms)));
     row_put_number(&row, last_credible_day(now_ms));
-    row_put_number(&row, utc_day(now_ms));
     return row_run(&row, err);
 }
 
@@ -94,7 +88,8 @@ int last_active_follow(struct store *store, const struct change *change, struct 
     if (row_run(&row, err) != 0) return -1;
     bool signs_in = change->kind == CHANGE_GRANT_ADD ||
                     (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_BROWSER);
-    return signs_in ? raise_day(store, &change->member, utc_day(change->at_ms), err) : 0;
+    const struct account_use use = {change->member, utc_day(change->at_ms)};
+    return signs_in ? record_use(store, use, change->at_ms, err) : 0;
 }
 
 int last_active_drop(struct store *store, uint64_t account, struct err *err) {
@@ -106,15 +101,10 @@ int last_active_drop(struct store *store, uint64_t account, struct err *err) {
 enum outcome apply_last_active(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     (void)answer;
-    if (change->value.len == 0 && // rule 4
-        (lower_days(store, STATEMENT_LAST_ACTIVE_LOWER, change->at_ms, err) != 0 ||
-         lower_days(store, STATEMENT_LAST_ACTIVE_LOWER_START, change->at_ms, err) != 0))
-        return OUTCOME_FAILED;
     for (struct coder coder = {.left = change->value}; coder.left.len > 0;) {
         struct account_use use = {0};
         account_use_code(&coder, &use);
-        if (raise_day(store, &use.account, at_most(use.day, utc_day(change->at_ms)), err) != 0)
-            return OUTCOME_FAILED;
+        if (record_use(store, use, change->at_ms, err) != 0) return OUTCOME_FAILED;
     }
     return OUTCOME_DONE;
 }

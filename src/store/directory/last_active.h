@@ -5,7 +5,8 @@
 //     cannot begin it, because nodes migrate at different times. In a new database, the first account begins it.
 //  2. A new browser session or grant is a use. LAST_ACTIVE reports all other uses.
 //  3. A use never lowers an account's day, so changes may be late or repeated. It counts at most as its change's day.
-//  4. A LAST_ACTIVE without uses is the *upkeep*. It replaces future days, which a wrong clock has left, with its own.
+//  4. As an exception, a use replaces its account's day if that lies in the future, where a fast clock has put it. Other
+//     accounts keep such days, because a slow clock would otherwise make everybody look inactive.
 #pragma once
 
 #include "store/store.h"
@@ -27,12 +28,12 @@ int store_last_active(struct store *store, const struct account *account, int64_
 void day_format(int64_t day, char text[DAY_TEXT_SIZE]);
 
 // These three functions return 1 for yes, 0 for no, and -1 on error.
-// Returns whether the account exists, and the use would raise its day.
-int store_use_is_news(struct store *store, const struct account_use *use, struct err *err);
+// Returns whether the account exists, and the use would change its day.
+int store_use_is_news(struct store *store, const struct account_use *use, int64_t now_ms, struct err *err);
 // Gets the last use of the next account that has one. *position starts at 0.
 int store_next_use(struct store *store, uint64_t *position, struct account_use *use, struct err *err);
-// Returns whether a day is in the future, or there are accounts but the recording has not begun.
-int store_last_active_needs_upkeep(struct store *store, int64_t now_ms, struct err *err);
+// Returns whether there are accounts, but the recording has not begun. An empty LAST_ACTIVE begins it.
+int store_last_active_needs_start(struct store *store, struct err *err);
 
 // The remaining functions run in the writer's transaction. The first two return 0 or -1.
 

@@ -4,7 +4,6 @@
 // `account` is the account's `created`. `last_active_start` gets its only row when the recording begins.
 #define LAST_ACTIVE_MIGRATION                                                                                \
     "CREATE TABLE last_active (account INTEGER PRIMARY KEY, day INTEGER NOT NULL) STRICT;"                   \
-    "CREATE INDEX last_active_day ON last_active (day);"                                                     \
     "CREATE TABLE last_active_start ("                                                                       \
     "  id INTEGER PRIMARY KEY CHECK (id = 1),"                                                               \
     "  day INTEGER NOT NULL,"                                                                                \
@@ -20,17 +19,14 @@
       "FROM last_active_start WHERE id = 1")                                                                 \
     X(LAST_ACTIVE_IS_NEWS, true,                                                                             \
       "SELECT 1 FROM accounts LEFT JOIN last_active ON account = created "                                   \
-      "WHERE uuid = ?1 AND coalesce(day, -1) < ?2")                                                          \
+      "WHERE uuid = ?1 AND coalesce(day, -1) NOT BETWEEN ?2 AND ?3")                                         \
     X(LAST_ACTIVE_NEXT, true,                                                                                \
       "SELECT account, uuid, day FROM last_active JOIN accounts ON created = account "                       \
       "WHERE account > ?1 ORDER BY account LIMIT 1")                                                         \
-    X(LAST_ACTIVE_NEEDS_UPKEEP, true,                                                                        \
-      "SELECT 1 WHERE EXISTS (SELECT 1 FROM last_active WHERE day > ?1) OR coalesce("                        \
-      "(SELECT day > ?1 FROM last_active_start WHERE id = 1), (SELECT max(created) FROM accounts))")         \
+    X(LAST_ACTIVE_NEEDS_START, true,                                                                         \
+      "SELECT 1 FROM accounts WHERE NOT EXISTS (SELECT 1 FROM last_active_start) LIMIT 1")                   \
     X(LAST_ACTIVE_BEGIN, false, "INSERT INTO last_active_start VALUES (1, ?1, ?2) ON CONFLICT DO NOTHING")   \
     X(LAST_ACTIVE_RAISE, false,                                                                              \
       "INSERT INTO last_active SELECT created, ?2 FROM accounts WHERE uuid = ?1 "                            \
-      "ON CONFLICT DO UPDATE SET day = ?2 WHERE day < ?2")                                                   \
-    X(LAST_ACTIVE_LOWER, false, "UPDATE last_active SET day = ?2 WHERE day > ?1")                            \
-    X(LAST_ACTIVE_LOWER_START, false, "UPDATE last_active_start SET day = ?2 WHERE id = 1 AND day > ?1")     \
+      "ON CONFLICT DO UPDATE SET day = ?2 WHERE day NOT BETWEEN ?2 AND ?3")                                  \
     X(LAST_ACTIVE_DROP, false, "DELETE FROM last_active WHERE account = ?1")

@@ -122,7 +122,7 @@ def test_a_failed_write_is_repeated_and_covers_sessions_in_memory(provider, cale
 
 
 @pytest.mark.long
-def test_a_date_from_a_wrong_clock_is_corrected_although_the_user_never_returns(provider, calendar):
+def test_a_clock_that_goes_back_changes_only_the_dates_of_the_users_who_return(provider, calendar):
     leaver, witness = provider.add_user(), provider.add_user()
     calendar.go_to(900)
     provider.sign_in(leaver)
@@ -130,7 +130,14 @@ def test_a_date_from_a_wrong_clock_is_corrected_although_the_user_never_returns(
     calendar.go_to(900, 3)
     calendar.await_days(provider.server, {leaver.login: 900, witness.login: 900})
     hours = itertools.cycle(range(1, 23))
-    eventually(lambda: calendar.go_to(0, next(hours)) and set(calendar.days(provider.server).values()) == {0}, "the correction")
+
+    def is_corrected():
+        calendar.go_to(0, next(hours))
+        assert provider.basic(witness, witness.password).status == 200
+        return calendar.days(provider.server)[witness.login] == 0
+
+    eventually(is_corrected, "the correction")
+    assert calendar.days(provider.server)[leaver.login] == 900
 
 
 @pytest.mark.long

@@ -21,12 +21,6 @@ static void report(struct store *store, int64_t today, unsigned account, int64_t
     buf_free(&value);
 }
 
-static void keep_up(struct store *store, int64_t today, bool is_needed) {
-    assert_int_equal(store_last_active_needs_upkeep(store, noon_of(today), NULL), is_needed);
-    apply_on(store, today, (struct change){.kind = CHANGE_LAST_ACTIVE});
-    assert_int_equal(store_last_active_needs_upkeep(store, noon_of(today), NULL), 0);
-}
-
 static struct last_active read_on(struct store *store, int64_t today, unsigned number) {
     struct last_active last;
     const struct account account = account_of(store, number);
@@ -41,7 +35,7 @@ static int64_t day_of(struct store *store, unsigned account) {
 
 static void rule_1_a_new_database_has_no_older_account(void **state) {
     struct store *store = store_of(state);
-    assert_int_equal(store_last_active_needs_upkeep(store, noon_of(TODAY), NULL), 0);
+    assert_int_equal(store_last_active_needs_start(store, NULL), 0);
     apply_on(store, TODAY, change_creating("ann", ANN));
     assert_false(read_on(store, TODAY, ANN).is_older);
     assert_int_equal(day_of(store, ANN), NEVER);
@@ -54,7 +48,9 @@ static void rule_1_the_accounts_of_an_upgraded_database_are_older(void **state) 
     same_day.at_ms = noon_of(TODAY);
     assert_done(store, &same_day, NULL);
     assert_true(read_on(store, TODAY, ANN).is_older);
-    keep_up(store, TODAY, true);
+    assert_int_equal(store_last_active_needs_start(store, NULL), 1);
+    apply_on(store, TODAY, (struct change){.kind = CHANGE_LAST_ACTIVE});
+    assert_int_equal(store_last_active_needs_start(store, NULL), 0);
     apply_on(store, TODAY + 1, change_creating("new", NEWCOMER));
     merged.moved = true;
     merged.created_ms = noon_of(TODAY - 1);
@@ -83,23 +79,27 @@ static void rule_3_a_use_only_raises_the_day_and_changes_no_account(void **state
     report(store, TODAY, BOB, TODAY + 5);
     assert_int_equal(day_of(store, ANN), TODAY - 1);
     assert_int_equal(day_of(store, BOB), TODAY);
-    assert_int_equal(store_use_is_news(store, &(struct account_use){id_of(ANN), TODAY}, NULL), 1);
-    assert_int_equal(store_use_is_news(store, &(struct account_use){id_of(BOB), TODAY}, NULL), 0);
+    assert_int_equal(store_use_is_news(store, &(struct account_use){id_of(ANN), TODAY}, noon_of(TODAY), NULL),
+                     1);
+    assert_int_equal(store_use_is_news(store, &(struct account_use){id_of(BOB), TODAY}, noon_of(TODAY), NULL),
+                     0);
     assert_int_equal(account_of(store, ANN).version, before.version);
     assert_int_equal(account_of(store, ANN).modified_ms, before.modified_ms);
 }
 
-static void rule_4_the_upkeep_replaces_future_days(void **state) {
+static void rule_4_a_use_replaces_only_its_own_future_day(void **state) {
     struct store *store = store_of(state);
     report(store, TODAY + 500, ANN, TODAY + 500);
     report(store, TODAY + 1, BOB, TODAY + 1);
     assert_int_equal(read_on(store, TODAY, ANN).day, TODAY);
-    keep_up(store, 0, false);
+    report(store, 0, ANN, 0);
     assert_int_equal(day_of(store, ANN), TODAY + 500);
-    keep_up(store, TODAY, true);
+    report(store, TODAY, ANN, TODAY);
+    report(store, TODAY, BOB, TODAY);
+    report(store, TODAY - 200, ROOT, TODAY - 200);
+    apply_on(store, TODAY - 200, (struct change){.kind = CHANGE_LAST_ACTIVE});
     assert_int_equal(day_of(store, ANN), TODAY);
     assert_int_equal(day_of(store, BOB), TODAY + 1);
-    assert_int_equal(read_on(store, TODAY + 9, ROOT).start_day, TODAY);
 }
 
 static void a_deleted_account_keeps_and_gains_no_row(void **state) {
@@ -128,7 +128,7 @@ int main(void) {
         TEST(rule_1_the_accounts_of_an_upgraded_database_are_older),
         TEST(rule_2_recorded_sessions_and_grants_are_uses_but_links_are_not),
         TEST(rule_3_a_use_only_raises_the_day_and_changes_no_account),
-        TEST(rule_4_the_upkeep_replaces_future_days),
+        TEST(rule_4_a_use_replaces_only_its_own_future_day),
         TEST(a_deleted_account_keeps_and_gains_no_row),
         cmocka_unit_test(days_are_utc_dates),
     };
