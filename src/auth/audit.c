@@ -173,10 +173,6 @@ static void audit_group(enum audit_event event, const struct change *change, con
     audit(event, &what);
 }
 
-static bool is_by_admin(const struct change *change) {
-    return change->machine || !uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person);
-}
-
 // Users who join or leave are audited only if they are admins. answer->account holds the room's name and the
 // member's login.
 static void audit_user_room(enum audit_event event, const struct change *change, const struct answer *answer,
@@ -186,7 +182,7 @@ static void audit_user_room(enum audit_event event, const struct change *change,
     if (user_room_change_decode(change->value, &fields) != 0) return;
     bool joins_or_leaves =
         uuid_equal(&change->member, &fields.actor) && (fields.sets & ~(unsigned)USER_ROOM_JOINS) == 0;
-    if (joins_or_leaves && !is_by_admin(change)) return;
+    if (joins_or_leaves && !admin_allows(change)) return;
     add_detail(&what, L_STR("room", answer->account.name));
     if (!uuid_is_nil(&change->uuid)) add_detail(&what, uuid_field("room_uuid", &change->uuid, room));
     if (fields.sets & USER_ROOM_SETS_PRIVATE) add_detail(&what, flag_field("private", fields.is_private));
@@ -280,7 +276,7 @@ static void audit_message(enum audit_event event, const struct change *change, c
     const struct room_ref *room = &answer->message_room;
     char group[UUID_TEXT_SIZE];
     bool deletes_own = change->kind == CHANGE_ERASE && uuid_equal(&answer->account.uuid, &message->author);
-    if (uuid_is_nil(&room->uuid) || (deletes_own && !is_by_admin(change))) return;
+    if (uuid_is_nil(&room->uuid) || (deletes_own && !admin_allows(change))) return;
     if (answer->account.login[0] != '\0') what.login = str_of(answer->account.login);
     what.uuid = &answer->account.uuid;
     add_detail(&what, L_STR("origin", message->origin[0] != '\0' ? message->origin : MESSAGE_ORIGIN));

@@ -7,12 +7,14 @@
 #include "http/signin/local_token.h"
 
 static struct audit with_actor(const struct call *call, struct audit what, char address[ADDRESS_TEXT_SIZE]) {
-    if (call_is_local(call)) {
-        what.via = AUDIT_CONTROL_SOCKET;
-        return what;
-    }
     address_format_host(&call->conn->from, address);
     what.address = address;
+    if (call_is_local(call)) {
+        what.via = AUDIT_CONTROL_SOCKET;
+        // Any other address stays in the line, because it may reveal a leaked token.
+        if (address_is_loopback(&call->conn->from)) what.address = NULL;
+        return what;
+    }
     if (call->asker == ASKER_ADMIN) what.token = call->label;
     if (call->credentials.kind == CREDENTIALS_LINK)
         what.via = "link"; // Anyone may hold a reset link, not only the account's owner.
@@ -28,11 +30,7 @@ void call_audit(const struct call *call, enum audit_event event, struct audit wh
 }
 
 static const char *sign_in_method(const struct call *call) {
-    unsigned factors = call->principal.factors;
-    if (call->credentials.kind == CREDENTIALS_LINK) return "link";
-    if (factors & FACTOR_PASSKEY) return "passkey";
-    if (factors & FACTOR_RECOVERY_CODE) return "recovery_code";
-    return factors & FACTOR_TOTP ? "totp" : "password";
+    return call->credentials.kind == CREDENTIALS_LINK ? "link" : sign_in_method_name(call->principal.factors);
 }
 
 void call_audit_sign_in(const struct call *call) {

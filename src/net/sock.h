@@ -29,7 +29,7 @@ int sock_fd(const struct sock *sock);
 #define SOCK_IDLE_S 120
 void sock_tune(int fd);
 bool sock_is_near(int fd); // the other end is on this machine; of a proxy's connection, that of the proxy
-uint64_t sock_network_namespace(void); // Identifies that of this process. Returns 0 without /proc.
+uint64_t sock_network_namespace(void); // Returns the ID of this process's namespace, or 0 without /proc.
 int sock_detach(struct sock *sock);    // gives the descriptor back to the caller and frees the rest
 void sock_close(struct sock *sock);    // closes the descriptor too; NULL is fine
 

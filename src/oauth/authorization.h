@@ -58,10 +58,10 @@ struct oauth_error oauth_code_check(const struct oauth_code *code, const struct 
 
 #define OAUTH_GRANT_MS        (30 * 24 * 3600 * INT64_C(1000)) // A grant expires if it is unused for so long.
 #define OAUTH_GRANT_EXTEND_MS (24 * 3600 * INT64_C(1000))      // Using a grant extends it at most so often.
-#define OAUTH_REFRESH_GRACE_MS                                                                               \
-    (30 * INT64_C(1000)) // For so long, a repeated refresh gets the same successor.
-#define OAUTH_REFRESH_RETRY_MS                                                                               \
-    (24 * 3600 * INT64_C(1000)) // A refresh token works so long after its first use.
+// The time during which a repeated refresh gets the same successor.
+#define OAUTH_REFRESH_GRACE_MS (30 * INT64_C(1000))
+// The time from a refresh token's first use during which it can be retried.
+#define OAUTH_REFRESH_RETRY_MS (24 * 3600 * INT64_C(1000))
 
 enum oauth_refresh {
     OAUTH_REFRESH_AS_IS, // Issue tokens without a write.

@@ -143,10 +143,6 @@ bool person_allows(const struct change *change) {
     return change->machine || !uuid_is_nil(&change->person);
 }
 
-bool admin_allows(const struct change *change) {
-    return person_allows(change) || !uuid_is_nil(&change->admin);
-}
-
 bool change_is_own(const struct change *change) {
     return change->credential > 0 && !admin_allows(change);
 }

@@ -101,9 +101,8 @@ apply_function apply_session_add, apply_session_end; // sessions.c
 // Sets answer->refusal to a static text, and returns `outcome`.
 enum outcome answer_refuse(struct answer *answer, enum outcome outcome, const char *reason);
 
-// Who says that it may be done (apply.c has seen that they may say so): an admin of whichever kind; an admin who is a
-// person, or the machine; the account itself, by its own secret.
-bool admin_allows(const struct change *change);
+// These return whether an admin user or the machine, or the account itself, has authorized the change. apply.c has
+// verified the admin.
 bool person_allows(const struct change *change);
 bool change_is_own(const struct change *change);
 

@@ -235,6 +235,10 @@ bool change_is_of_private_setting(const struct change *change) {
     return change_family(change->kind) == FAMILY_SETTING && strcmp(change->setting, PRIVATE_SETTING) == 0;
 }
 
+bool admin_allows(const struct change *change) {
+    return change->machine || !uuid_is_nil(&change->person) || !uuid_is_nil(&change->admin);
+}
+
 bool change_has_privacy_fields(const struct change *change) {
     if (change->kind == CHANGE_CREATE) return change->creator != CREATOR_UNKNOWN;
     return change->guarded && change_is_of_private_setting(change);

@@ -181,6 +181,7 @@ bool change_has_revised_rules(const struct change *change);
 // Returns whether the change has `creator` or `guarded`, which need batch level 8.
 bool change_has_privacy_fields(const struct change *change);
 bool change_is_of_private_setting(const struct change *change);
+bool admin_allows(const struct change *change); // It has `admin`, `person` or `machine`.
 
 // As a login, but for single spaces within; "Class 7B" is "class 7b".
 int group_name_parse(struct str raw, struct login *name, struct err *err);

@@ -15,6 +15,12 @@ const char *credential_kind_name(int kind) {
     }
 }
 
+const char *sign_in_method_name(unsigned factors) {
+    if (factors & FACTOR_PASSKEY) return "passkey";
+    if (factors & FACTOR_RECOVERY_CODE) return "recovery_code";
+    return factors & FACTOR_TOTP ? "totp" : "password";
+}
+
 bool credential_is_for_app(int kind, struct str data, struct uuid *app) {
     *app = (struct uuid){0};
     if (kind != CREDENTIAL_APP_PASSWORD || data.len != sizeof app->bytes) return false;

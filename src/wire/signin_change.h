@@ -145,6 +145,8 @@ struct coder;
 
 // Returns the name of an enum credential_kind in the API and in the audit log.
 const char *credential_kind_name(int kind);
+// Returns the name of a sign-in with these FACTOR_... bits, in the history and in the audit log.
+const char *sign_in_method_name(unsigned factors);
 // Returns whether a credential with this kind and data works only at one application. Sets `app` to it, or to nil.
 bool credential_is_for_app(int kind, struct str data, struct uuid *app);
 

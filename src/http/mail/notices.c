@@ -64,10 +64,6 @@ static const char *describe_credential(const struct change *change, const struct
                                       : TRANSLATABLE("The password was removed.");
 }
 
-static bool is_by_admin(const struct change *change) {
-    return change->machine || !uuid_is_nil(&change->person) || !uuid_is_nil(&change->admin);
-}
-
 // --- the e-mail -------------------------------------------------------------------------------------------
 
 static const char opening[] =
@@ -85,7 +81,7 @@ static int write_body(const struct notice *notice, const struct language *langua
                       struct buf *out) {
     const char *home =
         notice->settings->address[0] ? notice->settings->address : notice->server->listener_url;
-    const char *actor = is_by_admin(notice->change) ? TRANSLATABLE("An admin made this change.")
+    const char *actor = admin_allows(notice->change) ? TRANSLATABLE("An admin made this change.")
                         : uuid_is_nil(&notice->change->link)
                             ? TRANSLATABLE("Someone who was signed in to your account made this change.")
                             : TRANSLATABLE("Someone used a password reset link to make this change.");
@@ -194,7 +190,7 @@ void notices_follow_call(struct call *call) {
                                  .store = worker_store(call->worker),
                                  .change = &proposal->change,
                                  .answer = &proposal->answer,
-                                 .client = is_by_admin(&proposal->change) ? NULL : &call->conn->from});
+                                 .client = admin_allows(&proposal->change) ? NULL : &call->conn->from});
 }
 
 void notices_follow_control(const struct http_server *server, struct store *store,

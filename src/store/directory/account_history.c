@@ -1,11 +1,13 @@
 // Records and lists the events of accounts. See account_history.h.
 #include "store/directory/account_history.h"
 
+#include "base/address.h"
 #include "store/signin/signin_private.h"
 
 #include <string.h>
 
 #define DAY_MS          INT64_C(86400000)
+#define RENAMES_PER_DAY 3    // rows for changes of the login or e-mail address, before they fold
 #define EXPIRY_ROWS_MAX 2000 // for each tick; readers skip the expired rows that remain
 
 // --- reading -----------------------------------------------------------------------------------------------
@@ -47,7 +49,7 @@ int store_account_history(struct store *store, const struct uuid *account, uint6
 static enum account_actor actor_of(const struct change *change, const struct account *account) {
     if (change->extension.merged) return ACTOR_MERGE;
     if (change->machine) return ACTOR_SERVER;
-    if (!uuid_is_nil(&change->link)) return ACTOR_LINK;
+    if (change->kind == CHANGE_MODIFY && !uuid_is_nil(&change->link)) return ACTOR_LINK;
     if (!uuid_is_nil(&change->admin)) return ACTOR_TOKEN;
     return uuid_is_nil(&change->person) || uuid_equal(&change->person, &account->uuid) ? ACTOR_USER
                                                                                        : ACTOR_ADMIN;
@@ -57,8 +59,18 @@ static void put_optional(struct row *row, struct str text) {
     row_put_str(row, text.len > 0 ? text : STR(""));
 }
 
+// The zone of an IPv6 address is dropped, because it names an interface that other nodes may lack.
+static struct address_key network_of(struct str text) {
+    char host[CHANGE_ADDRESS_MAX + 1] = "";
+    struct address address;
+    (void)str_copy(text, host, sizeof host);
+    host[strcspn(host, "%")] = '\0';
+    return address_parse(host, 0, &address) ? address_key(&address) : (struct address_key){0};
+}
+
 static struct row begin_event(struct store *store, enum statement which, const struct change *change,
-                              const struct account *account, const struct account_action *action) {
+                              const struct account *account, const struct account_action *action,
+                              const struct address_key *network) {
     static const int days_kept[] = {
 #define EVENT_DAYS(kind, number, days, subject, value) [number] = (days),
         ACCOUNT_EVENT_KINDS(EVENT_DAYS)
@@ -73,7 +85,8 @@ static struct row begin_event(struct store *store, enum statement which, const s
         row_put_uuid(&row, actor == ACTOR_ADMIN ? &change->person : &change->admin);
     else
         row_put_nothing(&row);
-    row_put_str(&row, action->address.len > 0 ? action->address : str_of(change->extension.address));
+    row_put_str(&row, action->address);
+    row_put_bytes(&row, network, sizeof *network);
     row_put_number(&row, action->variant);
     put_optional(&row, action->subject);
     put_optional(&row, action->value);
@@ -85,9 +98,14 @@ static struct row begin_event(struct store *store, enum statement which, const s
 int account_history_add(struct store *store, const struct change *change, const struct account *account,
                         struct account_action action, struct err *err) {
     if (!change->extension.recorded) return 0;
+    if (action.address.len == 0) action.address = str_of(change->extension.address);
+    const struct address_key network = network_of(action.address);
+    bool renames = action.kind == HISTORY_login_changed || action.kind == HISTORY_email_changed;
     bool is_first = action.kind == HISTORY_account_made;
     if (!is_first) {
-        struct row fold = begin_event(store, STATEMENT_ACCOUNT_EVENT_FOLD, change, account, &action);
+        struct row fold =
+            begin_event(store, STATEMENT_ACCOUNT_EVENT_FOLD, change, account, &action, &network);
+        row_put_number(&fold, renames ? RENAMES_PER_DAY : 1);
         if (row_run(&fold, err) != 0) return -1;
         if (sqlite3_changes(store->db) > 0) return 0;
         struct row evict = row_begin(store, STATEMENT_ACCOUNT_EVENT_EVICT);
@@ -96,7 +114,7 @@ int account_history_add(struct store *store, const struct change *change, const 
         row_put_number(&evict, ACCOUNT_EVENTS_PER_KIND - 1);
         if (row_run(&evict, err) != 0) return -1;
     }
-    struct row add = begin_event(store, STATEMENT_ACCOUNT_EVENT_ADD, change, account, &action);
+    struct row add = begin_event(store, STATEMENT_ACCOUNT_EVENT_ADD, change, account, &action, &network);
     put_optional(&add, action.previous);
     return row_run(&add, err);
 }

@@ -1,9 +1,13 @@
 // The history of an account: its sign-ins, and the changes to its password, credentials, login, address, status and
 // groups. Applying a change with extension.recorded adds the events, so every node and every backup has them.
 //
-// Events fold into one row with a count if they share the day (UTC), kind, actor, address, variant and subject. Texts
-// that a user chooses are no part of that key, and each kind has its own limit. An intruder therefore cannot displace
-// evidence by repeating an action.
+// Events fold into one row with a count if they share the day (UTC), kind, actor, address (IPv6: /64), variant and
+// subject. Texts that a user chooses are no part of that key, and each kind has its own limit. An intruder therefore
+// cannot displace evidence by repeating an action. The first three changes of a login or e-mail address stay apart, so
+// that undoing a change does not hide its value.
+//
+// A session that is held in memory (auth/signed_in.h) has no event. Neither has a change that a starting node accepts
+// before it knows the batch level. The audit log has both.
 //
 // Admins and tokens are stored by reference, so an erased name survives in nobody's history. Groups and applications
 // keep the name that they had at the time.

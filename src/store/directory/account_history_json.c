@@ -14,12 +14,6 @@ static const char *const actors[ACTOR_END] = {
     [ACTOR_SERVER] = "server", [ACTOR_LINK] = "link",   [ACTOR_MERGE] = "merge",
 };
 
-static const char *method_name(unsigned factors) {
-    if (factors & FACTOR_PASSKEY) return "passkey";
-    if (factors & FACTOR_RECOVERY_CODE) return "recovery_code";
-    return factors & FACTOR_TOTP ? "totp" : "password";
-}
-
 static void put_or_null(struct json_writer *json, const char *name, struct str text) {
     if (text.len > 0)
         json_put_str(json, name, text);
@@ -32,7 +26,8 @@ static void put_or_omit(struct json_writer *json, const char *name, struct str t
 }
 
 static void put_details(struct json_writer *json, const struct account_action *action) {
-    if (action->kind == HISTORY_signed_in) json_put_text(json, "method", method_name(action->variant));
+    if (action->kind == HISTORY_signed_in)
+        json_put_text(json, "method", sign_in_method_name(action->variant));
     if (action->kind == HISTORY_credential_added || action->kind == HISTORY_credential_removed)
         json_put_text(json, "kind", credential_kind_name((int)action->variant));
     put_or_omit(json, "from", action->previous);

@@ -393,3 +393,10 @@ def test_a_command_that_waits_for_input_and_a_stream_outlast_their_tokens(shell)
     waiting.expect_exit(DONE)
     watch.wait_out("late")
     assert not watch.err
+
+
+def test_the_log_has_the_address_of_a_token_that_came_from_another_machine(start):
+    site = Site(start(forwarded_from="127.0.0.1"))
+    response = site.request("POST", "/v1/groups", {"name": "staff"}, token=token_of(site.server), X_Forwarded_For="198.51.100.9")
+    assert response.status == 201
+    site.server.wait_log("event=group_made address=198.51.100.9 via=control_socket")

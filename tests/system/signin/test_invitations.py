@@ -87,6 +87,8 @@ def test_waiting_invitations_follow_the_account_and_survive_a_restart(start, smt
     assert not any(mail.token.encode() in stored for mail in smtp.received)
     site.control("admin_remove", login=issuers[by_admin.uuid].login)
     assert [use(site, smtp.wait(user.email).token).status for user in (plain, twice, renamed, by_admin)] == [201, 201, 201, 401]
+    events = site.manage("GET", f"{by_admin.path}/history")["events"]
+    assert {entry["by"]["kind"] for entry in events if entry["event"] == "link_made"} == {"admin"}
 
 
 @pytest.mark.long

@@ -63,7 +63,7 @@ static void a_change_without_the_flag_records_nothing(void **state) {
     assert_int_equal(stored_rows(store), 0);
 }
 
-static void repeated_actions_fold_and_keep_the_first_old_value(void **state) {
+static void repeated_actions_fold_but_the_first_renames_keep_their_values(void **state) {
     struct store *store = store_of(state);
     for (unsigned i = 0; i < 30; i++) {
         char login[16];
@@ -71,13 +71,28 @@ static void repeated_actions_fold_and_keep_the_first_old_value(void **state) {
         record(store, change_renaming(ANN, login), 1, 66);
     }
     struct tally tally = tally_of(store, HISTORY_login_changed);
-    assert_true(tally.rows == 1 && tally.events == 30);
-    assert_string_equal(tally.oldest, "192.0.2.66 ann>ann29");
+    assert_true(tally.rows == 3 && tally.events == 30);
+    assert_string_equal(tally.oldest, "192.0.2.66 ann>ann0");
 
     record(store, change_renaming(ANN, "another.day"), 2, 66);
     record(store, change_renaming(ANN, "another.address"), 2, 67);
     record(store, from_machine(change_renaming(ANN, "another.actor")), 2, 67);
-    assert_int_equal(tally_of(store, HISTORY_login_changed).rows, 4);
+    assert_int_equal(tally_of(store, HISTORY_login_changed).rows, 6);
+}
+
+static void the_addresses_of_one_ipv6_network_displace_nothing(void **state) {
+    struct store *store = store_of(state);
+    record(store, signing_in(100), 1, 66);
+    for (unsigned host = 1; host <= 24; host++) {
+        struct change change = signing_in(100 + host);
+        change.extension.recorded = true;
+        (void)snprintf(change.extension.address, sizeof change.extension.address, "2001:db8:0:%u::%u",
+                       host % 2, host);
+        done(store, change);
+    }
+    struct tally tally = tally_of(store, HISTORY_signed_in);
+    assert_true(tally.rows == 3 && tally.events == 25);
+    assert_string_equal(tally.oldest, "192.0.2.66 >");
 }
 
 static void each_kind_keeps_its_latest_twenty_rows(void **state) {
@@ -133,7 +148,8 @@ static void a_database_of_schema_22_starts_with_an_empty_history(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(a_change_without_the_flag_records_nothing),
-        CHAT_TEST(repeated_actions_fold_and_keep_the_first_old_value),
+        CHAT_TEST(repeated_actions_fold_but_the_first_renames_keep_their_values),
+        CHAT_TEST(the_addresses_of_one_ipv6_network_displace_nothing),
         CHAT_TEST(each_kind_keeps_its_latest_twenty_rows),
         CHAT_TEST(sign_ins_last_90_days_and_changes_a_year_whatever_the_wall_clock_says),
         CHAT_TEST(readers_skip_expired_rows_that_await_their_removal),
