@@ -109,9 +109,25 @@ export class Selection {
     const users = await loading.catch((why) => void toast(`The users could not be selected. ${why.message}`));
     if (this.#awaited !== loading) return;
     this.#awaited = null;
+    if (users && users.length > this.#boxes().length) {
+      // A user from an earlier search would go unnoticed among those who are not listed.
+      this.#users.clear();
+      this.#exceedsRows = true;
+    }
     for (const user of users ?? []) this.#users.set(user.uuid, user);
-    this.#exceedsRows ||= !!users && users.length > this.#boxes().length;
     this.#draw();
+  }
+
+  // Keeps only the selected users whom `load` returns. No action is possible meanwhile.
+  /** @param {() => Promise<Person[]>} load */
+  narrow(load) {
+    if (!this.#users.size && !this.#awaited) return;
+    const remaining = Promise.all([this.#awaited ?? this.chosen(), load()]).then(([chosen, users]) => {
+      const uuids = new Set(users.map(({ uuid }) => uuid));
+      return chosen && chosen.filter(({ uuid }) => uuids.has(uuid));
+    });
+    this.#users.clear();
+    this.#selectAll(remaining);
   }
 
   // Only users whom the admin has seen stay selected during another search.

@@ -41,7 +41,8 @@ export async function exportUsers(query) {
   }
   const rows = users.map((user) => Object.values(columns).map((read) => read(user) || ""));
   sheet("people.csv", [Object.keys(columns), ...rows]).click();
+  const scope = query.isFiltered || query.criteria.begins ? " It has only the users who match the search and filters." : "";
   toast(
-    `Saved people.csv with ${people(users.length)}. It leaves out passwords, admin permissions, bot flags, mutes, posting restrictions and empty groups.`,
+    `Saved people.csv with ${people(users.length)}.${scope} It leaves out passwords, admin permissions, bot flags, mutes, posting restrictions and empty groups.`,
   );
 }

@@ -126,7 +126,7 @@ export class UserFilters {
           {},
           `Activity has been recorded only since ${utcDay(began)}. Users marked “Not since” may have been active until then. `,
         ),
-      "Herald does not see logins with SSH keys, so their users can look inactive. Other activity can take an hour to appear.",
+      "Herald does not see logins with SSH keys, or an application’s own sessions, so their users can look inactive. Other activity can take an hour to appear.",
     );
   }
 }

@@ -65,5 +65,6 @@ export async function userOverview(herald, uuid) {
     if (number === loads) fill(facts, content);
   };
   await load();
-  return { facts, history: history ? make("section", {}, make("h3", {}, "History"), history.whole) : "", load };
+  const note = make("p", "soft small", "Failed sign-ins, LDAP and other logins of programs are only in the server’s log.");
+  return { facts, history: history ? make("section", {}, make("h3", {}, "History"), history.whole, note) : "", load };
 }

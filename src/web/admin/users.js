@@ -92,18 +92,29 @@ export const open = (root, page) => {
 
   let result = new UserQuery(herald, at);
   let choicesLoaded = Promise.resolve();
-  const reload = () => {
+  // The search to which the rows belong.
+  let listed = "";
+  const restart = () => {
     result.stop();
     result = new UserQuery(herald, at);
     return people.load();
+  };
+  // A change can take a selected user out of the filters.
+  const reload = () => {
+    if (result.isFiltered) selection.narrow(() => new UserQuery(herald, { ...at, begins: "" }).load());
+    return restart();
   };
   // The list's cursor is the number of rows that it shows.
   const ask = async (/** @type {string} */ after) => {
     const query = result,
       start = Number(new URLSearchParams(after).get("after")),
       stop = start + PAGE_ROWS;
-    const [users] = await Promise.all([query.load(stop), choicesLoaded]);
+    const [users] = await Promise.all([query.load(stop), choicesLoaded]).catch((why) => {
+      if (query === result && listed !== query.criteria.begins) fill(body);
+      throw why;
+    });
     if (query === result) {
+      listed = query.criteria.begins;
       table.classList.toggle("no-activity", !query.hasActivity);
       filters.describe(query);
     }
@@ -183,7 +194,8 @@ export const open = (root, page) => {
     at.begins = text;
     history.replaceState(null, "", here());
     selection.searchChanged();
-    await reload();
+    filters.describe(null);
+    await restart();
     // Close the panel if its user is no longer listed, so that it is not mistaken for a result. Unsaved edits
     // keep it open.
     if (!open || open !== at.open || root.hidden || root.querySelector(`.unsaved, [data-uuid="${CSS.escape(open)}"]`)) return;

@@ -182,6 +182,27 @@ def test_an_action_covers_the_whole_result_and_nobody_whom_a_filter_hides(window
     assert sorted(one["login"] for one in members) == CHOIR
 
 
+def test_a_selection_loses_users_who_leave_the_filter_or_would_hide_in_a_larger_result(window, school):
+    leavers = school.add_group(school.ann, school.bob)
+    enter(window, school.issuer, f"people?group={leavers['uuid']}&open={school.ann.uuid}")
+    lists(window, ["ann", "bob"], "2 users match")
+    window.click("thead input")
+    says(window, ".selection", "2 users selected")
+    tick(window, leavers["name"])
+    lists(window, ["bob"], "1 user matches")
+    says(window, ".selection", "1 user selected Clear")
+
+    window.run("location.hash = 'people'")
+    window.click("[aria-label='Select ann']")
+    window.type(".admin [type=search]", "pupil")
+    lists(window, PUPILS, "247 users match")
+    window.click("thead input")
+    says(window, ".selection", "247 users selected")
+    window.run("window.fetch = async () => new Response('', { status: 500 })")
+    window.type(".admin [type=search]", "0")
+    lists(window, [], "")
+
+
 @pytest.mark.long
 def test_the_export_has_the_whole_result_of_the_filters_and_the_search(window, school, tmp_path):
     enter(window, school.issuer)
@@ -192,6 +213,7 @@ def test_the_export_has_the_whole_result_of_the_filters_and_the_search(window, s
     choose(window, "choir")
     lists(window, CHOIR, "124 users match")
     assert list(export(window, tmp_path)) == CHOIR
+    window.reads("It has only the users who match")
     choose(window, "Never signed in")
     window.reads("does not see logins with SSH keys")
     assert "recorded only since" not in window.text()
