@@ -14,8 +14,8 @@
 #define CHANGE_ADDRESS_MAX 64 // a numeric address
 
 // Each row has a flag and the batch level that it needs.
-//   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). propose()
-//             sets it once every node has the level. Its fields are `address` and `merged`.
+//   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). The storage
+//             thread sets it once every node has the level. Its fields are `address` and `merged`.
 //   keeps_spent  A GRANT_REFRESH does not change which refresh token was used last, or when (signin_change.h).
 #define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20)
 

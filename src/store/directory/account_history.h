@@ -6,7 +6,7 @@
 // cannot displace evidence by repeating an action. The first three changes of a login or e-mail address stay apart, so
 // that undoing a change does not hide its value.
 //
-// A session that is held in memory (auth/signed_in.h) has no event. Neither has a change that a starting node accepts
+// A session that is held in memory (auth/signed_in.h) has no event. Neither has a change that a starting node writes
 // before it knows the batch level. The audit log has both.
 //
 // Admins and tokens are stored by reference, so an erased name survives in nobody's history. Groups and applications

@@ -99,8 +99,6 @@ static void every_sample_survives_encoding(void **state) {
         assert_true(str_copy(STR("2001:db8::1"), extension->address, sizeof extension->address));
         assert_survives_encoding(&recorded);
         assert_int_equal(batch_level_for(&recorded.change), BATCH_HISTORY);
-        batch_choose_rules(&recorded.change, BATCH_HISTORY - 1);
-        assert_false(extension->recorded);
     }
 }
 

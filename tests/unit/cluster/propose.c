@@ -500,6 +500,7 @@ static void a_queued_change_is_refused_if_the_level_falls_before_its_turn(void *
     assert_int_equal(enabling.proposal.answer.outcome, OUTCOME_FAILED);
     assert_int_equal(enabling.proposal.err.code, ERR_BUSY);
     assert_int_equal(plain.proposal.answer.outcome, OUTCOME_DONE);
+    assert_true(first.proposal.change.extension.recorded && !plain.proposal.change.extension.recorded);
 }
 
 // The account does not exist, so a chunk that reaches the database has OUTCOME_CREDENTIAL.
