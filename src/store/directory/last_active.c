@@ -35,12 +35,13 @@ int store_last_active(struct store *store, const struct account *account, int64_
     row_put_natural(&row, account->created);
     int begun = row_next(&row, err);
     if (begun == 1) {
-        last->day = at_most(row_number(&row, 0), today);
+        last->day = row_number(&row, 0);
         last->is_known = last->day >= 0;
-        last->start_day = at_most(row_number(&row, 1), today);
+        int64_t start_day = row_number(&row, 1);
+        last->start_day = at_most(start_day, today);
         // A merged account has a new revision, but keeps its time of creation.
-        last->is_older =
-            account->created <= row_natural(&row, 2) || utc_day(account->created_ms) < last->start_day;
+        last->is_older = account->created <= row_natural(&row, 2) ||
+                         (utc_day(account->created_ms) < start_day && start_day <= today);
     }
     row_end(&row);
     return begun < 0 ? -1 : 0;

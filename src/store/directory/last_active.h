@@ -22,7 +22,7 @@ struct last_active {
     int64_t start_day; // when the recording began, or today if it has not begun
 };
 
-// Reports no day after that of `now_ms`. Returns 0 or -1.
+// A day of use in the future is reported as it is, so that an admin notices the wrong clock. Returns 0 or -1.
 int store_last_active(struct store *store, const struct account *account, int64_t now_ms,
                       struct last_active *last, struct err *err);
 void day_format(int64_t day, char text[DAY_TEXT_SIZE]);

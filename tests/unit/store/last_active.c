@@ -91,7 +91,9 @@ static void rule_4_a_use_replaces_only_its_own_future_day(void **state) {
     struct store *store = store_of(state);
     report(store, TODAY + 500, ANN, TODAY + 500);
     report(store, TODAY + 1, BOB, TODAY + 1);
-    assert_int_equal(read_on(store, TODAY, ANN).day, TODAY);
+    assert_int_equal(read_on(store, TODAY, ANN).day, TODAY + 500);
+    apply_on(store, TODAY, change_creating("new", NEWCOMER));
+    assert_false(read_on(store, TODAY + 1, NEWCOMER).is_older);
     report(store, 0, ANN, 0);
     assert_int_equal(day_of(store, ANN), TODAY + 500);
     report(store, TODAY, ANN, TODAY);
