@@ -26,9 +26,11 @@ ORDERS = ("created", "login")
 APPS: dict[str, dict[str, Any]] = {
     "wiki": {"groups": ["chosen"]}, "payroll": {"groups": ["chosen", "empty"], "second_factor": True}}
 FILTERS = ["without=password", "without=second_factor", "without=activity", "inactive=90d", "app=wiki", "app=payroll",
-           "app=wiki&inactive=90d&without=password,second_factor"]
+           "group={chosen}", "app=wiki&inactive=90d&without=password,second_factor"]
 # These are shown for comparison and have no target. An admin's search of three or more letters reads all e-mail addresses.
-OTHERS = ["order=login", "order=login&activity=true", "begins=han", "begins=han&order=login", "begins=a&order=login"]
+USERS_TAB = "order=login&activity=true&groups=true&has_password=true"
+OTHERS = ["order=login", USERS_TAB, f"{USERS_TAB}&app=wiki&inactive=90d",
+          "begins=han", "begins=han&order=login", "begins=a&order=login"]
 # The filters select one user in this many. With rare matches, a request examines as many users as it may.
 RARITIES = (2, 15, 30, 5000)
 Costs = dict[str, list[tuple[float, float]]]  # Each round has the cost of the unfiltered and of the filtered page.
@@ -84,13 +86,15 @@ def run(programs: str, size: int, rarity: int, rounds: int) -> Costs:
         server.http = f"127.0.0.1:{server.http_port}"
         with admin_api(server) as api:
             populate(server, api, size, rarity)
+            chosen = api.get("/v1/groups?name=chosen")["uuid"]
             queries = [f"{name}&order={order}" for name in FILTERS for order in ORDERS]
             for query in queries:
-                count, expected = count_users(api, query), 0 if "payroll" in query else len(range(0, size, rarity))
+                count = count_users(api, query.format(chosen=chosen))
+                expected = 0 if "payroll" in query else len(range(0, size, rarity))
                 if count != expected:
                     raise Failed(f"{query} returned {count} users instead of {expected}")
-            return {query: [(measure(server, api, "limit=100"), measure(server, api, query)) for _ in range(rounds)]
-                    for query in queries + OTHERS}
+            return {query: [(measure(server, api, "limit=100"), measure(server, api, query.format(chosen=chosen)))
+                            for _ in range(rounds)] for query in queries + OTHERS}
 
 
 def report(sites: dict[int, Costs]) -> None:
