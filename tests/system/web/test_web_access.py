@@ -189,6 +189,7 @@ def test_a_selection_loses_users_who_leave_the_filter_or_would_hide_in_a_larger_
     window.click("thead input")
     says(window, ".selection", "2 users selected")
     tick(window, leavers["name"])
+    window.press("Remove from group")
     lists(window, ["bob"], "1 user matches")
     says(window, ".selection", "1 user selected Clear")
 
