@@ -116,7 +116,7 @@ static struct line_plan plan_new(const struct list_record *record, const struct 
         return refuse(
             LINE_FORBIDDEN,
             "only an admin can import a password hash, a verified address, a disabled account or an "
-            "admin; use an admin token (herald help admin)");
+            "admin; use an admin token, or --data DIR on the server");
     struct line_plan plan = {.action = previous ? LINE_REASSIGN : LINE_CREATE};
     verify(record, address_taken, &plan);
     plan.unverified = record->email.len > 0 && !plan.verifies;
@@ -185,9 +185,10 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     if ((plan.sets == 0 || plan.sets == CHANGE_SETS_ATTRIBUTES) && !plan.shares_address)
         return complete(record, account, (struct line_plan){.kept_attributes = plan.sets != 0});
     return refuse(LINE_FORBIDDEN,
-                  anonymous ? "only an admin can update an account; use an admin token (herald help admin)"
-                            : "this account is an admin, which an admin token cannot change; import as an "
-                              "admin user (--user)");
+                  anonymous
+                      ? "only an admin can update an account; use an admin token, or --data DIR on the server"
+                      : "this account is an admin, which an admin token cannot change; import as an "
+                        "admin user (--user)");
 }
 
 struct line_plan line_plan(const struct list_record *record, const struct line_account *account,

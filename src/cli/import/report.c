@@ -192,7 +192,8 @@ enum exits work_report(struct import *import) {
         say_doubt(&import->reader.grouped,
                   import->no_groups
                       ? "the user's groups are ignored, because this server does not support groups"
-                      : "the user's groups are ignored, because only an admin can import groups");
+                      : "the user's groups are ignored, because only an admin can import groups; on the "
+                        "server, add --data DIR");
     if (import->reader.others > 0)
         say("entries skipped because they are not users: %" PRIu64, import->reader.others);
     say_existing(import);

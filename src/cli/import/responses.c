@@ -27,7 +27,7 @@ static void wait_limit(struct import *import, struct slot *slot) {
     if (!import->api.is_token && !import->limited) {
         progress_hide(&import->progress);
         say("the server rate-limits account creation from this address; use an admin token to avoid the "
-            "limit");
+            "limit, or add --data DIR on the server");
     }
     import->limited = true;
     work_moved(import, clock_monotonic_ms() + seconds * UINT64_C(1000));

@@ -196,8 +196,10 @@ static enum exits check_first_members(struct api *api) {
         any |= user != NULL;
         if (outcome == EXIT_DONE && user == NULL)
             outcome = exchange_try(api, GROUPS "?name=", args->words[i], &group);
+        if (outcome == EXIT_DONE && group != NULL)
+            outcome = exchange_try(api, "/v1/identities?login=", args->words[0], &user);
         if (outcome != EXIT_DONE) return outcome;
-        if (group == NULL) continue;
+        if (group == NULL || user == NULL) continue;
         say("%s is a group, not a user; put the group first: herald group add GROUP LOGIN...",
             args->words[i]);
         return EXIT_REFUSED;

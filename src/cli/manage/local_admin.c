@@ -57,10 +57,9 @@ static int fetch(struct local_admin *local, const struct args *args, struct offe
     return rc;
 }
 
-// A command that works anonymously with a server at the default address must not move to the socket's server.
-static bool is_open_server(const char *address) {
+static bool responds(const char *address) {
     char url[ARGS_SERVER_MAX + 32];
-    (void)snprintf(url, sizeof url, "%s/v1/identities?limit=1", address);
+    (void)snprintf(url, sizeof url, "%s/health/live", address);
     struct client_request request = {
         .method = "GET", .url = url, .connect_ms = SERVERS_CONNECT_MS, .answer_ms = SERVERS_CONNECT_MS};
     struct err err;
@@ -70,10 +69,10 @@ static bool is_open_server(const char *address) {
     for (uint64_t until = clock_monotonic_ms() + SERVERS_CONNECT_MS;
          sent && !ended && clock_monotonic_ms() < until;)
         ended = http_client_wait(client, SERVERS_CONNECT_MS, -1) != NULL;
-    bool is_open = ended && request.status == 200;
+    bool responded = ended && request.status != 0;
     http_client_close(client);
     buf_wipe(&request.answer);
-    return is_open;
+    return responded;
 }
 
 static enum exits check_data_option(const struct args *args, unsigned need) {
@@ -102,10 +101,17 @@ enum exits local_admin_open(struct local_admin *local, struct args *args) {
         return EXIT_REFUSED;
     }
     if (!required && need != LOCAL_ADMIN) {
-        bool is_default = strcmp(offer.url, args->servers[0]) == 0;
-        local->anonymous = (need & ~offer.permitted) == 0;
-        if (is_default ? local->anonymous && !local->proxy_header : is_open_server(args->servers[0]))
+        // A server with TLS also accepts plain HTTP on loopback, so the scheme does not count.
+        bool is_default = strcmp(strchr(offer.url, ':'), strchr(args->servers[0], ':')) == 0;
+        // A command that may work anonymously at the default address must not move to another server.
+        if (!is_default && responds(args->servers[0])) {
+            say("warning: this command uses the server at %s, but admin commands use the server at %s; "
+                "choose one with --server URL or --data DIR",
+                args->servers[0], offer.url);
             return EXIT_DONE;
+        }
+        local->anonymous = (need & ~offer.permitted) == 0;
+        if (is_default && local->anonymous && !local->proxy_header) return EXIT_DONE;
     }
     local->active = args->named_only = true;
     args->server_count = 1;

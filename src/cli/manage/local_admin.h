@@ -10,7 +10,7 @@
 
 struct local_admin {
     bool active;             // The command talks only to the socket's server.
-    bool anonymous;          // It does so without the token.
+    bool anonymous;          // The socket's server permits the command to anyone, so it sends no token.
     char authorization[160]; // a header line
     char key[HTTP_KEY_SIZE]; // empty without TLS
     bool proxy_header;

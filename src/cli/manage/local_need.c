@@ -27,7 +27,7 @@ static unsigned need_to_change(const struct args *args) {
     bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
                          args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
                          args_listed(args, CLI_OPTION_last_name);
-    return is_for_admins && !args_listed(args, CLI_OPTION_remove_ssh_keys) ? LOCAL_ADMIN : 0;
+    return is_for_admins ? LOCAL_ADMIN : 0;
 }
 
 static unsigned need_of_user(const struct args *args) {

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-// What to do next where the server's words do not say it in terms of this command.
+// Remedies for the errors whose text from the server names no command.
 static const struct {
     const char *code, *next;
 } advice[] = {
@@ -25,8 +25,7 @@ static const char wrong_password[] = "check the login and the password; an admin
 static const char no_password[] =
     "use --user LOGIN --password, or an admin token with --token-file or HERALD_TOKEN";
 
-// The server speaks to everybody who uses its API. What names a header or an address there is for programs: it is left out, from
-// where its part of the sentence begins.
+// Cuts the server's text before the first clause that names a header or a route, which only programs need.
 static struct str for_people(struct str text) {
     static const char *const words[] = {"(Basic)",       "(Bearer)",        "Basic with",
                                         "GET /",         "Herald-Clock",    "If-Match",
@@ -47,7 +46,7 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
     struct str title = value_member_text(problem, "title"),
                detail = for_people(value_member_text(problem, "detail")),
                field = value_member_text(problem, "field");
-    // Of what was given, its name says more than the kind of problem.
+    // For an invalid field, its name says more than the title.
     if (ask->status == 422 && field.len > 0 && detail.len > 0) title = field;
     int status;
     if (title.len == 0)
@@ -63,7 +62,7 @@ static const char *clock_of(const struct ask *ask) {
     return ask->clock[0] ? ask->clock + strlen("Herald-Clock: ") : "?";
 }
 
-// Nobody has answered, and that may be for the clock.
+// No server has responded, possibly because each waits for the revision in Herald-Clock.
 static void say_held(const struct ask *ask) {
     say("a server waits up to 5 s to reach the last revision that this client saw (%s); %sincrease --timeout",
         clock_of(ask),

@@ -141,6 +141,8 @@ def test_group_add_creates_no_group_from_swapped_or_unknown_names(site):
     error = site.run("group", "add", ann, "nobody1", "nobody2", status=REFUSED).stderr
     assert "(nobody1)" in error and "(nobody2)" in error and "was not created" in error
     assert ann not in site.run("group", "list").stdout
+    site.run("group", "add", f"{staff}2", ann, staff, status=REFUSED)
+    assert site.run("group", "list", f"{staff}2").stdout.split() == [ann]
 
 
 @pytest.mark.parametrize("command", ["user show", "user delete", "user link", "user erase", "credential list"])

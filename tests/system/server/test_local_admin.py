@@ -145,8 +145,8 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
         local, named = shell(line), shell(f"{line} --server {url(site.server)}")
         assert (local.stdout, local.stderr) == (named.stdout, named.stderr)
     mark = site.server.log_length()
-    shell("user add bob")
-    shell("user import - --format csv", input="login\ncleo\n")
+    assert shell("user add bob").stderr.endswith("herald user link bob\n")
+    assert "add --data DIR" in shell("user import - --format csv", input="login,groups\ncleo,choir\n").stderr
     site.server.wait_log("account_made.*cleo")
     assert site.server.count_log("control_socket", after=mark) == 0
     for line in "delete ann", "modify ann --name Ann", "credential add ann phone", "mail verify ann", "rooms", "room create a":
@@ -155,6 +155,7 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
     for line in "user show ann", "user export --with-secrets", f"user export --data {site.server.directory}":
         assert "ann@example.org" in shell(line).stdout
     shell("user add dora --email dora@example.org --email-verified yes")
+    shell("user modify dora --new-password 'correct horse' --remove-ssh-keys")
     shell("group add staff")
     shell("user add emil --group staff")
     assert "staff" in shell("user show emil").stdout
@@ -184,13 +185,20 @@ def test_a_named_server_or_credential_turns_the_socket_off(shell):
 
 
 @isolated
-def test_an_anonymous_command_stays_with_an_open_server_at_the_default_address(shell, start):
+def test_an_anonymous_command_stays_with_another_server_at_the_default_address(shell, start):
     shell.start()
     shell("user add ann --email ann@example.org")
     assert "email" not in json.loads(shell("user list --json").stdout)
-    Site(start(**DEFAULT)).add_user("bob")
-    assert shell("list users").stdout == "bob\n"
+    other = Site(start("--directory", "authenticated", **DEFAULT))
+    assert f"admin commands use the server at {url(shell.server)}" in shell("user add bob").stderr
+    other.manage("GET", "/v1/identities?login=bob")
     assert shell(f"list users --data {shell.server.directory}").stdout == "ann\n"
+
+
+@isolated
+def test_tls_at_the_default_address_is_not_mistaken_for_another_server(shell):
+    shell.start(tls="auto", registration="admin", **DEFAULT)
+    assert shell("user add ann --password 'correct horse'").stderr == ""
 
 
 @pytest.mark.parametrize("options", [
