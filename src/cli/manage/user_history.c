@@ -53,7 +53,7 @@ static const struct wording methods[] = {{"totp", "a password and an authenticat
                                          {0}};
 
 static const struct wording actors[] = {
-    {"server", "control socket"}, {"link", "link holder"}, {"merge", "cluster merge"}, {0}};
+    {"server", "admin on the server"}, {"link", "link holder"}, {"merge", "cluster merge"}, {0}};
 
 static struct str reword(const struct wording *table, struct str name) {
     for (; table->name != NULL; table++)
@@ -131,6 +131,8 @@ static enum exits print_history(struct api *api) {
     if (buf_append_text(&table, HEADING) != 0) return output_out_of_memory();
     outcome = pages_visit(api, path, NULL, "events", add_event, &table);
     if (outcome == EXIT_DONE) outcome = table_print(buf_str(&table));
+    if (outcome == EXIT_DONE && table.len == strlen(HEADING))
+        say("no events are recorded; the history began with release 0.4.0, and old events expire");
     buf_free(&table);
     return outcome;
 }

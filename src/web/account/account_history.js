@@ -9,8 +9,7 @@ import { t, tn } from "../view_language.js";
  *   detail: Record<string, string>, count: number, first_at: string}} AccountEvent
  */
 
-// The first page is short, so that the controls below the history stay within reach.
-const FIRST_PAGE = 5;
+const FIRST_PAGE = 20;
 const LATER_PAGES = 100;
 
 const moment = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
@@ -108,5 +107,7 @@ export function accountHistory(herald, uuid) {
     return { rows: events, next };
   };
   const { foot, load } = list(rows, page, row, (count) => [!count && t("No events are recorded.")], Infinity);
-  return { whole: make("div", "account-history names", rows, foot), load };
+  // The history scrolls, so that the controls below it stay within reach.
+  const region = { className: "account-history names", tabIndex: 0, role: "group", "aria-label": t("Account history") };
+  return { whole: make("div", region, rows, foot), load };
 }

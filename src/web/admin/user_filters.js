@@ -126,6 +126,7 @@ export class UserFilters {
           {},
           `Activity has been recorded only since ${utcDay(began)}. Users marked “Not since” may have been active until then. `,
         ),
+      query.criteria.inactive !== "never" && "The list includes new users who have not signed in yet. ",
       "Herald does not see logins with SSH keys, or an application’s own sessions, so their users can look inactive. Other activity can take an hour to appear.",
     );
   }

@@ -165,6 +165,7 @@ def test_a_released_server_ignores_no_filter_and_its_accounts_are_not_called_unu
 
     office = Office(start(data=tmp_path / "data"), home)
     office.add_user("new")
+    assert "no events are recorded" in office.run("user history ann").stderr
     assert [row[2] for row in cells(office.on_terminal("user list"))[1:-1]] == ["not since DATE", "never"]
     assert re.search(f"active    not since {DAY}", office.run("user show ann").stdout)
     for filters in "--inactive 90d", "--without activity":

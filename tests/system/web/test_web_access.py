@@ -131,6 +131,8 @@ def test_markup_stays_text_in_the_list_and_in_both_histories(window, start):
     site.tokens(site.add_app(name="wiki", display_name=title), cookie)
     site.manage("POST", "/v1/groups", {"name": group})
     site.change_user(user, login=login, password=ADMIN[1])
+    for _ in range(8):  # The older events move to the second page.
+        site.manage("DELETE", f"/v1/groups/{site.add_group(user)['uuid']}")
     site.add_user(chief, password=ADMIN[1])
     site.control("admin_add", login=chief)
 
