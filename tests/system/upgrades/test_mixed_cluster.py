@@ -722,6 +722,9 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
         restart(cluster, number)
         await_equal_tables(cluster)
         site.server = site.phone.server = cluster.members[number]
+        if number == 2:
+            expected["/v1/features"]["features"] += ["account_history", "stable_signins"]
+            eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
     write_at(cluster, 0)

@@ -192,6 +192,7 @@ def test_an_admin_replaces_and_removes_an_avatar_by_keyboard_and_is_told_of_erro
     chat.confirm()
     has_focus(chat, "Replace avatar…")
     assert inspect(chat, path) == [64, 64, "blue", "red"]
+    chat.run("scrollTo(0, 0)")  # An avatar loads only when its row is on the screen.
     chat.wait(LOADED, "td.who:has([aria-current])")
     chat.keys("Tab", "Enter")
     has_focus(chat, "Cancel")

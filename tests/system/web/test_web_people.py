@@ -176,7 +176,7 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     lists(window, "bea")
     window.keys("Down", "Enter")
     window.wait("document.activeElement.matches('aside h2')")
-    window.keys(*["Tab"] * 4, "Control+a", "Bea Lund", "Enter")  # past Close, Reset password and the login
+    window.keys(*["Tab"] * 5, "Control+a", "Bea Lund", "Enter")  # past Close, Reset password, the history and the login
     window.reads("Saved.")
     assert roll.ask("GET", "/v1/identities?login=bea")["name"] == "Bea Lund"
     window.keys("Escape")
