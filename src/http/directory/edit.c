@@ -11,7 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SECRET_MAX 1024u // bytes of a password
+#define SECRET_MAX    1024u // bytes of a password
+#define LEVEL_WAIT_MS 2000u
+#define LEVEL_POLL_MS 20u
 
 static bool is_key(struct str key) {
     if (key.len == 0 || key.len > CHANGE_REQUEST_MAX) return false;
@@ -112,6 +114,18 @@ static void keep_verified(struct change *change, const struct account *account) 
     }
 }
 
+// A starting node can catch up just before it learns the batch level. It refuses later kinds of change until then,
+// but would write these two without an event in the account's history.
+static bool awaits_level(struct call *call) {
+    enum change_kind kind = call->edit->proposal.change.kind;
+    if ((kind != CHANGE_CREATE && kind != CHANGE_MODIFY) || call->timed_out ||
+        proposer_knows_level(call->worker->proposer))
+        return false;
+    uint64_t now_ms = loop_now(call->worker->loop);
+    if (call->edit->level_due_ms == 0) call->edit->level_due_ms = now_ms + LEVEL_WAIT_MS;
+    return now_ms < call->edit->level_due_ms;
+}
+
 // A change of the address also stores whether it is verified, so an unchanged address needs the stored state.
 // The change requires the version that was read here, because the address may change before it is applied.
 enum step_result edit_settle(struct call *call) {
@@ -119,6 +133,10 @@ enum step_result edit_settle(struct call *call) {
     struct change *change = &edit->proposal.change;
     struct account account;
     struct err err;
+    if (awaits_level(call)) {
+        steps_park(call, UINT64_MAX, LEVEL_POLL_MS);
+        return STEP_WAITING;
+    }
     if (!edit->keeps_verified) return STEP_DONE;
     change->sets = edit->sets;
     change->verified = false;

@@ -7,7 +7,7 @@
 // that undoing a change does not hide its value.
 //
 // A session that is held in memory (auth/signed_in.h) has no event. Neither has a change that a starting node writes
-// before it knows the batch level. The audit log has both.
+// before it knows the batch level, for which HTTP requests wait two seconds. The audit log has both.
 //
 // Admins and tokens are stored by reference, so an erased name survives in nobody's history. Groups and applications
 // keep the name that they had at the time.

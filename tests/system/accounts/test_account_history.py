@@ -73,8 +73,6 @@ def test_a_theft_and_the_reset_appear_on_every_node_and_after_a_restore(start, h
     first = Site(cluster.members[0], ADDRESS)
     user, chief = first.add_user(), first.add_admin()
     await_equal_tables(cluster)
-    cluster.kill(2)
-    cluster.back(2)  # A node records the first write after its start too.
     nodes = [first.at(node) for node in cluster.members]
     secrets = steal_and_reset(nodes[1], nodes[2], user, chief)
     await_equal_tables(cluster)
@@ -249,3 +247,18 @@ def test_a_merge_records_the_changes_that_it_repeats(start, tmp_path):
         cluster.come_together()
         eventually(lambda: summary(site, user)[1:] == [("disabled", "merge")], lambda: f"the merge: {summary(site, user)}")
         await_equal_tables(cluster)
+
+
+@needs_etcd
+@pytest.mark.long
+def test_a_node_records_the_first_write_after_its_start(start, tmp_path):
+    """A node can catch up with the log before it has learned the versions of the other nodes."""
+    cluster, restarts = Cluster.of_three(start, tmp_path), 60
+    cluster.await_ready()
+    site = Site(cluster.members[0])
+    user = site.add_user()
+    for _ in range(restarts):
+        cluster.kill(2)
+        node, body = site.at(cluster.back(2)), {"password": new_secret()}
+        eventually(lambda: node.request("PATCH", f"/v1/identities/{user.uuid}", body, token=site.admin).status == 200, "a write")
+    assert sum(event["count"] for event in history(node, user)[1:]) == restarts
