@@ -52,10 +52,11 @@ def test_it_reads_its_configuration_again(machine):
     conf.write_text(text.replace("#registration = open", "registration = admin"))
     machine.run("systemctl", "reload", "herald")
     assert status(machine)["ActiveState"] == "active"
-    assert machine.run("herald", "create", "bob", check=False).returncode == 1
+    register = "herald", "create", "bob", "--server", "http://127.0.0.1:3781"  # Without --server, root acts as an admin.
+    assert machine.run(*register, check=False).returncode == 1
     conf.write_text(text)
     machine.run("systemctl", "reload", "herald")
-    machine.run("herald", "create", "bob")
+    machine.run(*register)
 
 
 def test_backups_are_off_until_their_directory_is_set(machine):
