@@ -18,6 +18,8 @@ export class Selection {
   #exceedsRows = false;
   /** @type {Promise<Person[] | null> | null} The users for whom "Select all" waits. */
   #awaited = null;
+  // The number of unfinished calls of narrow().
+  #narrowings = 0;
   #count = make("b", { role: "status" });
 
   /**
@@ -120,14 +122,16 @@ export class Selection {
 
   // Keeps only the selected users whom `load` returns. No action is possible meanwhile.
   /** @param {() => Promise<Person[]>} load */
-  narrow(load) {
-    if (!this.#users.size && !this.#awaited) return;
-    const remaining = Promise.all([this.#awaited ?? this.chosen(), load()]).then(([chosen, users]) => {
-      const uuids = new Set(users.map(({ uuid }) => uuid));
-      return chosen && chosen.filter(({ uuid }) => uuids.has(uuid));
-    });
-    this.#users.clear();
-    this.#selectAll(remaining);
+  async narrow(load) {
+    const chosen = this.chosen();
+    if (!chosen.length) return;
+    this.#narrowings++;
+    this.#draw();
+    const users = await load().catch((why) => void toast(`The selection could not be checked. ${why.message}`)),
+      uuids = new Set(users?.map(({ uuid }) => uuid));
+    for (const user of chosen) if (!uuids.has(user.uuid) && this.#users.get(user.uuid) === user) this.#users.delete(user.uuid);
+    this.#narrowings--;
+    this.#draw();
   }
 
   // Only users whom the admin has seen stay selected during another search.
@@ -158,7 +162,8 @@ export class Selection {
     this.#count.textContent = waits
       ? "Selecting…"
       : `${people(total)} selected${total > listed ? `, ${(total - listed).toLocaleString()} not listed here` : ""}`;
-    for (const action of this.bar.lastElementChild?.querySelectorAll("button") ?? []) action.disabled = waits;
+    for (const action of this.bar.lastElementChild?.querySelectorAll("button") ?? [])
+      action.disabled = waits || this.#narrowings > 0;
     this.bar.hidden = !total && !waits;
   }
 
