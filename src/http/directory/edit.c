@@ -13,7 +13,6 @@
 
 #define SECRET_MAX    1024u // bytes of a password
 #define LEVEL_WAIT_MS 2000u
-#define LEVEL_POLL_MS 20u
 
 static bool is_key(struct str key) {
     if (key.len == 0 || key.len > CHANGE_REQUEST_MAX) return false;
@@ -114,8 +113,8 @@ static void keep_verified(struct change *change, const struct account *account) 
     }
 }
 
-// A starting node can catch up just before it learns the batch level. It refuses later kinds of change until then,
-// but would write these two without an event in the account's history.
+// A starting node can catch up just before it learns the batch level. CREATE and MODIFY need no particular level, so
+// the node would write them without an event in the account's history.
 static bool awaits_level(struct call *call) {
     enum change_kind kind = call->edit->proposal.change.kind;
     if ((kind != CHANGE_CREATE && kind != CHANGE_MODIFY) || call->timed_out ||
@@ -134,7 +133,7 @@ enum step_result edit_settle(struct call *call) {
     struct account account;
     struct err err;
     if (awaits_level(call)) {
-        steps_park(call, UINT64_MAX, LEVEL_POLL_MS);
+        steps_park(call, UINT64_MAX, 1); // It resumes at the worker's next tick.
         return STEP_WAITING;
     }
     if (!edit->keeps_verified) return STEP_DONE;
