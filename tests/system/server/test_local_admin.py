@@ -192,6 +192,9 @@ def test_an_anonymous_command_stays_with_another_server_at_the_default_address(s
     other = Site(start("--directory", "authenticated", **DEFAULT))
     assert f"admin commands use the server at {url(shell.server)}" in shell("user add bob").stderr
     other.manage("GET", "/v1/identities?login=bob")
+    other.server.stop()
+    Site(start(**DEFAULT)).add_user("cleo")
+    assert shell("list users").stdout == "cleo\n"
     assert shell(f"list users --data {shell.server.directory}").stdout == "ann\n"
 
 
