@@ -131,11 +131,12 @@ static bool read_begins(struct call *call, struct str value, struct identity_que
 static const struct {
     const char *name;
     bool for_admins;
+    bool yields_to_login; // Released clients may send it with `login`, which takes precedence.
     bool (*read)(struct call *call, struct str value, struct identity_query *query);
-} parameters[] = {{"order", true, read_order},       {"after", false, read_after},
-                  {"email", true, read_email},       {"app", true, read_app},
-                  {"inactive", true, read_inactive}, {"without", true, read_without},
-                  {"group", true, read_group},       {"begins", false, read_begins}};
+} parameters[] = {{"order", true, false, read_order},       {"after", false, true, read_after},
+                  {"email", true, true, read_email},        {"app", true, false, read_app},
+                  {"inactive", true, false, read_inactive}, {"without", true, false, read_without},
+                  {"group", true, false, read_group},       {"begins", false, true, read_begins}};
 
 bool identity_query_read(struct call *call, struct identity_query *query) {
     *query = (struct identity_query){0};
@@ -152,14 +153,12 @@ bool identity_query_read(struct call *call, struct identity_query *query) {
 }
 
 bool identity_query_refuse_filters(struct call *call) {
-    // Released clients may send `after`, `begins` and `email`, over which `login` takes precedence.
-    static const char *const refused[] = {"order", "app", "inactive", "without"};
     struct str rest = call->request->query, name, value;
     while (http_parameter(&rest, &name, &value))
-        for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
-            if (str_equal_text(name, refused[i]))
+        for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
+            if (!parameters[i].yields_to_login && str_equal_text(name, parameters[i].name))
                 return refuse(
-                    call, refused[i],
+                    call, parameters[i].name,
                     "this parameter applies to a list, but login returns one user; omit one of them");
     return true;
 }

@@ -78,7 +78,7 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
                "group": ["", "staff"],
                "after": [by_login, f"{by_creation}&order=login", "k00&order=login", f"k{'61' * 900}&order=login"]}
     queries = [f"{name}={value}" for name, values in invalid.items() for value in values]
-    queries += [f"{query}&login=ann" for query in ("app=a", "inactive=1d", "without=password", "order=login")]
+    queries += [f"{query}&login=ann" for query in ("app=a", "group=a", "inactive=1d", "without=password", "order=login")]
     assert get(site, login="ann", begins="b", email="b@example.org")["login"] == "ann"  # Released clients may send these.
     for query in queries:
         response = site.request("GET", f"/v1/identities?{query}", token=site.admin)
