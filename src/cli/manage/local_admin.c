@@ -101,8 +101,7 @@ enum exits local_admin_open(struct local_admin *local, struct args *args) {
         return EXIT_REFUSED;
     }
     if (!required && need != LOCAL_ADMIN) {
-        // A server with TLS also accepts plain HTTP on loopback, so the scheme does not count.
-        bool is_default = strcmp(strchr(offer.url, ':'), strchr(args->servers[0], ':')) == 0;
+        bool is_default = strcmp(offer.url, args->servers[0]) == 0;
         // A command that may work anonymously at the default address must not move to another server.
         if (!is_default && responds(args->servers[0])) {
             say("warning: this command uses the server at %s, but admin commands use the server at %s; "

@@ -31,7 +31,6 @@ const titles = () => ({
   "credential_added passkey": t("Passkey added"),
   "credential_removed passkey": t("Passkey removed"),
   "credential_added recovery_codes": t("Recovery codes created"),
-  "credential_removed recovery_codes": t("Recovery codes removed"),
   "credential_added app_password": t("App password added"),
   "credential_removed app_password": t("App password removed"),
   "credential_added ssh_key": t("SSH key added"),
