@@ -8,8 +8,8 @@
 #include <string.h>
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static uint32_t listed;
-_Static_assert(LISTED_COUNT <= 32, "a set of problems has 32 bits");
+static uint64_t listed;
+_Static_assert(LISTED_COUNT <= 64, "a set of problems has 64 bits");
 static struct listed_problem rows[LISTED_COUNT] = {
 #define LISTED_ROW(kind, word, sentence) {.id = LISTED_##kind, .name = (word), .summary = (sentence)},
     LISTED_PROBLEMS(LISTED_ROW)
@@ -66,9 +66,9 @@ size_t problem_list_read(struct listed_problem problems[LISTED_COUNT]) {
     return count;
 }
 
-uint32_t problem_list_current(void) {
+uint64_t problem_list_current(void) {
     pthread_mutex_lock(&lock);
-    uint32_t current = listed;
+    uint64_t current = listed;
     pthread_mutex_unlock(&lock);
     return current;
 }

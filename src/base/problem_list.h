@@ -51,8 +51,8 @@ enum listed_id {
         LISTED_COUNT
 };
 
-// A set of problems is a uint32_t with these bits.
-#define LISTED_BIT(id) (UINT32_C(1) << (id))
+// A set of problems is a uint64_t with these bits.
+#define LISTED_BIT(id) (UINT64_C(1) << (id))
 // Notices are only advice to admins. They are not in `trouble` or the metrics, and cause no e-mail.
 #define LISTED_NOTICES                                                                                       \
     (LISTED_BIT(LISTED_OPEN) | LISTED_BIT(LISTED_TWO_NODES) | LISTED_BIT(LISTED_RECIPIENTS))
@@ -85,7 +85,7 @@ void problem_list_clear(enum listed_id id);
 // Copies the current problems, the most urgent first, and returns their number.
 size_t problem_list_read(struct listed_problem problems[LISTED_COUNT]);
 // Returns the set of current problems.
-uint32_t problem_list_current(void);
+uint64_t problem_list_current(void);
 bool problem_list_has(enum listed_id id);
 
 const char *problem_list_name(enum listed_id id);

@@ -68,7 +68,7 @@ void health_live(struct call *call);
 void health_ready(struct call *call);
 bool health_is_ready(struct http_worker *worker); // what health_ready answers
 // Returns the set of problems (base/problem_list.h) of which unauthenticated clients may learn.
-uint32_t health_public_problems(const struct http_worker *worker);
+uint64_t health_public_problems(const struct http_worker *worker);
 void metrics_get(struct call *call);
 
 // --- many people (import.c)

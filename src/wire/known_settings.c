@@ -112,13 +112,13 @@ uint64_t known_setting_limit(const struct known_setting *setting, struct str sto
     return read_number(setting, str_of(setting->fallback), &number) ? number : UINT64_MAX;
 }
 
-bool known_setting_problems(struct str stored, uint32_t *problems) {
+bool known_setting_problems(struct str stored, uint64_t *problems) {
     static const enum listed_id ignorable[] = {LISTED_HISTORY, LISTED_FILE_SPACE, LISTED_DISK, LISTED_CLOCK,
                                                LISTED_OFFLINE};
     struct str text = trim_end(stored);
-    uint32_t all = 0;
+    uint64_t all = 0;
     for (size_t start = 0, end = 0; start < text.len; start = ++end) {
-        uint32_t named = 0;
+        uint64_t named = 0;
         while (end < text.len && text.ptr[end] != ',' && text.ptr[end] != ' ') end++;
         for (size_t i = 0; i < sizeof ignorable / sizeof *ignorable; i++)
             if (str_equal_text((struct str){text.ptr + start, end - start}, problem_list_name(ignorable[i])))
@@ -133,7 +133,7 @@ bool known_setting_problems(struct str stored, uint32_t *problems) {
 bool known_setting_is_valid(const struct known_setting *setting, struct str stored) {
     struct str text = trim_end(stored), line = {stored.ptr, 0};
     uint64_t number;
-    uint32_t problems;
+    uint64_t problems;
     if (text.len == 0) return setting->fallback[0] == '\0';
     switch (setting->type) {
     case KNOWN_SWITCH: return str_equal_text(text, "on") || str_equal_text(text, "off");

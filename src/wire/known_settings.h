@@ -46,4 +46,4 @@ bool known_setting_is_valid(const struct known_setting *setting, struct str stor
 // Returns the bytes or milliseconds that a stored size or age puts in force. UINT64_MAX means no limit.
 uint64_t known_setting_limit(const struct known_setting *setting, struct str stored);
 // Reads the set of problems in a value of herald.ignore. Returns false, and leaves *problems, if the value is invalid.
-bool known_setting_problems(struct str stored, uint32_t *problems);
+bool known_setting_problems(struct str stored, uint64_t *problems);

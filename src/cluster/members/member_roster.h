@@ -48,7 +48,7 @@ struct roster_roll {            // a node's database digest at one log revision 
 
 struct roster_mail { // a node's part in the e-mail about problems (http/mail/problem_mail.h)
     enum roster_mailer { ROSTER_MAILER_OFF, ROSTER_MAILER_FAILING, ROSTER_MAILER_WORKING } mailer;
-    uint32_t mailed; // the set of problems of which the admins have been told
+    uint64_t mailed; // the set of problems of which the admins have been told
 };
 
 struct roster_member {

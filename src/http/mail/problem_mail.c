@@ -25,7 +25,7 @@
 #define NEVER_MAILED (LISTED_NOTICES | LISTED_BIT(LISTED_MAIL))
 
 struct mailing { // the copies of one e-mail, which this module shares with the mail thread
-    uint32_t problems;
+    uint64_t problems;
     atomic_uint references;
     atomic_bool sent, failed, withdrawn;
 };
@@ -48,25 +48,25 @@ static bool is_other_node(const struct member_view *view, size_t i) {
 }
 
 // Without quorum, the reports are outdated.
-static uint32_t problems_of(const struct member_view *view, size_t i) {
-    uint32_t problems = 0;
+static uint64_t problems_of(const struct member_view *view, size_t i) {
+    uint64_t problems = 0;
     for (enum listed_id id = 0; view->reached && id < LISTED_COUNT; id++)
         if (view->roster.members[i].problems[id] != 0) problems |= LISTED_BIT(id);
     return problems & ~LISTED_SHARED;
 }
 
 // Rule 4. Returns the set of problems for which the node `i` is a better sender than this node.
-static uint32_t left_to(const struct member_view *view, size_t i, enum roster_mailer mailer, uint32_t own) {
+static uint64_t left_to(const struct member_view *view, size_t i, enum roster_mailer mailer, uint64_t own) {
     const struct roster_member *other = &view->roster.members[i],
                                *self = roster_find(&view->roster, view->self);
-    uint32_t theirs = problems_of(view, i), ours = own & ~LISTED_SHARED;
-    if (other->mail.mailer != mailer) return other->mail.mailer > mailer ? UINT32_MAX : 0;
+    uint64_t theirs = problems_of(view, i), ours = own & ~LISTED_SHARED;
+    if (other->mail.mailer != mailer) return other->mail.mailer > mailer ? UINT64_MAX : 0;
     return (theirs & ~ours) | (self == NULL || other->rank < self->rank ? ~(theirs ^ ours) : 0);
 }
 
 // Rule 1. Returns those of the `unmailed` problems that have settled, or 0 while others are about to join them.
-static uint32_t find_settled(const struct problem_mail *mail, uint32_t unmailed, uint64_t now_ms) {
-    uint32_t settled = 0;
+static uint64_t find_settled(const struct problem_mail *mail, uint64_t unmailed, uint64_t now_ms) {
+    uint64_t settled = 0;
     bool overdue = mail->mailing != NULL;
     for (enum listed_id id = 0; id < LISTED_COUNT; id++) {
         uint64_t due_ms = mail->seen_ms[id] + ((OUTAGES & LISTED_BIT(id)) != 0 ? OUTAGE_MS : SETTLE_MS);
@@ -107,7 +107,7 @@ struct letter {
     struct buf subject, body;
 };
 
-static int write_letter(struct letter *letter, uint32_t problems, const struct problem_sender *sender,
+static int write_letter(struct letter *letter, uint64_t problems, const struct problem_sender *sender,
                         const struct member_view *view) {
     struct listed_problem listed[LISTED_COUNT];
     size_t count = problem_list_read(listed);
@@ -168,7 +168,7 @@ static bool send_copy(const struct account *admin, void *context) {
     return true;
 }
 
-static void begin_mailing(struct problem_mail *mail, uint32_t problems, const struct problem_sender *sender,
+static void begin_mailing(struct problem_mail *mail, uint64_t problems, const struct problem_sender *sender,
                           const struct member_view *view) {
     char name[SITE_NAME_MAX + 1];
     struct letter letter = {.mail = mail, .site = site_name_read(mail->store, name) ? name : "Herald"};
@@ -183,10 +183,10 @@ static void begin_mailing(struct problem_mail *mail, uint32_t problems, const st
 }
 
 // Ends the mailing once a copy was accepted or none is left. Returns the problems that it has delivered.
-static uint32_t end_mailing(struct problem_mail *mail, uint64_t now_ms) {
+static uint64_t end_mailing(struct problem_mail *mail, uint64_t now_ms) {
     struct mailing *mailing = mail->mailing;
     if (mailing == NULL || (mailing->references > 1 && !mailing->sent)) return 0;
-    uint32_t delivered = mailing->sent ? mailing->problems : 0;
+    uint64_t delivered = mailing->sent ? mailing->problems : 0;
     bool failed = delivered == 0 && mailing->failed;
     mail->pause_ms = failed ? clock_backoff(mail->pause_ms, RETRY_FIRST_MS, RETRY_MAX_MS) : 0;
     mail->retry_ms = now_ms + mail->pause_ms;
@@ -215,11 +215,11 @@ static void check_recipients(struct store *store, bool can_send) {
 struct roster_mail problem_mail_run(struct problem_mail *mail, const struct problem_sender *sender,
                                     const struct member_view *view) {
     uint64_t now_ms = clock_monotonic_ms();
-    uint32_t own = problem_list_current(), present = own, mailed_elsewhere = 0, left = 0;
+    uint64_t own = problem_list_current(), present = own, mailed_elsewhere = 0, left = 0;
     enum roster_mailer mailer = !mailer_is_enabled(mail->mailer)       ? ROSTER_MAILER_OFF
                                 : (own & LISTED_BIT(LISTED_MAIL)) != 0 ? ROSTER_MAILER_FAILING
                                                                        : ROSTER_MAILER_WORKING;
-    uint32_t delivered = end_mailing(mail, now_ms);
+    uint64_t delivered = end_mailing(mail, now_ms);
     check_recipients(mail->store, mailer != ROSTER_MAILER_OFF);
     for (size_t i = 0; view != NULL && i < view->roster.count; i++) {
         if (!is_other_node(view, i)) continue;
@@ -236,7 +236,7 @@ struct roster_mail problem_mail_run(struct problem_mail *mail, const struct prob
     problem_memory_update(&mail->memory, present, delivered | (mailed_elsewhere & present), clock_wall_ms());
     if (mailer != ROSTER_MAILER_OFF) {
         problem_memory_save(&mail->memory);
-        uint32_t due = find_settled(mail, present & ~(mail->memory.mailed | left | NEVER_MAILED), now_ms);
+        uint64_t due = find_settled(mail, present & ~(mail->memory.mailed | left | NEVER_MAILED), now_ms);
         if (mail->mailing != NULL)
             mail->mailing->withdrawn = due != mail->mailing->problems; // Rule 3.
         else if (due != 0 && now_ms >= mail->retry_ms)
@@ -257,7 +257,7 @@ struct problem_mail *problem_mail_open(struct mailer *mailer, struct store *stor
 void problem_mail_close(struct problem_mail *mail) {
     if (mail == NULL) return;
     // The mail server may have accepted a copy since the last run.
-    uint32_t delivered = end_mailing(mail, 0);
+    uint64_t delivered = end_mailing(mail, 0);
     if (delivered != 0) {
         problem_memory_update(&mail->memory, problem_list_current(), delivered, clock_wall_ms());
         problem_memory_save(&mail->memory);

@@ -37,8 +37,8 @@ void problem_memory_load(struct problem_memory *memory, const char *directory) {
     buf_free(&bytes);
 }
 
-void problem_memory_update(struct problem_memory *memory, uint32_t present, uint32_t mailed, int64_t now_ms) {
-    uint32_t before = memory->mailed;
+void problem_memory_update(struct problem_memory *memory, uint64_t present, uint64_t mailed, int64_t now_ms) {
+    uint64_t before = memory->mailed;
     memory->mailed |= mailed;
     for (enum listed_id id = 0; id < LISTED_COUNT; id++) {
         int64_t gone_ms = memory->gone_ms[id];

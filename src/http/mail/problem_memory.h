@@ -10,7 +10,7 @@
 
 struct problem_memory {
     char path[ATOMIC_FILE_PATH];
-    uint32_t mailed;               // a set of problems
+    uint64_t mailed;               // a set of problems
     int64_t gone_ms[LISTED_COUNT]; // since when a mailed problem is absent, or 0
     bool unsaved;
 };
@@ -18,6 +18,6 @@ struct problem_memory {
 // Starts empty if the file is missing, and skips lines that it cannot read.
 void problem_memory_load(struct problem_memory *memory, const char *directory);
 // Records the set of problems that exist now, and the set of those that have just been mailed.
-void problem_memory_update(struct problem_memory *memory, uint32_t present, uint32_t mailed, int64_t now_ms);
+void problem_memory_update(struct problem_memory *memory, uint64_t present, uint64_t mailed, int64_t now_ms);
 // Writes the file if it is missing or outdated. A failure is logged, and the next change tries again.
 void problem_memory_save(struct problem_memory *memory);

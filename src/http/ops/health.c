@@ -133,10 +133,10 @@ static enum problem find_obstacle(struct http_worker *worker, char detail[DETAIL
     return PROBLEM_COUNT;
 }
 
-uint32_t health_public_problems(const struct http_worker *worker) {
+uint64_t health_public_problems(const struct http_worker *worker) {
     // A password reset causes an e-mail only if its account exists, so a problem with that e-mail reveals the account.
     // Public metrics already show the queue exactly while the mail server is down.
-    uint32_t hidden = LISTED_NOTICES | LISTED_BIT(LISTED_MAIL_DEFERRED);
+    uint64_t hidden = LISTED_NOTICES | LISTED_BIT(LISTED_MAIL_DEFERRED);
     if (worker->settings.metrics != DIRECTORY_PUBLIC) hidden |= LISTED_BIT(LISTED_MAIL);
     return ~hidden;
 }

@@ -226,8 +226,8 @@ static int write_cluster(const struct http_server *server, struct buf *out) {
 }
 
 // Problems outside the set `shown` appear as 0.
-static int write_problems(uint32_t shown, struct buf *out) {
-    uint32_t current = problem_list_current() & shown;
+static int write_problems(uint64_t shown, struct buf *out) {
+    uint64_t current = problem_list_current() & shown;
     int rc = head(out, "herald_problem", "gauge",
                   "1 while this server has the problem; herald status has the remedy");
     for (enum listed_id id = 0; id < LISTED_COUNT; id++)
@@ -401,7 +401,7 @@ static int write_for_client(struct call *call) {
     bool can_reveal = resets || worker->settings.directory != DIRECTORY_PUBLIC;
     if (worker->settings.metrics != DIRECTORY_PUBLIC || !can_reveal || has_admin_token(call))
         return metrics_write(worker->server, worker, &worker->body) ||
-               write_problems(UINT32_MAX, &worker->body);
+               write_problems(UINT64_MAX, &worker->body);
     struct buf exact = {0};
     int rc = metrics_write(worker->server, worker, &exact);
     call->saw = resets; // Herald-Clock gets the approximate revision too.

@@ -20,7 +20,7 @@ struct problem_checks {
     struct store *store;
     const struct member_view *view; // The caller renews it before each run. It is NULL on a single server.
 
-    uint32_t ignored;                // the setting herald.ignore
+    uint64_t ignored;                // the setting herald.ignore
     int64_t began_ms[LISTED_COUNT];  // since when the condition of a delayed problem holds, or 0
     uint64_t evicted, history_limit; // at the previous run; the limit is 0 before the first run
     int64_t

@@ -36,7 +36,7 @@ static void put_problem(struct json_writer *json, const struct listed_problem *p
 // A node reports only the names of its problems, and one text for those that concern the cluster. A node of an earlier
 // release reports only that text.
 static void put_problems_of(struct json_writer *json, const struct roster_member *node) {
-    const uint32_t described = LISTED_BIT(LISTED_CLUSTER) | LISTED_BIT(LISTED_DAMAGE) |
+    const uint64_t described = LISTED_BIT(LISTED_CLUSTER) | LISTED_BIT(LISTED_DAMAGE) |
                                LISTED_BIT(LISTED_CLOCK_SKEW) | LISTED_BIT(LISTED_SLOW_DISK);
     bool unnamed = node->trouble[0] != '\0';
     for (enum listed_id id = 0; id < LISTED_COUNT; id++)
