@@ -372,6 +372,8 @@ static const struct {
     {23, "CREATE INDEX IF NOT EXISTS accounts_passwordless ON accounts (created) WHERE secret_hash IS NULL;"},
     {23, STABLE_SIGNINS_MIGRATION},
     {23, "CREATE INDEX IF NOT EXISTS credentials_factor ON credentials (account, kind) WHERE kind <= 2;"},
+    // The tables behind batch level 21.
+    {24, LOGOUTS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -19,6 +19,7 @@
 #include "store/messages/user_rooms_sql.h"
 #include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
+#include "store/signin/logouts_sql.h"
 #include "store/signin/push_sql.h"
 #include "store/signin/sessions_sql.h"
 #include "store/signin/signin_sql.h"
@@ -68,6 +69,7 @@ enum {
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
+    LOGOUT_STATEMENTS(X)                                                                                     \
     UNIX_STATEMENTS(X)                                                                                       \
     ACCOUNT_HISTORY_STATEMENTS(X)                                                                            \
     ERASURE_STATEMENTS(X)                                                                                    \

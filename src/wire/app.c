@@ -5,6 +5,8 @@
 // An extension follows only if one of its fields is set:
 //
 //   scopes (1) | forward | allowed origins | display name | URL | claim rules (app_claims.c)
+//
+// The URL for back-channel logout follows the extension only if it is set.
 #include "wire/app.h"
 
 #include "wire/coder.h"
@@ -115,21 +117,25 @@ static void code_lines(struct coder *coder, char *lines, size_t capacity) {
 static bool is_extended(const struct app_settings *settings) {
     return settings->forward[0] != '\0' || settings->allowed_origins[0] != '\0' ||
            settings->display_name[0] != '\0' || settings->url[0] != '\0' || settings->scopes != 0 ||
-           settings->claims.count > 0;
+           settings->claims.count > 0 || settings->backchannel_logout[0] != '\0';
+}
+
+static bool is_safe_url(struct str url) {
+    struct str scheme = {url.ptr, span_until(url, ":")};
+    if (url.len > 0 && !str_equal_caseless(scheme, STR("https")) && !str_equal_caseless(scheme, STR("http")))
+        return false;
+    return character_problem(url) == NULL;
 }
 
 // Checks only what makes the texts safe in headers and pages. The stricter rules for new values can then change
 // without making stored settings unreadable.
 static bool has_safe_texts(const struct app_settings *settings) {
-    struct str origins = str_of(settings->allowed_origins), url = str_of(settings->url), origin;
-    struct str scheme = {url.ptr, span_until(url, ":")};
+    struct str origins = str_of(settings->allowed_origins), origin;
     while (text_line(&origins, &origin))
         if (!app_origin_is_safe(origin)) return false;
     for (const char *at = settings->display_name; *at != '\0'; at++)
         if ((unsigned char)*at < ' ') return false;
-    if (url.len > 0 && !str_equal_caseless(scheme, STR("https")) && !str_equal_caseless(scheme, STR("http")))
-        return false;
-    return character_problem(url) == NULL &&
+    return is_safe_url(str_of(settings->url)) && is_safe_url(str_of(settings->backchannel_logout)) &&
            (settings->forward[0] == '\0' || app_origin_is_safe(str_of(settings->forward)));
 }
 
@@ -141,6 +147,8 @@ static void code_extension(struct coder *coder, struct app_settings *settings) {
     CODE_TEXT(coder, settings->display_name, 0);
     CODE_TEXT(coder, settings->url, 0);
     code_value(coder, &rules, APP_CLAIMS_BYTES);
+    if (coder->out != NULL ? settings->backchannel_logout[0] != '\0' : coder->left.len > 0)
+        CODE_TEXT(coder, settings->backchannel_logout, 1);
     if (coder->status != 0) return;
     if (coder->out == NULL) coder_require(coder, app_claims_decode(rules, &settings->claims));
     coder_require(coder, (settings->scopes & ~(unsigned)(SCOPE_PROFILE | SCOPE_EMAIL | SCOPE_GROUPS)) == 0);
@@ -187,4 +195,9 @@ bool app_encoding_replaces_claims(struct str bytes) {
     struct app_settings settings;
     return app_settings_decode(bytes, &settings) == 0 && ((settings.flags & APP_GROUPS_FROM_RULES) != 0 ||
                                                           app_claims_have(&settings.claims, USERNAME_CLAIM));
+}
+
+bool app_encoding_has_logout_url(struct str bytes) {
+    struct app_settings settings;
+    return app_settings_decode(bytes, &settings) == 0 && settings.backchannel_logout[0] != '\0';
 }

@@ -45,6 +45,9 @@ struct app_settings {
     char display_name[APP_DISPLAY_NAME_MAX + 1], url[APP_URL_MAX + 1];
     unsigned scopes; // SCOPE_PROFILE, SCOPE_EMAIL and SCOPE_GROUPS, which are granted without being requested
     struct app_claims claims; // A rule for a deleted group stays here until the next change of the settings.
+
+    // The http or https URL that receives logout tokens (store/signin/logouts.h), or empty. It needs batch level 21.
+    char backchannel_logout[APP_URL_MAX + 1];
 };
 
 // A name, which is also the client ID, has 1 to APP_NAME_MAX ASCII letters, digits, dots, hyphens and
@@ -69,3 +72,4 @@ bool app_encoding_is_extended(struct str bytes);
 bool app_encoding_has_flags(struct str bytes, unsigned flags);
 // Returns whether encoded settings choose the claim `groups` or `preferred_username`, which needs batch level 20.
 bool app_encoding_replaces_claims(struct str bytes);
+bool app_encoding_has_logout_url(struct str bytes);

@@ -82,6 +82,7 @@ static uint8_t level_of_fields(const struct change *change) {
     uint8_t of_extension = change_extension_level(&change->extension);
     if (of_extension > 0) return of_extension;
     bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
+    if (has_app_settings && app_encoding_has_logout_url(change->value)) return BATCH_LEAVERS;
     if (has_app_settings && app_encoding_replaces_claims(change->value)) return BATCH_HISTORY;
     if (has_app_settings && app_encoding_has_flags(change->value, APP_UNIX)) return BATCH_UNIX;
     if (uses_ssh_keys(change)) return BATCH_UNIX;

@@ -25,7 +25,8 @@ static const struct {
                 {"unix", BATCH_UNIX},
                 {"own_avatar", BATCH_JOINING},
                 {"account_history", BATCH_HISTORY},
-                {"stable_signins", BATCH_HISTORY}};
+                {"stable_signins", BATCH_HISTORY},
+                {"leavers", BATCH_LEAVERS}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -92,6 +93,8 @@ static const struct route routes[] = {
               "and order of their list. "
               "`stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second "
               "sign-in, and claim rules for `groups` and `preferred_username`. "
+              "`leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the "
+              "erasure of conversations. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -113,7 +116,7 @@ static const char *const schemas[] = {
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
      "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
-     "own_avatar, account_history, stable_signins]}"),
+     "own_avatar, account_history, stable_signins, leavers]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

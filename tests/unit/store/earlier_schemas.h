@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_23(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE logouts", NULL), 0);
+}
+
 static inline void undo_migrations_after_22(struct store *store) {
+    undo_migrations_after_23(store);
     const char *of_sessions = "DROP INDEX sessions_sid; ALTER TABLE sessions DROP COLUMN sid;"
                               "ALTER TABLE sessions DROP COLUMN spent_generation;"
                               "ALTER TABLE sessions DROP COLUMN spent_ms";
