@@ -7962,6 +7962,7 @@ components:
         allow_origin: {type: array, items: {type: string}, description: "Other origins that may send unsafe requests to the site."}
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
+        backchannel_logout_uri: {type: [string, 'null'], description: "Receives logout tokens. Needs redirect_uris."}
         scopes: {type: array, items: {type: string}, description: "Granted without a request: profile, email and groups."}
         claims: {type: array, maxItems: 32, items: {$ref: '#/components/schemas/ClaimRule'}}
         client_secret: {type: string, description: "Only for a new application, as in AppSecret."}
@@ -8012,6 +8013,7 @@ components:
         allow_origin: {type: array, items: {type: string}, description: "Other origins that may send unsafe requests to the site."}
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
+        backchannel_logout_uri: {type: [string, 'null'], description: "Receives logout tokens. Needs redirect_uris."}
         scopes: {type: array, items: {type: string}, description: "Granted without a request: profile, email and groups."}
         claims: {type: array, items: {$ref: '#/components/schemas/AppClaim'}}
         client_id: {type: string, description: "The same as name."}

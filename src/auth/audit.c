@@ -212,7 +212,7 @@ static void add_lines(struct audit *what, const char *key, char *lines) {
 static void audit_app(enum audit_event event, const struct change *change, const struct answer *answer,
                       struct audit what) {
     struct app_settings settings;
-    char claims[APP_CLAIMS_MAX * (APP_CLAIM_NAME_MAX + 1) + 1] = "";
+    char claims[APP_CLAIMS_MAX * (APP_CLAIM_NAME_MAX + 1) + 1] = "", origin[APP_ORIGIN_MAX + 1];
     size_t len = 0;
     add_detail(&what, L_STR("app", answer->account.name));
     if (app_settings_decode(change->value, &settings) == 0) {
@@ -226,6 +226,8 @@ static void audit_app(enum audit_event event, const struct change *change, const
         if (settings.flags & APP_GROUPS_FROM_RULES) add_detail(&what, flag_field("groups_from_rules", true));
         add_lines(&what, "redirect_uris", settings.redirects);
         add_lines(&what, "allow_origin", settings.allowed_origins);
+        if (webhook_url_parse(str_of(settings.backchannel_logout), origin) == NULL)
+            add_detail(&what, L_STR("logout_origin", origin));
         add_lines(&what, "claims", claims);
     }
     audit(event, &what);

@@ -5,6 +5,8 @@
     X(redirect, "--redirect", NULL, "URI", ONE, CLI_IN(app), "where sign-in may return to; repeatable")      \
     X(after_logout, "--after-logout", NULL, "URI", ONE, CLI_IN(app),                                         \
       "where sign-out may return to; repeatable")                                                            \
+    X(backchannel_logout, "--backchannel-logout", NULL, "URL", ONE, CLI_IN(app),                             \
+      "where Herald reports that a session has ended")                                                       \
     X(forward, "--forward", NULL, "URL", ONE, CLI_IN(app), "protect this site with forward authentication")  \
     X(allow_origin, "--allow-origin", NULL, "URL", ONE, CLI_IN(app),                                         \
       "let this origin post to the protected site; repeatable")                                              \

@@ -119,6 +119,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "The URL has a scheme, a host and perhaps a port, but no path. It must use https, or http on "
         "loopback. Except on loopback, its host name must differ from Herald's own.",
     [CLI_OPTION_allow_origin] = "Its pages can also open WebSockets to the site.",
+    [CLI_OPTION_backchannel_logout] = "The application must support OpenID Connect Back-Channel Logout.",
     [CLI_OPTION_app_url] = "It is an http or https address. The default is the site of --forward.",
     [CLI_OPTION_app_account] = "The user must not be an admin.",
     [CLI_OPTION_public_client] = "It must use PKCE.",

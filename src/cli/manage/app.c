@@ -323,8 +323,8 @@ static bool check_usage(const struct args *args, const struct action *action) {
         enum cli_option option = args->listed[i].option;
         if (option == CLI_OPTION_unset && !app_fields_check_unset(args, args->listed[i].value)) return false;
         if (option == CLI_OPTION_proxy && !check_proxy(args->listed[i].value)) return false;
-        bool is_text =
-            option == CLI_OPTION_forward || option == CLI_OPTION_app_url || option == CLI_OPTION_display_name;
+        bool is_text = option == CLI_OPTION_forward || option == CLI_OPTION_app_url ||
+                       option == CLI_OPTION_display_name || option == CLI_OPTION_backchannel_logout;
         if (is_text && !check_not_empty(option, args->listed[i].value)) return false;
         bool is_single = is_text || option == CLI_OPTION_proxy || option == CLI_OPTION_client_secret_file ||
                          is_about_a_rule(action);
@@ -491,7 +491,7 @@ static enum exits app_run(struct args *args) {
 #define APP_OPTIONS                                                                                          \
     "--redirect --after-logout --group --everyone --account --public --stream --directory --require-pkce "   \
     "--allow-http --second-factor --forward --app-passwords --allow-origin --display-name --url --scope "    \
-    "--unix --groups-from-rules"
+    "--unix --groups-from-rules --backchannel-logout"
 
 static const struct cli_row subcommands[] = {
     {"add", "NAME", 1, 1, "register an application or a protected site",

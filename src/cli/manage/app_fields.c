@@ -18,6 +18,7 @@ static const struct app_field {
     {CLI_OPTION_allow_origin, FIELD_LIST, "allow_origin"},
     {CLI_OPTION_redirect, FIELD_LIST, "redirect_uris"},
     {CLI_OPTION_after_logout, FIELD_LIST, "after_logout_uris"},
+    {CLI_OPTION_backchannel_logout, FIELD_TEXT, "backchannel_logout_uri"},
     {CLI_OPTION_app_group, FIELD_LIST, "groups"},
     {CLI_OPTION_app_scope, FIELD_LIST, "scopes"},
     {CLI_OPTION_app_account, FIELD_TEXT, "account"},

@@ -31,8 +31,10 @@ bool app_read_forward(const struct app_reading *reading, const struct value *val
 bool app_read_allowed_origins(const struct app_reading *reading, const struct value *list);
 bool app_read_display_name(const struct app_reading *reading, const struct value *value);
 bool app_read_url(const struct app_reading *reading, const struct value *value);
-// Checks that these fields fit the other settings.
+bool app_read_logout_url(const struct app_reading *reading, const struct value *value);
+// These two check that the fields above fit the other settings.
 bool app_check_site(const struct app_reading *reading);
+bool app_check_logout_url(const struct app_reading *reading);
 // Returns whether the protected site has the host name of the issuer, other than on loopback.
 bool app_site_is_on_own_host(const struct app_settings *settings, const char *issuer);
 

@@ -193,6 +193,7 @@ static bool read_field(const struct app_reading *reading, const struct value *va
     if (strcmp(field, "client_secret") == 0 && adds) return true; // app_prepare reads it.
     if (strcmp(field, "redirect_uris") == 0) return read_uris(reading, value, settings->redirects);
     if (strcmp(field, "after_logout_uris") == 0) return read_uris(reading, value, settings->after_logout);
+    if (strcmp(field, "backchannel_logout_uri") == 0) return app_read_logout_url(reading, value);
     if (strcmp(field, "groups") == 0) return read_groups(reading, value);
     if (strcmp(field, "account") == 0) return read_account(reading, value);
     if (strcmp(field, "forward") == 0) return app_read_forward(reading, value);
@@ -254,7 +255,8 @@ static bool check_settings(const struct app_reading *reading) {
             "--directory and --account need a client secret, which a public client lacks; leave out "
             "--public");
     return check_uris(*reading, "redirect_uris", settings->redirects) &&
-           check_uris(*reading, "after_logout_uris", settings->after_logout) && app_check_site(reading);
+           check_uris(*reading, "after_logout_uris", settings->after_logout) && app_check_site(reading) &&
+           app_check_logout_url(reading);
 }
 
 static bool read_settings(struct app_reading reading, const struct value *body, bool adds) {
@@ -359,7 +361,10 @@ bool app_explain(const struct answer *answer, struct app_refusal *refusal) {
 void app_explain_version(const struct change *change, struct err *err) {
     struct err cause = *err;
     if (err->code != ERR_VERSION || change_family(change->kind) != FAMILY_APP) return;
-    if (app_encoding_replaces_claims(change->value))
+    if (app_encoding_has_logout_url(change->value))
+        (void)err_set(err, ERR_VERSION,
+                      "--backchannel-logout needs a newer Herald than 0.3.0 on every node; %s", cause.text);
+    else if (app_encoding_replaces_claims(change->value))
         (void)err_set(
             err, ERR_VERSION,
             "rules for groups and preferred_username need a newer Herald than 0.3.0 on every node; %s",

@@ -87,6 +87,8 @@ static void put_site(struct json_writer *json, const struct app_settings *settin
     if (settings->allowed_origins[0] != '\0') put_uris(json, "allow_origin", settings->allowed_origins);
     if (settings->display_name[0] != '\0') json_put_text(json, "display_name", settings->display_name);
     if (settings->url[0] != '\0') json_put_text(json, "url", settings->url);
+    if (settings->backchannel_logout[0] != '\0')
+        json_put_text(json, "backchannel_logout_uri", settings->backchannel_logout);
 }
 
 void app_ldap_url(const struct app_server *server, char url[APP_LDAP_URL_SIZE]) {

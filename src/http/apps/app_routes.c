@@ -357,6 +357,7 @@ static const struct openapi_parameter parameters[] = {
         "        allow_origin: " STRINGS "\"Other origins that may send unsafe requests to the site.\"}",    \
         "        display_name: " TEXT "\"What users see instead of the name.\"}",                            \
         "        url: " TEXT "\"Where users open the application. The default is forward.\"}",               \
+        "        backchannel_logout_uri: " TEXT "\"Receives logout tokens. Needs redirect_uris.\"}",         \
         "        scopes: " STRINGS "\"Granted without a request: profile, email and groups.\"}"
 #define RULE_PROPERTIES                                                                                      \
     "        name: {type: string, description: \"The name of the claim.\"}",                                 \

@@ -75,12 +75,38 @@ bool app_read_display_name(const struct app_reading *reading, const struct value
     return true;
 }
 
-bool app_read_url(const struct app_reading *reading, const struct value *value) {
+static bool read_web_url(const struct app_reading *reading, const struct value *value,
+                         char out[APP_URL_MAX + 1]) {
     struct str url = value_text(value);
     if (!is_text_or_null(value)) return app_refuse_field(reading, "the value must be one URL or null");
     const char *problem = url.len > 0 ? app_url_problem(url) : NULL;
     if (problem != NULL) return app_refuse_value(reading, url, problem);
-    return str_copy(url, reading->app->settings.url, APP_URL_MAX + 1);
+    return str_copy(url, out, APP_URL_MAX + 1);
+}
+
+bool app_read_url(const struct app_reading *reading, const struct value *value) {
+    return read_web_url(reading, value, reading->app->settings.url);
+}
+
+bool app_read_logout_url(const struct app_reading *reading, const struct value *value) {
+    return read_web_url(reading, value, reading->app->settings.backchannel_logout);
+}
+
+bool app_check_logout_url(const struct app_reading *reading) {
+    const struct app_settings *settings = &reading->app->settings;
+    struct str url = str_of(settings->backchannel_logout);
+    if (url.len == 0) return true;
+    struct app_reading of_field = *reading;
+    of_field.field = "backchannel_logout_uri";
+    if (settings->redirects[0] == '\0')
+        return app_refuse_field(&of_field,
+                                "--backchannel-logout applies only to OpenID Connect; add --redirect URI, or "
+                                "remove the URL with --unset backchannel-logout");
+    const char *problem = app_uri_problem(url, true);
+    if (problem == NULL && !(settings->flags & APP_ALLOW_HTTP) && app_uri_problem(url, false) != NULL)
+        problem = "http would expose logout tokens on the network; use https, or accept that risk with "
+                  "--allow-http";
+    return problem == NULL || app_refuse_value(&of_field, url, problem);
 }
 
 bool app_check_site(const struct app_reading *reading) {
