@@ -190,6 +190,20 @@ struct row row_begin_with_id(struct store *store, enum statement which, const st
     return row;
 }
 
+int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, number);
+    return row_run(&row, err);
+}
+
+int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
+                     struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, first);
+    row_put_number(&row, second);
+    return row_run(&row, err);
+}
+
 int store_run_with_id(struct store *store, enum statement which, const struct uuid *id, struct err *err) {
     struct row row = row_begin_with_id(store, which, id);
     return row_run(&row, err);

@@ -63,6 +63,10 @@ int row_damaged(struct row *row, struct err *err);
 int store_run(struct store *store, enum statement which, struct err *err);
 // Runs a statement that has no rows, and whose only parameter is a UUID.
 int store_run_with_id(struct store *store, enum statement which, const struct uuid *id, struct err *err);
+// Runs a statement that takes one or two numbers and returns no rows.
+int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err);
+int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
+                     struct err *err);
 // These two run SQL that is needed only once, such as a pragma. store_ask reads one number from its result.
 int store_ask(struct store *store, const char *sql, int64_t *number, struct err *err);
 int store_exec(struct store *store, const char *sql, struct err *err);

@@ -151,9 +151,7 @@ int account_history_compare(struct store *store, const struct change *change, co
 // --- removing ----------------------------------------------------------------------------------------------
 
 int account_history_drop(struct store *store, uint64_t account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_DROP);
-    row_put_natural(&row, account);
-    return row_run(&row, err);
+    return run_with_number(store, STATEMENT_ACCOUNT_EVENTS_DROP, (int64_t)account, err);
 }
 
 int store_has_account_history(struct store *store, struct err *err) {

@@ -94,9 +94,7 @@ int last_active_follow(struct store *store, const struct change *change, struct 
 }
 
 int last_active_drop(struct store *store, uint64_t account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE_DROP);
-    row_put_natural(&row, account);
-    return row_run(&row, err);
+    return run_with_number(store, STATEMENT_LAST_ACTIVE_DROP, (int64_t)account, err);
 }
 
 enum outcome apply_last_active(struct store *store, const struct change *change, struct answer *answer,

@@ -13,20 +13,6 @@ static const struct file_settings default_file_settings = {.size = UINT64_C(10) 
 
 // --- helpers for statements ----------------------------------------------------------------------------------
 
-int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, number);
-    return row_run(&row, err);
-}
-
-int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
-                     struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, first);
-    row_put_number(&row, second);
-    return row_run(&row, err);
-}
-
 int row_take_number(struct row *row, int64_t *number, struct err *err) {
     int found = row_next(row, err);
     if (found == 1) *number = row_number(row, 0);

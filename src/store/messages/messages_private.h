@@ -18,10 +18,6 @@ void history_new_generation(struct store *store);
 int history_follow(struct store *store, const struct change *change, const struct answer *answer,
                    struct err *err);
 
-// Runs a statement that takes one or two numbers and returns no rows.
-int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err);
-int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
-                     struct err *err);
 // Reads the first column of the only row, and ends the statement. Returns 1, 0 if there is no row, or -1.
 int row_take_number(struct row *row, int64_t *number, struct err *err);
 // Reads a UUID that may be NULL, which gives the nil UUID.
