@@ -21,6 +21,7 @@ enum cleanup {
     CLEANUP_FILES,
     CLEANUP_SIGNUPS,
     CLEANUP_ACCOUNT_HISTORY,
+    CLEANUP_LOGOUTS,
     CLEANUP_COUNT
 };
 bool cleanup_is_suspended(const struct store *store, enum cleanup which);

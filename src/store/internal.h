@@ -132,7 +132,8 @@ int groups_leave(struct store *store, uint64_t account, struct err *err);
 struct membership membership_at(struct row *row, int column);
 // Lists the rows of a query that has the columns of STATEMENT_MEMBERS, and ends it.
 int give_members(struct row row, member_callback *each, void *context, struct err *err);
-int sessions_end(struct store *store, uint64_t account, struct err *err);
+int sessions_end(struct store *store, const struct change *change, const struct account *account,
+                 struct err *err);
 int sessions_age(struct store *store, struct err *err); // time has passed
 int sessions_forget(struct store *store, struct err *err);
 int sessions_drop(struct store *store, struct row *row, struct err *err); // Runs a DELETE of sessions.

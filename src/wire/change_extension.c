@@ -57,4 +57,10 @@ void change_extension_code(struct coder *coder, struct change *change) {
         extension->merged = code_flag(coder, extension->merged);
         CODE_TEXT(coder, extension->address, 0);
     }
+    if (extension->logs_out) {
+        coder_require(coder, change->kind == CHANGE_SESSION_END);
+        code_bytes(coder, extension->logouts.account.bytes, sizeof extension->logouts.account.bytes);
+        code_bytes(coder, extension->logouts.app.bytes, sizeof extension->logouts.app.bytes);
+        code_bytes(coder, extension->logouts.sid.bytes, sizeof extension->logouts.sid.bytes);
+    }
 }

@@ -8,6 +8,8 @@
 // A new flag needs a row at the end of the table, and its field needs a line in change_extension_code.
 #pragma once
 
+#include "base/uuid.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -17,7 +19,14 @@
 //   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). The storage
 //             thread sets it once every node has the level. Its fields are `address` and `merged`.
 //   keeps_spent  A GRANT_REFRESH does not change which refresh token was used last, or when (signin_change.h).
-#define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20)
+//   logs_out  A SESSION_END also makes the back-channel logouts in `logouts` due, even if its session is gone.
+#define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20) X(logs_out, 21)
+
+// Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
+// without an `app` is a sign-out, which spares the sessions with offline_access.
+struct logout_selection {
+    struct uuid account, app, sid;
+};
 
 struct change_extension {
 #define EXTENSION_FLAG(flag, level) bool flag;
@@ -25,6 +34,7 @@ struct change_extension {
 #undef EXTENSION_FLAG
     bool merged;                          // The change repeats one from the other side of a split.
     char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
+    struct logout_selection logouts;
 };
 
 struct change;

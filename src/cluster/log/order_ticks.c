@@ -5,9 +5,10 @@
 #include "store/directory/account_history.h"
 #include "store/files/files.h"
 #include "store/messages/messages.h"
+#include "store/signin/logouts.h"
 #include "store/signin/signups.h"
 
-#define HISTORY_TICK_MS 3600000u // The events of accounts last for months.
+#define HISTORY_TICK_MS 3600000u // The events of accounts last for months, and logouts for a week or more.
 #define PAUSE_DIVISOR   8        // The pause after a removal is this fraction of its duration.
 
 // --- intervals -----------------------------------------------------------------------------------------------
@@ -51,7 +52,8 @@ uint64_t tick_interval(struct store *store, const struct store_meta *meta, bool 
     uint64_t accounts_ms = in_cluster ? interval_for_accounts(meta) : UINT64_MAX;
     if (accounts_ms == UINT64_MAX && store_has_signup_requests(store, NULL) == 1)
         accounts_ms = REPLICA_TICK_MS;
-    if (accounts_ms == UINT64_MAX && store_has_account_history(store, NULL) == 1)
+    if (accounts_ms == UINT64_MAX &&
+        (store_has_account_history(store, NULL) == 1 || store_has_logouts(store, NULL) == 1))
         accounts_ms = HISTORY_TICK_MS;
     uint64_t contents_ms = interval_for_contents(store);
     return accounts_ms < contents_ms ? accounts_ms : contents_ms;

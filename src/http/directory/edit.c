@@ -5,6 +5,7 @@
 #include "base/password.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "store/signin/logouts.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -74,6 +75,13 @@ static int put_later(struct buf *text, const struct change *change) {
            buf_printf(text, "%d%d%d%d", change->verified, change->disabled, change->is_admin, change->muted) |
            buf_append(text, change->speakers.bytes, sizeof change->speakers.bytes) |
            buf_append(text, change->member.bytes, sizeof change->member.bytes);
+}
+
+void edit_log_out(struct call *call, struct logout_selection selection) {
+    struct change_extension *extension = &call->edit->proposal.change.extension;
+    extension->logouts = selection;
+    // After an error, the write tries again and reports it.
+    extension->logs_out = store_has_open_logouts(worker_store(call->worker), &selection, NULL) != 0;
 }
 
 void edit_fingerprint(struct call *call, unsigned has) {

@@ -127,7 +127,9 @@ bool grants_end(struct call *call) {
     change->request.key[0] = '\0'; // Ending a grant is already idempotent.
     if (uuid_parse(call->conn->params[1], &call->member) &&
         store_grant(worker_store(call->worker), &call->member, &grant, &owner, NULL) == 1 &&
-        uuid_equal(&owner.uuid, &call->target))
+        uuid_equal(&owner.uuid, &call->target)) {
         change->uuid = grant.id;
+        edit_log_out(call, (struct logout_selection){owner.uuid, grant.app, grant.sid});
+    }
     return true;
 }

@@ -17,6 +17,7 @@
 #include "http/oauth/provider.h"
 #include "http/oauth/unregistered.h"
 #include "http/signin/sessions.h"
+#include "store/signin/logouts.h"
 
 int oauth_logout_location(const struct call *call, struct buf *location) {
     const struct oauth_call *state = oauth_call_of(call);
@@ -166,8 +167,13 @@ static bool match_grant(const struct grant *grant, void *context) {
     return uuid_is_nil(&search->found);
 }
 
+static struct logout_selection logouts_of_hint(const struct oauth_hint *hint) {
+    return (struct logout_selection){.account = hint->subject, .sid = hint->session};
+}
+
 // Finds the session of an ID token, or else one of its grants without offline_access. Ending a session also ends
-// those grants, but the grants of an expired session must be ended one by one. Returns 1, 0 if nothing is left, or -1.
+// those grants, but the grants of an expired session must be ended one by one. The ID is nil if only sessions of
+// applications are left. Returns 1, 0 if nothing is left, or -1.
 static int find_remainder(struct store *store, const struct oauth_hint *hint, struct uuid *id,
                           struct err *err) {
     struct grant_search search = {.sid = &hint->session};
@@ -178,7 +184,8 @@ static int find_remainder(struct store *store, const struct oauth_hint *hint, st
     if (found != 0) return found;
     if (store_grants(store, &hint->subject, match_grant, &search, err) < 0) return -1;
     *id = search.found;
-    return !uuid_is_nil(id);
+    const struct logout_selection selection = logouts_of_hint(hint);
+    return uuid_is_nil(id) ? store_has_open_logouts(store, &selection, err) : 1;
 }
 
 // A failed write must not keep the user from signing out of the current session, which needs no database.
@@ -201,8 +208,10 @@ static enum step_result step_end_remainder(struct call *call) {
     bool is_stuck = call->edit != NULL && uuid_equal(&id, &call->edit->proposal.change.uuid);
     if (is_stuck || steps_lack_quorum(call)) return give_up(call);
     struct change *change = oauth_new_change(call, CHANGE_SESSION_END);
-    if (change != NULL) change->uuid = id;
-    return step_done_if(change != NULL);
+    if (change == NULL) return STEP_OVER;
+    change->uuid = id;
+    edit_log_out(call, logouts_of_hint(hint));
+    return STEP_DONE;
 }
 
 static enum step_result step_remainder_ended(struct call *call) {

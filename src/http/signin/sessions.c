@@ -406,13 +406,9 @@ static bool is_disabled(struct call *call) {
 
 // --- listing and ending a user's sessions -----------------------------------------------------------------
 
-static bool is_same(const struct uuid *a, const struct uuid *b) {
-    return memcmp(a, b, sizeof *a) == 0;
-}
-
 // Returns whether `id` is the session of this request. It never is if the request has no session cookie.
 static bool is_own(const struct call *call, const struct uuid *id) {
-    return call->credentials.kind == CREDENTIALS_COOKIE && is_same(id, &call->session.id);
+    return call->credentials.kind == CREDENTIALS_COOKIE && uuid_equal(id, &call->session.id);
 }
 
 struct listed {
@@ -460,7 +456,7 @@ static bool look_for(const struct stored_session *session, void *context) {
     struct listed *listed = context;
     // Ending all sessions also revokes the user's password reset link, which could be used to sign in again.
     listed->found = listed->wanted != NULL
-                        ? session->kind == SESSION_BROWSER && is_same(&session->id, listed->wanted)
+                        ? session->kind == SESSION_BROWSER && uuid_equal(&session->id, listed->wanted)
                         : !is_own(listed->call, &session->id);
     if (listed->found) listed->call->edit->proposal.change.uuid = session->id;
     return !listed->found;
@@ -471,6 +467,7 @@ static bool look_for(const struct stored_session *session, void *context) {
 static int choose(struct call *call, const struct uuid *wanted) {
     struct listed listed = {.call = call, .wanted = wanted};
     struct err err;
+    if (wanted == NULL) edit_log_out(call, (struct logout_selection){.account = call->target});
     if (store_sessions(worker_store(call->worker), &call->target, look_for, &listed, &err) >= 0)
         return listed.found;
     call_broken(call, &err);

@@ -274,9 +274,9 @@ static int take_time(const struct restoring *restoring, struct store *store, str
 // Gives the restored database a new history number (epoch), even if the same backup was restored before. Also
 // ends all sessions and sign-up links, because they may have been ended after the backup was taken. For the same
 // reason it deletes the signing and encryption keys, which a plain copy of state.db contains. It pauses the
-// outgoing webhooks, so that a trial restore does not call the receivers of the original server. It forgets the
-// files that the original server had yet to unlink, because another backup may need them. It skips the Unix
-// numbers that may have been assigned since the backup.
+// outgoing webhooks and forgets all back-channel logouts, so that a trial restore does not call the receivers of
+// the original server. It forgets the files that the original server had yet to unlink, because another backup
+// may need them. It skips the Unix numbers that may have been assigned since the backup.
 static int begin_anew(const struct restoring *restoring, struct store *store, struct err *err) {
     const struct store_journal none = {0};
     if (store_begin(store, err) != 0) return -1;
@@ -284,6 +284,7 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     store->changed = true;
     restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
+        store_run(store, STATEMENT_LOGOUTS_FORGET, err) == 0 &&
         store_run(store, STATEMENT_SIGNUPS_END, err) == 0 &&
         store_run(store, STATEMENT_UNIX_SKIP_RESTORED, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==

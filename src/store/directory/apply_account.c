@@ -261,7 +261,7 @@ static int end_sessions(struct store *store, const struct change *change, const 
     const struct account *now = &answer->account;
     bool shut = change->sets & CHANGE_SETS_SECRET || (now->disabled && !before->disabled);
     if (renames || shut || (before->admin && !now->admin)) end_whole(answer);
-    return shut ? sessions_end(store, now->created, err) : 0;
+    return shut ? sessions_end(store, change, now, err) : 0;
 }
 
 enum outcome apply_modify(struct store *store, const struct change *change, struct answer *answer,
@@ -307,12 +307,13 @@ out:
 }
 
 // What an account has besides its row.
-static int drop_account(struct store *store, const struct account *account, struct err *err) {
+static int drop_account(struct store *store, const struct change *change, const struct account *account,
+                        struct err *err) {
     uint64_t created = account->created;
     if (attributes_write(store, created, account->attributes, "", err) != 0 ||
         last_active_drop(store, created, err) != 0 || account_history_drop(store, created, err) != 0 ||
         search_drop(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
-        sessions_end(store, created, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
+        sessions_end(store, change, account, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
         unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;
     struct row row = row_begin(store, STATEMENT_DELETE);
@@ -328,7 +329,7 @@ enum outcome apply_delete(struct store *store, const struct change *change, stru
     if (outcome == OUTCOME_DONE) outcome = permit(store, change, &holding.account, NULL, false, err);
     if (outcome == OUTCOME_DONE &&
         (former_login_keep(store, change, &holding.account, holding.fold, err) != 0 ||
-         drop_account(store, &holding.account, err) != 0 ||
+         drop_account(store, change, &holding.account, err) != 0 ||
          webhooks_follow_account(store, &holding.account, NULL, err) != 0 ||
          links_follow(store, change, &holding.account, NULL, err) != 0))
         outcome = OUTCOME_FAILED;

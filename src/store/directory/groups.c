@@ -2,6 +2,7 @@
 #include "store/directory/account_history.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
+#include "store/signin/logouts.h"
 
 #include <assert.h>
 #include <string.h>
@@ -269,7 +270,7 @@ enum outcome apply_group_delete(struct store *store, const struct change *change
     if (record_all_members(store, change, &group, err) != 0 ||
         run_with_number(store, STATEMENT_GROUP_EMPTY, (int64_t)group.created, err) != 0 ||
         run_with_number(store, STATEMENT_GROUP_DELETE, (int64_t)group.created, err) != 0 ||
-        unix_entry_end(store, group.created, err) != 0 ||
+        unix_entry_end(store, group.created, err) != 0 || logouts_follow_group(store, change, err) != 0 ||
         retention_delete_room(store, group.created, err) != 0)
         return OUTCOME_FAILED;
     store->meta.groups--;
@@ -374,7 +375,9 @@ enum outcome apply_member_remove(struct store *store, const struct change *chang
     row_put_natural(&row, group.created);
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
-    if (record_membership(store, change, &group, &account, err) != 0) return OUTCOME_FAILED;
+    if (record_membership(store, change, &group, &account, err) != 0 ||
+        logouts_follow_member(store, change, &account, err) != 0)
+        return OUTCOME_FAILED;
     return grow(store, group.created, -1, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 

@@ -1,6 +1,7 @@
 // Applications, the accounts that they admit, and the scopes of admin tokens. See apps.h.
 #include "store/signin/apps.h"
 
+#include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -251,6 +252,7 @@ enum outcome apply_app_change(struct store *store, const struct change *change, 
     note_app(answer, change, app.name);
     int rc = change->kind == CHANGE_APP_DELETE ? delete_app(store, &app, err)
                                                : update_app(store, change, &app, flags, err);
+    if (rc == 0) rc = logouts_follow_app(store, change, &app, err);
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 

@@ -3,6 +3,7 @@
 
 #include "store/directory/account_history.h"
 #include "store/signin/apps.h"
+#include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
 
 #include <string.h>
@@ -166,7 +167,9 @@ enum outcome apply_grant_add(struct store *store, const struct change *change, s
     // The change has the address of the application or its proxy, so the event takes that of the browser's sign-in.
     const struct account_action action = {
         .kind = HISTORY_grant_made, .subject = str_of(app.name), .address = str_of(session.address)};
-    if (account_history_add(store, change, &answer->account, action, err) != 0) return OUTCOME_FAILED;
+    if (account_history_add(store, change, &answer->account, action, err) != 0 ||
+        logouts_record(store, change, &app, &answer->account, err) != 0)
+        return OUTCOME_FAILED;
     if (change->signin.lifetimes && site_grants_follow(store, &session.id, change->at_ms, err) != 0)
         return OUTCOME_FAILED;
     return once_note(store, &change->uuid, err) == 0 &&
@@ -186,5 +189,9 @@ enum outcome apply_grant_refresh(struct store *store, const struct change *chang
     row_put_natural(&row, grant.generation + change->signin.rotates);
     row_put_number(&row, change->at_ms);
     row_put_number(&row, change->extension.keeps_spent);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    struct app app;
+    found = store_app(store, &grant.app, &app, err);
+    if (found == 1) found = logouts_record(store, change, &app, &answer->account, err);
+    return found < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
 }

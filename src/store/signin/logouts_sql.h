@@ -12,4 +12,42 @@
 
 #define LOGOUTS_DIGEST_QUERIES "SELECT * FROM logouts ORDER BY account, app, due, sid"
 
-#define LOGOUT_STATEMENTS(X) X(LOGOUTS_ANY, false, "SELECT 1 FROM logouts LIMIT 1")
+// Selects the open rows of a struct logout_selection (?1 to ?3). The range lets both forms use the primary key.
+#define LOGOUTS_SELECTED                                                                                     \
+    "account = ?1 AND app BETWEEN ifnull(?2, x'') AND ifnull(?2, x'ffffffffffffffffffffffffffffffff') AND "  \
+    "due = 0 AND (?3 IS NULL OR sid = ?3 AND (?2 NOT NULL OR NOT offline))"
+// A row that becomes due replaces an earlier due row with the same `sid`.
+#define LOGOUTS_MARK_WHERE "UPDATE OR REPLACE logouts SET due = 1, at_ms = ?4, until_ms = ?5 WHERE "
+// Records the grants that match a condition. A row is `offline` only if all of its grants had that scope (?2).
+#define LOGOUTS_RECORD(condition)                                                                            \
+    "INSERT INTO logouts SELECT uuid, app, " GRANT_SID ", 0, scopes & ?2 <> 0, ?3, ?4 "                      \
+    "FROM sessions CROSS JOIN accounts ON created = account WHERE NOT for_site AND " condition " "           \
+    "ON CONFLICT DO UPDATE SET offline = offline AND excluded.offline, at_ms = ?3, until_ms = ?4"
+
+#define LOGOUT_STATEMENTS(X)                                                                                 \
+    X(LOGOUTS_ANY, false, "SELECT 1 FROM logouts LIMIT 1")                                                   \
+    X(LOGOUTS_OPEN, true, "SELECT 1 FROM logouts WHERE " LOGOUTS_SELECTED " LIMIT 1")                        \
+    X(LOGOUTS_COUNT, true, "SELECT sum(NOT due), sum(due) FROM logouts WHERE account = ?1 AND app = ?2")     \
+    X(LOGOUT_RECORD, false, LOGOUTS_RECORD("id = ?1"))                                                       \
+    X(LOGOUTS_OF_APP_RECORD, false, LOGOUTS_RECORD("app = ?1"))                                              \
+    X(LOGOUT_EVICT, false, /* ?3 is accounts.created. */                                                     \
+      "DELETE FROM logouts WHERE account = ?1 AND app = ?2 AND (due, sid) = "                                \
+      "(SELECT due, sid FROM logouts WHERE account = ?1 AND app = ?2 AND sid NOT IN "                        \
+      "(SELECT " GRANT_SID " FROM sessions WHERE account = ?3 AND +app = ?2) "                               \
+      "ORDER BY due, until_ms, at_ms, sid LIMIT 1)")                                                         \
+    X(LOGOUTS_EXPIRE, false,                                                                                 \
+      "DELETE FROM logouts WHERE (account, app, due, sid) IN (SELECT account, app, due, sid FROM logouts "   \
+      "WHERE NOT due AND until_ms <= ?1 ORDER BY until_ms, account, app, due, sid LIMIT ?2)")                \
+    X(LOGOUTS_MARK, false, LOGOUTS_MARK_WHERE LOGOUTS_SELECTED)                                              \
+    X(LOGOUTS_MARK_PASSKEY, false,                                                                           \
+      LOGOUTS_MARK_WHERE "account = ?3 AND due = 0 AND sid IN "                                              \
+                         "(SELECT coalesce(sid, parent, id) " SESSIONS_WITHOUT_PASSKEY ")")                  \
+    X(LOGOUTS_NEXT_APP, false,                                                                               \
+      "SELECT app FROM logouts WHERE account = ?1 AND app > ?2 ORDER BY app LIMIT 1")                        \
+    X(LOGOUTS_NEXT_ACCOUNT, false,                                                                           \
+      "SELECT uuid FROM accounts WHERE uuid > ?2 AND EXISTS "                                                \
+      "(SELECT 1 FROM logouts WHERE account = uuid AND app = ?1 AND due = 0) ORDER BY uuid LIMIT 1")         \
+    X(NEXT_APP_WITH_GROUP, false, /* It also finds a group that only a claim rule names. */                  \
+      "SELECT uuid FROM apps WHERE uuid > ?2 AND instr(settings, ?1) ORDER BY uuid LIMIT 1")                 \
+    X(LOGOUTS_OF_APP_DROP, false, "DELETE FROM logouts WHERE app = ?1")                                      \
+    X(LOGOUTS_FORGET, false, "DELETE FROM logouts")

@@ -5,6 +5,7 @@
 #include "store/directory/account_history.h"
 #include "store/signin/grants.h"
 #include "store/signin/lifetimes.h"
+#include "store/signin/logouts.h"
 #include "store/signin/signups_private.h"
 
 #include <assert.h>
@@ -100,11 +101,14 @@ int session_delete(struct store *store, const struct uuid *id, struct err *err) 
     return sessions_drop(store, &row, err);
 }
 
-int sessions_end(struct store *store, uint64_t account, struct err *err) {
-    if (push_drop_account(store, account, err) != 0) return -1;
+int sessions_end(struct store *store, const struct change *change, const struct account *account,
+                 struct err *err) {
+    if (push_drop_account(store, account->created, err) != 0 ||
+        logouts_mark(store, change, (struct logout_selection){.account = account->uuid}, err) != 0)
+        return -1;
     if (store->meta.sessions == 0) return 0;
     struct row row = row_begin(store, STATEMENT_SESSIONS_END);
-    row_put_natural(&row, account);
+    row_put_natural(&row, account->created);
     return sessions_drop(store, &row, err);
 }
 
@@ -167,6 +171,12 @@ static int set_sid(struct store *store, const struct uuid *id, const struct uuid
     return row_run(&row, err);
 }
 
+static int log_out_session(struct store *store, const struct change *change,
+                           const struct stored_session *session, struct err *err) {
+    const struct logout_selection selection = {.account = session->account, .sid = session->sid};
+    return session->kind == SESSION_BROWSER ? logouts_mark(store, change, selection, err) : 0;
+}
+
 // Moves the replaced session's `sid` and grants to the new session, or ends the grants if they are another user's.
 // Nothing is taken over from an ended session, because that would revive the cookies of protected sites.
 static int hand_over_grants(struct store *store, const struct change *change, uint64_t account,
@@ -177,6 +187,7 @@ static int hand_over_grants(struct store *store, const struct change *change, ui
         struct account owner;
         int found = session_by_id(store, replaced, &session, &owner, err);
         if (found != 1) return found;
+        if (owner.created != account && log_out_session(store, change, &session, err) != 0) return -1;
         if (owner.created == account && change->at_ms >= session_ends_at(&session)) return 0;
         if (owner.created == account && change->extension.recorded &&
             set_sid(store, &change->uuid, &session.sid, err) != 0)
@@ -262,6 +273,16 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
+// Applies extension.logs_out. Returns ABSENT if the change lacks that flag, or if the account is gone.
+static enum outcome log_out_selection(struct store *store, const struct change *change, struct err *err) {
+    struct account account;
+    if (!change->extension.logs_out) return OUTCOME_ABSENT;
+    int found = store_find_uuid(store, &change->extension.logouts.account, &account, NULL, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    if (account.admin && !uuid_is_nil(&change->admin)) return OUTCOME_FORBIDDEN;
+    return logouts_mark(store, change, change->extension.logouts, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
 enum outcome apply_session_end(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     (void)answer;
@@ -271,7 +292,14 @@ enum outcome apply_session_end(struct store *store, const struct change *change,
         if (session_owner(store, &change->uuid, &of_admin, err) < 0) return OUTCOME_FAILED;
         if (of_admin) return OUTCOME_FORBIDDEN;
     }
-    if (session_delete(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
-    if (store->meta.sessions == before) return OUTCOME_ABSENT;
+    enum outcome of_selection = log_out_selection(store, change, err);
+    if (of_selection != OUTCOME_DONE && of_selection != OUTCOME_ABSENT) return of_selection;
+    struct stored_session session;
+    struct account owner;
+    int found = session_by_id(store, &change->uuid, &session, &owner, err);
+    if (found < 0 || (found == 1 && log_out_session(store, change, &session, err) != 0) ||
+        session_delete(store, &change->uuid, err) != 0)
+        return OUTCOME_FAILED;
+    if (store->meta.sessions == before) return of_selection;
     return grants_sign_out(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

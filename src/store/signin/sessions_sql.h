@@ -28,6 +28,10 @@
 #define SITE_GRANTS_FOLLOW_WHERE                                                                             \
     "UPDATE sessions AS g SET lasts_ms = s.made_ms + s.lasts_ms - g.made_ms, used_ms = s.used_ms, "          \
     "until_ms = s.until_ms FROM sessions s WHERE s.id = g.parent AND g.for_site AND "
+// The sessions and grants of an account (?1) that began with a passkey (?2) that it no longer has.
+#define SESSIONS_WITHOUT_PASSKEY                                                                             \
+    "FROM sessions WHERE account = ?1 AND factors & ?2 AND NOT EXISTS "                                      \
+    "(SELECT 1 FROM credentials WHERE credentials.id = sessions.passkey)"
 
 #define SESSION_ROW                                                                                          \
     ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number, "        \

@@ -84,13 +84,14 @@
 #define CREDENTIAL_ROW                                                                                       \
     "id, uuid, kind, label, lookup, revision, added_ms, data, suspended FROM credentials "                   \
     "JOIN accounts ON created = account "
+#define GRANT_SID              "coalesce(sid, parent)"
 #define GRANT_SPENT_GENERATION "coalesce(spent_generation, max(generation - 1, 0))"
 #define GRANT_SPENT_MS         "coalesce(spent_ms, refreshed_ms)"
 #define GRANT_ROW                                                                                            \
     ACCOUNT_COLUMNS                                                                                          \
     "secret_hash IS NOT NULL, id, app, parent, scopes, factors, generation, auth_ms, "                       \
-    "made_ms, refreshed_ms, lasts_ms, address, coalesce(sid, parent), " GRANT_SPENT_GENERATION               \
-    ", " GRANT_SPENT_MS " FROM sessions JOIN accounts ON created = account "
+    "made_ms, refreshed_ms, lasts_ms, address, " GRANT_SID ", " GRANT_SPENT_GENERATION ", " GRANT_SPENT_MS   \
+    " FROM sessions JOIN accounts ON created = account "
 
 // Each row has a name, whether read-only connections prepare the statement, and the SQL.
 #define SIGNIN_STATEMENTS(X)                                                                                 \
@@ -152,9 +153,7 @@
     X(PASSKEYS_SUSPEND, false, "UPDATE credentials SET suspended = 1 WHERE account = ?1 AND kind = ?2")      \
     X(PASSKEY_RESUME, false, "UPDATE credentials SET suspended = 0 WHERE id = ?1 AND suspended")             \
     X(SESSION_PASSKEY, false, "UPDATE sessions SET passkey = ?2 WHERE id = ?1")                              \
-    X(PASSKEY_SESSIONS_END, false,                                                                           \
-      "DELETE FROM sessions WHERE account = ?1 AND factors & ?2 AND NOT EXISTS "                             \
-      "(SELECT 1 FROM credentials WHERE credentials.id = sessions.passkey)")                                 \
+    X(PASSKEY_SESSIONS_END, false, "DELETE " SESSIONS_WITHOUT_PASSKEY)                                       \
     X(SESSIONS_LOSE_FACTORS, false,                                                                          \
       "UPDATE sessions SET factors = factors & ~?2 WHERE account = ?1 AND factors & ?2")                     \
     X(ADDRESS_VERIFY, false, "UPDATE OR IGNORE accounts SET verified = 1 WHERE created = ?1")                \

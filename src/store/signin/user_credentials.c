@@ -4,6 +4,7 @@
 #include "base/translatable.h"
 #include "store/directory/account_history.h"
 #include "store/signin/apps.h"
+#include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -218,6 +219,7 @@ static int revoke_sign_ins(struct store *store, const struct change *change, uin
                            unsigned removed, struct err *err) {
     if (!change->revised) return 0;
     if (removed & FACTOR_PASSKEY) {
+        if (logouts_follow_passkey(store, change, account, err) != 0) return -1;
         struct row row = row_begin(store, STATEMENT_PASSKEY_SESSIONS_END);
         row_put_natural(&row, account);
         row_put_number(&row, FACTOR_PASSKEY);
@@ -350,7 +352,9 @@ static int end_password_access(struct store *store, const struct change *change,
     struct row others = row_begin(store, STATEMENT_SESSIONS_END_OTHERS);
     row_put_natural(&others, answer->account.created);
     row_put_id(&others, &change->signin.session);
-    if (sessions_drop(store, &others, err) != 0) return -1;
+    if (sessions_drop(store, &others, err) != 0 ||
+        logouts_mark(store, change, (struct logout_selection){.account = change->member}, err) != 0)
+        return -1;
     end_connections(answer);
     return session_note(store, &change->signin.session, FACTOR_TOTP, "", err);
 }

@@ -1,0 +1,169 @@
+// Records the sessions of applications, and marks them for back-channel logout. See logouts.h.
+#include "store/signin/logouts.h"
+
+#include "store/signin/signin_private.h"
+
+#define EXPIRY_ROWS_MAX 1000 // One tick removes at most this many rows, so that other writes do not wait.
+
+static bool has_url(const struct app *app) {
+    return app->settings.backchannel_logout[0] != '\0';
+}
+
+static struct row begin_with_selection(struct store *store, enum statement which,
+                                       const struct logout_selection *selection) {
+    struct row row = row_begin_with_id(store, which, &selection->account);
+    row_put_uuid(&row, &selection->app);
+    row_put_uuid(&row, &selection->sid);
+    return row;
+}
+
+// Binds `at_ms` and `until_ms` as the last two parameters, and runs the statement.
+static int run_with_times(struct row *row, const struct change *change, int64_t lasts_ms, struct err *err) {
+    row_put_number(row, change->at_ms);
+    row_put_number(row, row->store->meta.elapsed_ms + lasts_ms);
+    return row_run(row, err);
+}
+
+// --- lookups -----------------------------------------------------------------------------------------------
+
+int store_logouts_of(struct store *store, const struct uuid *account, const struct uuid *app,
+                     struct logout_counts *counts, struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_LOGOUTS_COUNT, account);
+    row_put_id(&row, app);
+    int found = row_next(&row, err);
+    if (found == 1)
+        *counts = (struct logout_counts){(unsigned)row_natural(&row, 0), (unsigned)row_natural(&row, 1)};
+    row_end(&row);
+    return found == 1 ? 0 : -1;
+}
+
+int store_has_open_logouts(struct store *store, const struct logout_selection *selection, struct err *err) {
+    struct row row = begin_with_selection(store, STATEMENT_LOGOUTS_OPEN, selection);
+    return row_exists(&row, err);
+}
+
+int store_has_logouts(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_LOGOUTS_ANY);
+    return row_exists(&row, err);
+}
+
+// Advances *id to the next UUID that a query gives for `key`, so that the table can change between two calls. Returns
+// 1, 0 at the end, or -1.
+static int next_id(struct store *store, enum statement which, const struct uuid *key, struct uuid *id,
+                   struct err *err) {
+    const struct uuid after = *id;
+    struct row row = row_begin_with_id(store, which, key);
+    row_put_id(&row, &after);
+    int found = row_next(&row, err);
+    if (found == 1 && !row_id(&row, 0, id)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
+}
+
+// --- recording and ageing ----------------------------------------------------------------------------------
+
+static int record_grants(struct store *store, const struct change *change, enum statement which,
+                         struct err *err) {
+    struct row row = row_begin_with_id(store, which, &change->uuid);
+    row_put_number(&row, SCOPE_OFFLINE);
+    return run_with_times(&row, change, LOGOUT_OPEN_MS, err);
+}
+
+int logouts_record(struct store *store, const struct change *change, const struct app *app,
+                   const struct account *account, struct err *err) {
+    struct logout_counts counts;
+    // A refresh can be applied just after the user has lost admission.
+    int admits = has_url(app) ? store_app_admits(store, app, account, err) : 0;
+    if (admits != 1) return admits;
+    if (record_grants(store, change, STATEMENT_LOGOUT_RECORD, err) != 0 ||
+        store_logouts_of(store, &account->uuid, &app->uuid, &counts, err) != 0)
+        return -1;
+    if (counts.open + counts.due <= LOGOUTS_MOST) return 0;
+    struct row row = row_begin_with_id(store, STATEMENT_LOGOUT_EVICT, &account->uuid);
+    row_put_id(&row, &app->uuid);
+    row_put_natural(&row, account->created);
+    return row_run(&row, err);
+}
+
+int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err) {
+    if (cleanup_is_suspended(store, CLEANUP_LOGOUTS)) return 1;
+    int found = store_has_logouts(store, err);
+    if (found == 1 &&
+        run_with_numbers(store, STATEMENT_LOGOUTS_EXPIRE, elapsed_ms, EXPIRY_ROWS_MAX, err) != 0)
+        found = -1;
+    return cleanup_result(store, CLEANUP_LOGOUTS, found);
+}
+
+// --- marking -----------------------------------------------------------------------------------------------
+
+int logouts_mark(struct store *store, const struct change *change, struct logout_selection selection,
+                 struct err *err) {
+    struct row row = begin_with_selection(store, STATEMENT_LOGOUTS_MARK, &selection);
+    return run_with_times(&row, change, LOGOUT_RETRY_MS, err);
+}
+
+int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,
+                           struct err *err) {
+    struct row row = row_begin(store, STATEMENT_LOGOUTS_MARK_PASSKEY);
+    row_put_natural(&row, account);
+    row_put_number(&row, FACTOR_PASSKEY);
+    row_put_id(&row, &change->member);
+    return run_with_times(&row, change, LOGOUT_RETRY_MS, err);
+}
+
+static int check_admission(struct store *store, const struct change *change, const struct app *app,
+                           const struct account *account, struct err *err) {
+    int admits = store_app_admits(store, app, account, err);
+    if (admits != 0) return admits < 0 ? -1 : 0;
+    return logouts_mark(store, change, (struct logout_selection){.account = account->uuid, .app = app->uuid},
+                        err);
+}
+
+static int check_users_of_app(struct store *store, const struct change *change, const struct app *app,
+                              struct err *err) {
+    struct uuid id = {0};
+    struct account account;
+    int more;
+    if (!has_url(app) || app->settings.flags & APP_EVERYONE) return 0;
+    while ((more = next_id(store, STATEMENT_LOGOUTS_NEXT_ACCOUNT, &app->uuid, &id, err)) == 1) {
+        int found = store_find_uuid(store, &id, &account, NULL, err);
+        if (found < 0 || (found == 1 && check_admission(store, change, app, &account, err) != 0)) return -1;
+    }
+    return more;
+}
+
+int logouts_follow_member(struct store *store, const struct change *change, const struct account *account,
+                          struct err *err) {
+    struct uuid id = {0};
+    struct app app;
+    int more;
+    while ((more = next_id(store, STATEMENT_LOGOUTS_NEXT_APP, &account->uuid, &id, err)) == 1) {
+        int found = store_app(store, &id, &app, err);
+        if (found < 0 || (found == 1 && check_admission(store, change, &app, account, err) != 0)) return -1;
+    }
+    return more;
+}
+
+int logouts_follow_group(struct store *store, const struct change *change, struct err *err) {
+    struct uuid id = {0};
+    struct app app;
+    int more;
+    while ((more = next_id(store, STATEMENT_NEXT_APP_WITH_GROUP, &change->uuid, &id, err)) == 1) {
+        int found = store_app(store, &id, &app, err);
+        if (found < 0 || (found == 1 && check_users_of_app(store, change, &app, err) != 0)) return -1;
+    }
+    return more;
+}
+
+int logouts_follow_app(struct store *store, const struct change *change, const struct app *before,
+                       struct err *err) {
+    struct app app;
+    int found = store_app(store, &before->uuid, &app, err);
+    if (found < 0) return -1;
+    if (found == 0 || !has_url(&app))
+        return has_url(before) ? store_run_with_id(store, STATEMENT_LOGOUTS_OF_APP_DROP, &before->uuid, err)
+                               : 0;
+    if (!has_url(before) && record_grants(store, change, STATEMENT_LOGOUTS_OF_APP_RECORD, err) != 0)
+        return -1;
+    return check_users_of_app(store, change, &app, err);
+}

@@ -1,0 +1,58 @@
+// The sessions that applications may have, and the back-channel logouts that are due for them.
+//
+//   a grant, or its refresh ──► OPEN ── the user loses that access ──► DUE ──► the sender delivers and removes the row
+//                                └── 400 days pass, or 400 newer rows exist ──► removed
+//
+// A row names an account, an application and a `sid`. It outlives its grant, because an application's own session
+// often does. Only applications with a logout URL have rows. That URL needs batch level 21, so every node knows these
+// rules whenever the table is not empty, and the changes below need no flag.
+//
+// A change marks rows as due in its own transaction:
+//
+//   the end of a browser session, or another user's sign-in in its place   that `sid`, except with offline_access
+//   the removal of a passkey                                               each `sid` that ends with it
+//   disabling, deletion, a new password, a new authenticator app           all rows of the account
+//   leaving or deleting a group, new settings of an application            the rows that are no longer admitted
+//   a SESSION_END with extension.logs_out                                  the rows that it selects
+//
+// The expiry or eviction of a session marks nothing. Neither does the end of a grant by itself, because some
+// applications revoke their tokens as soon as they have started their own session. A new grant never cancels a due
+// row: it adds an open row beside it.
+#pragma once
+
+#include "store/signin/apps.h"
+
+#define LOGOUTS_MOST    400                       // rows for each account and application
+#define LOGOUT_OPEN_MS  (400 * INT64_C(86400000)) // elapsed time; browsers keep no cookie for longer
+#define LOGOUT_RETRY_MS (7 * INT64_C(86400000))   // the elapsed time for which a due row is retried
+
+struct logout_counts {
+    unsigned open, due;
+};
+
+// Counts the rows of an account, which may have been deleted, for one application. Returns 0 or -1.
+int store_logouts_of(struct store *store, const struct uuid *account, const struct uuid *app,
+                     struct logout_counts *counts, struct err *err);
+// These two return 1 if there is such a row, 0 if not, and -1 on error.
+int store_has_open_logouts(struct store *store, const struct logout_selection *selection, struct err *err);
+int store_has_logouts(struct store *store, struct err *err);
+
+// --- while a change is applied; each returns 0 or -1 ---------------------------------------------------------
+
+// Adds or renews the row of the grant in a GRANT_ADD or GRANT_REFRESH.
+int logouts_record(struct store *store, const struct change *change, const struct app *app,
+                   const struct account *account, struct err *err);
+int logouts_mark(struct store *store, const struct change *change, struct logout_selection selection,
+                 struct err *err);
+// Call it before the sessions of a removed passkey are deleted.
+int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,
+                           struct err *err);
+// Call these after the account has left a group, after a GROUP_DELETE, and after an application has changed or gone.
+int logouts_follow_member(struct store *store, const struct change *change, const struct account *account,
+                          struct err *err);
+int logouts_follow_group(struct store *store, const struct change *change, struct err *err);
+int logouts_follow_app(struct store *store, const struct change *change, const struct app *before,
+                       struct err *err);
+
+// Removes open rows that have expired by `elapsed_ms`. Returns 1 if the table had rows, 0 if not, and -1 on error.
+int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err);
