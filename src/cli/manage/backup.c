@@ -280,7 +280,7 @@ static void report(const char *directory, const struct store_restored *restored)
     if (restored->unix_entries > 0)
         say("later Unix accounts are lost; find their IDs with ls -ln /home on a host, and run herald unix "
             "add LOGIN --id N");
-    say("all sessions have ended, so users must sign in again");
+    say("all sessions have ended, so users must sign in again, with the passwords from the time of the backup");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64
             " to %d, so earlier releases cannot open it; "
@@ -294,8 +294,9 @@ static void report(const char *directory, const struct store_restored *restored)
             "list LOGIN");
     if (restored->apps > 0)
         say("the server will create new signing keys, and users must sign in to applications again; restart "
-            "the "
-            "applications that cache keys");
+            "the applications that cache keys");
+    if (restored->apps > 0)
+        say("sessions that applications still have get no back-channel logout; end them in each application");
     if (restored->paused_webhooks > 0)
         say("paused %" PRId64 " outgoing webhook%s, so that a trial restore sends nothing; resume each with "
             "herald webhook resume NAME",
