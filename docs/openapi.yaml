@@ -7289,6 +7289,89 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/remaining-access:
+    get:
+      operationId: getRemainingAccess
+      tags: [identities]
+      summary: List the access that outlives a user
+      description: >-
+        Returns what disabling the user ends, and what Herald cannot end. It works before and after the disabling. To summarize several users, join the `names` of each `kind`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RemainingAccess'}
+              example: {access: [{kind: ldap_apps, remains: true, title: Sessions and API keys in LDAP applications, names: [wiki], advice: Disable the user in each application.}]}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/admin-tokens:
+    get:
+      operationId: listAdminTokens
+      tags: [identities]
+      summary: List admin tokens
+      description: >-
+        Returns the admin tokens without their secrets, oldest first. Only `herald admin` on the server creates and revokes them.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AdminTokens'}
+              example: {tokens: [{id: 3e1b7c90-52d4-4a6f-8b03-9d7a41c6e258, label: prometheus, scopes: [metrics], created_at: '2026-03-02T09:00:00.000Z'}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8887,6 +8970,56 @@ components:
             The number of similar events on that day. `first_at` and `from` describe the first of them,
             and the other fields describe the latest.
         first_at: {type: string, format: date-time}
+    RemainingAccess:
+      type: object
+      required: [access]
+      properties:
+        access: {type: array, items: {$ref: '#/components/schemas/AccessItem'}}
+    AccessItem:
+      type: object
+      required: [kind, remains, title, names]
+      properties:
+        kind:
+          type: string
+          x-extensible-enum:
+            - sessions
+            - protected_sites
+            - admin_links
+            - apps_without_logout
+            - ldap_apps
+            - apps_with_logout
+            - linux_hosts
+            - processes
+            - admin_tokens
+            - incoming_webhooks
+            - outgoing_webhooks
+            - app_secrets
+            - signup_links
+            - join_tokens
+            - admin_knowledge
+        remains: {type: boolean, description: False if disabling the user ends this access.}
+        title: {type: string}
+        names:
+          type: array
+          items: {type: string}
+          description: Applications, webhooks, labels of tokens, or the Unix number.
+        advice: {type: string, description: How an admin ends the access that remains.}
+        command: {type: string, description: 'Its last argument is `names`, joined with commas.'}
+    AdminTokens:
+      type: object
+      required: [tokens, next]
+      properties:
+        tokens:
+          type: array
+          items:
+            type: object
+            required: [id, label, created_at]
+            properties:
+              id: {$ref: '#/components/schemas/Uuid'}
+              label: {type: string}
+              scopes: {type: array, items: {type: string}, description: Absent with full rights.}
+              created_at: {type: string, format: date-time}
+        next: {type: [string, 'null']}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

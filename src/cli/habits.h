@@ -24,7 +24,7 @@
     X("ping whoami signin auth", "herald login")                                                             \
     X("signout", "herald logout USER")                                                                       \
     X("stats info health problems", "herald status, or herald top")                                          \
-    X("disable lock suspend ban", "herald user modify LOGIN --disabled yes")                                 \
+    X("disable lock suspend ban", "herald user disable LOGIN")                                               \
     X("invite", "herald user link LOGIN, or herald mail invite GROUP")                                       \
     X("groups", "herald group list")                                                                         \
     X("apps applications clients", "herald app list")                                                        \
@@ -51,8 +51,8 @@
     X(user, "get info lookup", "herald user show LOGIN")                                                     \
     X(user, "edit update set change", "herald user modify LOGIN --name NAME")                                \
     X(user, "rename mv", "herald user modify LOGIN --login NEW")                                             \
-    X(user, "disable deactivate lock suspend block ban", "herald user modify LOGIN --disabled yes")          \
-    X(user, "enable activate unlock unblock unban", "herald user modify LOGIN --disabled no")                \
+    X(user, "deactivate lock suspend block ban", "herald user disable LOGIN")                                \
+    X(user, "activate unlock unblock unban", "herald user enable LOGIN")                                     \
     X(user, "passwd password reset reset-password set-password",                                             \
       "herald user modify LOGIN --new-password, or herald user link LOGIN")                                  \
     X(user, "promote admin", "herald user modify LOGIN --admin yes")                                         \

@@ -6,6 +6,7 @@
 #include "http/call_answer.h"
 #include "http/directory/account_history_route.h"
 #include "http/directory/erasure_routes.h"
+#include "http/directory/leaver_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/files/avatar_routes.h"
 #include "http/files/download.h"
@@ -306,7 +307,7 @@ static const struct api_section *const sections[] = {
     &mail_api,      &history_api, &user_rooms_api,      &read_markers_api, &preferences_api, &features_api,
     &reactions_api, &typing_api,  &status_api,          &privacy_api,      &forward_api,     &webhooks_api,
     &incoming_api,  &push_api,    &files_api,           &download_api,     &avatars_api,     &erasure_api,
-    &signups_api,   &unix_api,    &account_history_api,
+    &signups_api,   &unix_api,    &account_history_api, &leavers_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -9,6 +9,7 @@
 #include "base/uuid.h"
 #include "cli/local/password.h"
 #include "cli/manage/exchange.h"
+#include "cli/manage/leaver_report.h"
 #include "cli/manage/mail.h"
 #include "cli/manage/picture.h"
 #include "render/plain.h"
@@ -273,12 +274,20 @@ struct change {
     struct str what;   // names the intent
     struct str body;   // empty: none
     struct str secret; // the new password, or empty
+    struct buf *facts; // It receives the remaining access of a leaver, and is otherwise NULL.
 };
 
 // Begins it, or goes on with it, and asks without a word. DONE: there is an outcome, to be settled.
 static enum exits try(struct api *api, const struct change *change, struct intent *intent, struct ask *ask) {
     intent_begin(intent, change->what);
     enum exits outcome = find(api, intent);
+    // A resumed change has sent no request yet, and its own request must report a failed sign-in.
+    if (outcome == EXIT_DONE && change->facts != NULL && api->failed_sign_in.method == NULL)
+        leaver_facts_fetch(api, intent->note, change->facts);
+    if (outcome == EXIT_DONE && api->interrupted) {
+        say("interrupted");
+        return EXIT_REFUSED;
+    }
     if (outcome != EXIT_DONE) {
         intent_end(intent);
         return outcome;
@@ -299,7 +308,8 @@ static bool is_another(const struct intent *intent, const struct ask *ask) {
 }
 
 // `body`: what is to be done, but for the new password; empty: nothing is sent.
-static enum exits change(struct api *api, const char *method, struct buf *body, struct ask *ask) {
+static enum exits change(struct api *api, const char *method, struct buf *body, struct buf *facts,
+                         struct ask *ask) {
     const struct args *args = api->args;
     struct intent intent;
     struct buf what = {0};
@@ -313,6 +323,7 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
         const struct change change = {.method = method,
                                       .what = buf_str(&what),
                                       .body = buf_str(body),
+                                      .facts = facts,
                                       .secret = password_text(&args->new_password)};
         outcome = try(api, &change, &intent, ask);
         if (outcome == EXIT_DONE && is_another(&intent, ask)) {
@@ -324,6 +335,14 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
     }
     buf_free(&what);
     return outcome;
+}
+
+// Users who delete their own account get no facts, so a deletion is silent unless some access is known to remain.
+static void say_remaining_access(struct api *api, const struct buf *facts) {
+    struct leaver_report report = {0};
+    leaver_report_add(&report, leaver_facts_items(api, facts));
+    if (report.remains || api->args->command != CLI_delete) leaver_report_print(&report, STDERR_FILENO);
+    leaver_report_fini(&report);
 }
 
 // The API verifies only an address that the request names, so that it cannot verify one that has just changed.
@@ -354,7 +373,9 @@ static enum exits modify(struct api *api, struct buf *body) {
         (args->disabled && add_word(body, "disabled", args->disabled)) ||
         (args->is_admin && add_word(body, "admin", args->is_admin)))
         return output_out_of_memory();
-    enum exits outcome = change(api, "PATCH", body, &ask);
+    bool disables = str_equal_text(str_of(args->disabled), "true");
+    struct buf facts = {0};
+    enum exits outcome = change(api, "PATCH", body, disables ? &facts : NULL, &ask);
     if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "modified ");
     // Without quotes, `--name Otto Berg` makes "Berg" the new login.
     if (outcome == EXIT_DONE && args->login && args->name)
@@ -363,6 +384,8 @@ static enum exits modify(struct api *api, struct buf *body) {
                 ? "; if that was meant as a part of the full name, rename the user back and quote the name"
                 : "");
     if (outcome == EXIT_DONE) warn_if_unverified(api, &ask);
+    if (outcome == EXIT_DONE && disables) say_remaining_access(api, &facts);
+    buf_free(&facts);
     ask_fini(&ask);
     return outcome;
 }
@@ -420,8 +443,11 @@ enum exits account_delete(struct args *args) {
     if (!api_open(&api, args, &outcome)) return outcome;
     outcome = EXIT_USAGE;
     if (api_identify(&api, args->user ? args->user : args->words[0], true)) {
-        outcome = change(&api, "DELETE", &body, &ask);
+        struct buf facts = {0};
+        outcome = change(&api, "DELETE", &body, &facts, &ask);
         if (outcome == EXIT_DONE) outcome = output_done(args, "deleted", args->words[0]);
+        if (outcome == EXIT_DONE) say_remaining_access(&api, &facts);
+        buf_free(&facts);
         ask_fini(&ask);
     }
     api_close(&api);

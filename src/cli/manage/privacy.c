@@ -37,7 +37,7 @@ static int add_review(struct buf *out, const struct value *report) {
         return -1;
     if (buf_append_text(
             out, count > 0 ? "\nThese accounts keep their access. Disable any that you do not know: herald "
-                             "user modify LOGIN --disabled yes"
+                             "user disable LOGIN"
                            : "\nThere are no self-registered accounts."))
         return -1;
     if (value_next(&servers) == NULL) return buf_append_text(out, "\nThere are no federated servers.");

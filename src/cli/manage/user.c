@@ -46,11 +46,19 @@ static const struct cli_row subcommands[] = {
      .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
      .more = "NEW LOGIN is short for --login. Except on the server, herald user modify needs the user's "
              "password (it prompts if none is "
-             "given), an admin token, or an admin's --user and --password. A new login, a new password or "
-             "--disabled yes logs the user out everywhere. Only admins can change the first and last name.",
+             "given), an admin token, or an admin's --user and --password. A new password or "
+             "--disabled yes signs the user out of Herald. Only admins can change the first and last name.",
      .manual =
          "Changing the login or the password, or disabling the account, closes the user's stream "
          "connections. An admin's account can be changed by an admin user, but not with an admin token."},
+    {"disable", "LOGIN...", 1, -1, "block users, and list the access that Herald cannot end",
+     .run = user_disable_run,
+     .more = "The accounts and their data stay. Run the command again to see what still remains. If one user "
+             "is refused, the others are still disabled.\n" NEEDS_ADMIN,
+     .manual = "A UUID can replace a login. Several users get one summary. With --json, each user's line has "
+               "the field `access` instead, unless the server is too old."},
+    {"enable", "LOGIN...", 1, -1, "let disabled users sign in again", .run = user_enable_run,
+     .more = NEEDS_ADMIN},
     {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
      .long_form = "--delete", .short_form = "-d",
      .more = "Except on the server, herald user delete needs the user's password (it prompts if none is "
@@ -127,7 +135,7 @@ const struct cli_row user_command = {
     .does = "add, list, change, delete, import and export users",
     .section = CLI_ADMINISTRATION,
     .subcommands = subcommands,
-    .more = "To rename or disable a user, or to change a password, use herald user modify.",
+    .more = "To rename a user or to change a password, use herald user modify.",
     .manual =
         "A user, which the API calls an identity, has a login that is unique ignoring case, a full name, a "
         "UUID that never changes, and an optional password. The same account is used for messaging.",

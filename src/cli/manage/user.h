@@ -17,6 +17,10 @@ enum exits account_link(struct args *args);
 enum exits user_groups_check(struct api *api);
 enum exits user_groups_join(struct api *api, const struct value *user);
 
+// user_disable.c
+enum exits user_disable_run(struct args *args);
+enum exits user_enable_run(struct args *args);
+
 // user_show.c
 enum exits user_show_run(struct args *args);
 enum exits user_show_by_uuid(struct args *args);

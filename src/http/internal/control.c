@@ -152,8 +152,7 @@ static void on_proposed(struct proposal *proposal, void *context) {
                     proposal->answer.refusal ? proposal->answer.refusal
                                              : "another client is registering this login; try again");
     else if (proposal->answer.outcome == OUTCOME_CREDENTIAL)
-        talk_refuse(talk, "disabled",
-                    "the account is disabled; enable it with herald user modify LOGIN --disabled no");
+        talk_refuse(talk, "disabled", "the account is disabled; enable it with herald user enable LOGIN");
     else if (proposal->err.code == ERR_VERSION)
         talk_refuse(talk, "storage", proposal->err.text);
     else if (proposal->answer.outcome == OUTCOME_UNKNOWN)

@@ -173,7 +173,7 @@ def test_turning_it_on_lists_self_registered_accounts_and_federated_servers(star
     assert report == {"private": True, "forced": False, "chosen": True, "self_registered": {"count": 3, "logins": logins},
                       "unknown_origin": {"count": 0, "logins": []}, "federation": ["192.0.2.7:3780"]}
     assert [line.strip() for line in done.stdout.splitlines() if line.startswith("  ")] == [*logins, "192.0.2.7:3780"], done
-    assert "--disabled yes" in done.stdout and "server secret" in done.stdout
+    assert "user disable LOGIN" in done.stdout and "server secret" in done.stdout
     assert json.loads(herald_run(home, "admin", "private", "--json", "--data", server.directory).stdout) == report
 
 

@@ -1,0 +1,103 @@
+// `herald user disable` and `herald user enable`.
+#include "cli/manage/user.h"
+
+#include "cli/manage/leaver_report.h"
+#include "cli/manage/lookup.h"
+
+#include <unistd.h>
+
+struct run {
+    struct api *api;
+    bool disables;
+    const char *result; // "disabled" or "enabled"
+    bool stopped;       // The remaining users would fail for the same reason.
+    struct buf facts;   // about the current user
+    struct leaver_report report;
+};
+
+// Sends a request whose response is an account, and reads its UUID.
+static enum exits request(struct run *run, struct ask *ask, char uuid[UUID_TEXT_SIZE]) {
+    const struct value *user;
+    run->stopped =
+        !api_wait(run->api, ask) || ask->end != ASK_ANSWERED || ask->status == 401 || ask->status >= 500;
+    enum exits outcome = exchange_finish(run->api, ask, &user);
+    (void)str_copy(value_member_text(user, "uuid"), uuid, UUID_TEXT_SIZE);
+    return outcome;
+}
+
+static enum exits change_user(struct run *run, const char *user, char uuid[UUID_TEXT_SIZE]) {
+    struct api *api = run->api;
+    struct ask ask;
+    bool is_uuid = uuid_parse(str_of(user), &(struct uuid){0});
+    api_fill(api, &ask, "GET", is_uuid ? "/v1/identities/" : "/v1/identities?login=", str_of(user));
+    enum exits outcome = request(run, &ask, uuid);
+    if (outcome != EXIT_DONE) return outcome;
+    if (run->disables) leaver_facts_fetch(api, uuid, &run->facts);
+    if (api->interrupted) return EXIT_REFUSED;
+    // Repeating the change is harmless, so it needs no idempotency key.
+    api_fill(api, &ask, "PATCH", "/v1/identities/", str_of(uuid));
+    ask.changes = true;
+    ask.type = JSON_TYPE;
+    ask.body = str_of(run->disables ? "{\"disabled\":true}" : "{\"disabled\":false}");
+    return request(run, &ask, uuid);
+}
+
+static enum exits print_json(const struct run *run, const char *user, const char *uuid,
+                             const struct value *items) {
+    struct buf line = {0};
+    return output_line(&line,
+                       buf_printf(&line, "{\"%s\":", run->result) || value_write_text(&line, str_of(user)) ||
+                           buf_append_text(&line, ",\"uuid\":") || value_write_text(&line, str_of(uuid)) ||
+                           (items != NULL && (buf_append_text(&line, ",\"access\":") ||
+                                              value_write(run->api->parser, items, &line))) ||
+                           buf_append_text(&line, "}"));
+}
+
+static enum exits print_user(struct run *run, const char *user, const char *uuid) {
+    const struct args *args = run->api->args;
+    const struct value *items = leaver_facts_items(run->api, &run->facts);
+    if (run->disables && (!args->json || items == NULL)) leaver_report_add(&run->report, items);
+    return args->json ? print_json(run, user, uuid, items) : output_done(args, run->result, user);
+}
+
+static enum exits change_users(struct api *api, bool disables) {
+    const struct args *args = api->args;
+    struct run run = {.api = api, .disables = disables, .result = disables ? "disabled" : "enabled"};
+    struct buf failed = {0};
+    enum exits worst = lookup_require_admin(api, disables ? "herald user disable" : "herald user enable");
+    if (worst != EXIT_DONE) return worst;
+    for (size_t i = 0; i < args->word_count; i++) {
+        char uuid[UUID_TEXT_SIZE] = "";
+        enum exits outcome =
+            run.stopped || api->interrupted ? EXIT_REFUSED : change_user(&run, args->words[i], uuid);
+        if (outcome == EXIT_DONE)
+            outcome = print_user(&run, args->words[i], uuid);
+        else if (output_shell_word(&failed, args->words[i]) != 0)
+            (void)output_out_of_memory();
+        if (outcome > worst) worst = outcome;
+    }
+    leaver_report_print(&run.report, args->json ? STDERR_FILENO : STDOUT_FILENO);
+    if (failed.len > 0)
+        say("%s %s:%.*s", worst == EXIT_UNKNOWN ? "possibly not" : "not", run.result, (int)failed.len,
+            failed.data);
+    leaver_report_fini(&run.report);
+    buf_free(&run.facts);
+    buf_free(&failed);
+    return worst;
+}
+
+static enum exits disable_users(struct api *api) {
+    return change_users(api, true);
+}
+
+static enum exits enable_users(struct api *api) {
+    return change_users(api, false);
+}
+
+enum exits user_disable_run(struct args *args) {
+    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, disable_users);
+}
+
+enum exits user_enable_run(struct args *args) {
+    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, enable_users);
+}
