@@ -97,7 +97,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "This accepts lines that seem to give an account to another person. Such a line changes the name, "
         "changes the e-mail address or matches a disabled account, and also adds a group or enables the "
         "account. The old account is disabled and renamed, and the new owner gets a new account. Without "
-        "this option the line is refused. A new name with a new group and no address is refused even with "
+        "this option the line is refused. A new name with a new group and no other address is refused even "
+        "with "
         "this option, until you change the name or disable the account.",
     [CLI_OPTION_allow_self_registered] = "This accepts lines that give a self-registered account access to "
                                          "an application, or make it a moderator.",

@@ -56,12 +56,14 @@ static enum owner find_owner(const struct list_record *record, const struct line
     // A disabled account usually belongs to a user who has left.
     bool gains_access = account->lacks_group || enables(record, account, options);
     if (gains_access && (account->disabled || has_other_address(record, account))) return OWNER_OTHER;
-    if (account->name.len == 0 || is_address(buf_str(&record->email), account->email)) return OWNER_SAME;
+    if (account->name.len == 0) return OWNER_SAME;
+    // The same address proves nothing, because many sites derive the address from the login.
     // If a disabled account only got the new name now, the next import would find nothing suspicious in enabling it.
-    return gains_access || (account->disabled && !record->disabled) ? OWNER_UNCLEAR : OWNER_SAME;
+    return gains_access || account->disabled ? OWNER_UNCLEAR : OWNER_SAME;
 }
 
-static struct line_plan refuse_owner(const struct line_account *account, enum owner owner) {
+static struct line_plan refuse_owner(const struct list_record *record, const struct line_account *account,
+                                     enum owner owner) {
     if (account->admin)
         return refuse(LINE_ADMIN_OWNER,
                       "an import never gives an admin's account to another person; " IF_SAME_PERSON
@@ -69,14 +71,16 @@ static struct line_plan refuse_owner(const struct line_account *account, enum ow
     if (owner == OWNER_OTHER)
         return refuse(LINE_OTHER_OWNER, "the account seems to belong to another person; use another login, "
                                         "delete the account, or reassign it");
+    if (account->disabled && record->disabled) // No option makes this line enable the account.
+        return refuse(LINE_UNCLEAR_OWNER,
+                      "a new name for a disabled account could mean another person; " IF_SAME_PERSON
+                      "for another person, use another login");
     if (account->disabled)
         return refuse(LINE_UNCLEAR_OWNER,
                       "a new name for a disabled account could mean another person; " IF_SAME_PERSON
                       "for another person, import with the options to reassign and to enable accounts");
-    return refuse(
-        LINE_UNCLEAR_OWNER,
-        "a new name with a new group and no e-mail address could mean another person; " IF_SAME_PERSON
-        "for another person, disable the account first, and then reassign it");
+    return refuse(LINE_UNCLEAR_OWNER, "a new name with a new group could mean another person; " IF_SAME_PERSON
+                                      "for another person, disable the account first, and then reassign it");
 }
 
 // Finds the fields that differ. An empty cell keeps the stored value, unless that value is a part of a full name that the
@@ -167,7 +171,7 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     enum owner owner = anonymous ? OWNER_SAME : find_owner(record, account, options);
     if (owner == OWNER_OTHER && options->reassign && !account->admin)
         return plan_new(record, account, address_taken, options);
-    if (owner != OWNER_SAME) return refuse_owner(account, owner);
+    if (owner != OWNER_SAME) return refuse_owner(record, account, owner);
 
     struct line_plan plan = {.stays_verified =
                                  account->verified && is_address(buf_str(&record->email), account->email)};

@@ -81,7 +81,7 @@ static void refuse(struct import *import, struct slot *slot) {
         work_refuse(import, slot, err.text);
     } else if (plan->refusal == LINE_FORBIDDEN) {
         work_refuse(import, slot, plan->why);
-    } else if (plan->refusal == LINE_UNCLEAR_OWNER) {
+    } else if (plan->refusal == LINE_UNCLEAR_OWNER && !slot->record.disabled) {
         char why[512];
         (void)snprintf(why, sizeof why,
                        "%.*s; for the same person, change the full name first with herald user modify LOGIN "

@@ -127,8 +127,8 @@ static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
     assert_int_equal(plan(RENAMED, REASSIGN | ENABLE | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan(RENAMED, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan(RENAMED, REASSIGN).action, LINE_UPDATE);
-    assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).action, LINE_UPDATE);
-    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
+    assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
 }
 
 static void an_account_without_a_name_gets_one(void **state) {
@@ -137,9 +137,9 @@ static void an_account_without_a_name_gets_one(void **state) {
     assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | DISABLED).action, LINE_UPDATE);
 }
 
-static void a_disabled_account_is_renamed_if_the_line_has_its_address(void **state) {
+static void a_disabled_account_is_not_renamed_even_if_the_line_has_its_address(void **state) {
     (void)state;
-    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | DISABLED).action, LINE_UPDATE);
+    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan("Jon Li,JON@x.example,,,,", ENABLE | DISABLED).refusal, LINE_OTHER_OWNER);
     assert_int_equal(plan(JADE, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
 }
@@ -220,7 +220,7 @@ int main(void) {
         cmocka_unit_test(another_person_needs_a_reassignment),
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
         cmocka_unit_test(an_account_without_a_name_gets_one),
-        cmocka_unit_test(a_disabled_account_is_renamed_if_the_line_has_its_address),
+        cmocka_unit_test(a_disabled_account_is_not_renamed_even_if_the_line_has_its_address),
         cmocka_unit_test(another_unicode_form_of_a_name_is_the_same_person),
         cmocka_unit_test(a_cell_overrides_the_option_to_verify),
         cmocka_unit_test(a_shared_address_stays_unverified_unless_the_file_insists),
