@@ -92,7 +92,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "This needs an admin. Passwords do not change, and an empty cell changes nothing. A disabled user is "
         "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
         "file lists only for other users. Groups that the file does not mention are not changed.",
-    [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled stay disabled.",
+    [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled or as guests stay disabled.",
     [CLI_OPTION_reassign] =
         "This accepts lines that seem to give an account to another person. Such a line changes the name, "
         "changes the e-mail address or matches a disabled account, and also adds a group or enables the "

@@ -44,6 +44,12 @@ int account_status_truth(struct str text) {
     return time_truth(text);
 }
 
+enum slack_role account_status_role(struct str text) {
+    static const char *const guests[] = {"guest", "single-channel guest", "multi-channel guest"};
+    static const char *const bots[] = {"bot"};
+    return IS_ONE_OF(text, bots) ? SLACK_BOT : IS_ONE_OF(text, guests) ? SLACK_GUEST : SLACK_MEMBER;
+}
+
 // Parses an account status such as "active" or "suspended" into *standing. Returns -1 if the text is not
 // recognized.
 static int read_status(struct str text, bool loose, enum account_status *standing) {
@@ -53,8 +59,7 @@ static int read_status(struct str text, bool loose, enum account_status *standin
         "recovery", "password_expired", "aktiv", "actif", "activo",
         // For an active user, Slack exports the user's role as the status.
         "member", "full member", "admin", "owner", "primary owner", "workspace admin", "workspace owner",
-        "workspace primary owner", "org admin", "org owner", "guest", "single-channel guest",
-        "multi-channel guest", "bot"};
+        "workspace primary owner", "org admin", "org owner"};
     static const char *const disabled[] = {
         "suspended",   "blocked",     "inactive", "disabled",      "locked",       "locked_out",
         "deactivated", "banned",      "archived", "deprovisioned", "ldap_blocked", "blocked_pending_approval",
@@ -70,7 +75,8 @@ static int read_status(struct str text, bool loose, enum account_status *standin
         *standing = ACCOUNT_STATUS_DELETED;
     else if (IS_ONE_OF(text, disabled) || (text.len > 0 && truth == 0))
         *standing = ACCOUNT_STATUS_DISABLED;
-    else if (text.len == 0 || loose || IS_ONE_OF(text, free) || truth == 1)
+    else if (text.len == 0 || loose || IS_ONE_OF(text, free) || truth == 1 ||
+             account_status_role(text) != SLACK_MEMBER)
         *standing = ACCOUNT_STATUS_FREE;
     else
         return -1;

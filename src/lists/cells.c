@@ -3,6 +3,7 @@
 
 #include "base/uuid.h"
 #include "lists/account_status.h"
+#include "lists/slack_roles.h"
 #include "lists/workbook.h"
 
 #include <ctype.h>
@@ -32,6 +33,7 @@ static bool is_internal_id(struct str text) {
         upper += isupper((unsigned char)text.ptr[i]) != 0;
         lower += islower((unsigned char)text.ptr[i]) != 0;
     }
+    if (slack_is_slackbot(text)) return true;
     if (digits == text.len || uuid_parse(text, &uuid) || memchr(text.ptr, '|', text.len)) return true;
     if (digits == 0 || digits + upper + lower < text.len) return false;
     return text.len >= RANDOM_ID_MIN || (lower == 0 && text.len >= SLACK_ID_MIN);
@@ -147,7 +149,8 @@ void cells_choose(struct list *reader, const struct str *cells, struct column_pl
     static const enum column simple[] = {COLUMN_FIRST, COLUMN_LAST, COLUMN_EMAIL};
     *row = reader->columns;
     row->at[COLUMN_LOGIN] = choose_login(reader, cells);
-    check_former_logins(reader, cells, row->at[COLUMN_LOGIN]);
+    texts->role = slack_role_of_row(row, cells);
+    if (texts->role != SLACK_BOT) check_former_logins(reader, cells, row->at[COLUMN_LOGIN]);
     for (size_t i = 0; i < sizeof simple / sizeof *simple; i++) {
         const struct column_candidate *filled = first_filled(row, cells, simple[i]);
         if (filled) row->at[simple[i]] = filled->at;

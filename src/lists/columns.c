@@ -4,6 +4,7 @@
 #include "base/glyph.h"
 #include "lists/account_status.h"
 #include "lists/row_doubts.h"
+#include "lists/slack_roles.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -435,6 +436,18 @@ static void find_suspects(const struct columns_choice *args, const struct headin
     }
 }
 
+static void find_roles(const struct columns_choice *args, const struct headings *all,
+                       struct column_places *columns) {
+    columns->slack_id = find_one("user id, id", all);
+    if (args->given[COLUMN_STATUS] && args->names[COLUMN_STATUS].len == 0) return;
+    for (size_t i = 0; i < all->count && columns->role_count < COLUMN_ROLES; i++) {
+        enum slack_role role = slack_role_of_heading(all->forms[i][0].text);
+        if (role == SLACK_MEMBER || columns_is(columns, i)) continue;
+        columns->roles[columns->role_count].is = role;
+        columns->roles[columns->role_count++].at = i;
+    }
+}
+
 static int find_columns(const struct columns_choice *args, const struct headings *all,
                         struct column_places *columns, struct err *err) {
     for (enum column i = 0; i < COLUMN_COUNT; i++) {
@@ -458,6 +471,7 @@ static int find_columns(const struct columns_choice *args, const struct headings
         if ((i <= COLUMN_LAST || i == COLUMN_EMAIL) && !args->given[i] && columns->at[i] != COLUMN_ABSENT)
             (void)add_candidates(known[i].names, all, i, columns);
     settle_hashes(args, all, columns);
+    find_roles(args, all, columns);
     find_suspects(args, all, columns);
     return columns->at[COLUMN_LOGIN] != COLUMN_ABSENT
                ? 0
@@ -514,6 +528,8 @@ const char *columns_is(const struct column_places *columns, size_t at) {
     for (size_t i = 0; i < columns->candidate_count; i++)
         if (columns->candidates[i].at == at && columns->candidates[i].is != COLUMN_LOGIN)
             return known[columns->candidates[i].is].key;
+    for (size_t i = 0; i < columns->role_count; i++)
+        if (columns->roles[i].at == at) return known[COLUMN_STATUS].key;
     return NULL;
 }
 

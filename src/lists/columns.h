@@ -39,6 +39,9 @@ enum column {
 
 #define COLUMN_CANDIDATES 32u
 #define COLUMN_RIVALS     3u
+#define COLUMN_ROLES      3u
+
+enum slack_role { SLACK_MEMBER, SLACK_GUEST, SLACK_BOT }; // If a row has several roles, the last one applies.
 
 enum candidate_kind {
     CANDIDATE_PLAIN,
@@ -68,6 +71,12 @@ struct column_places {
     // The unused columns whose heading suggests an account status, such as "mailblocked".
     struct column_candidate suspects[COLUMN_MORE];
     size_t suspect_count;
+    struct {
+        enum slack_role is;
+        size_t at;
+    } roles[COLUMN_ROLES]; // Columns such as "is_bot". They count as status columns.
+    size_t role_count;
+    size_t slack_id;              // The column that would hold Slackbot's ID.
     size_t former_logins[2];      // The columns from which Herald 0.1.0b may have taken the login.
     size_t rivals[COLUMN_RIVALS]; // Other columns that could be the login, if that comes from an ID column.
     size_t rival_count;

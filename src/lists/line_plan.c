@@ -41,6 +41,11 @@ static bool enables(const struct list_record *record, const struct line_account 
     return account->disabled && !record->disabled && (record->told || options->enable_listed);
 }
 
+// An admin may have enabled a guest.
+static bool disables(const struct list_record *record) {
+    return record->disabled && !record->guest;
+}
+
 static bool has_other_address(const struct list_record *record, const struct line_account *account) {
     return record->email.len > 0 && !is_address(buf_str(&record->email), account->email);
 }
@@ -99,7 +104,7 @@ static void compare(const struct list_record *record, const struct line_account 
     if (options->names_only) return;
     if (record->email.len > 0 && !str_equal(buf_str(&record->email), account->email))
         plan->sets |= CHANGE_SETS_EMAIL;
-    if (account->disabled ? enables(record, account, options) : record->disabled)
+    if (account->disabled ? enables(record, account, options) : disables(record))
         plan->sets |= CHANGE_SETS_DISABLED;
 }
 
@@ -144,7 +149,7 @@ static struct line_plan complete(const struct list_record *record, const struct 
     plan.unverified =
         sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
     plan.stays_disabled = !sets_status && account->disabled && !record->disabled;
-    plan.stays_enabled = !sets_status && !account->disabled && record->disabled;
+    plan.stays_enabled = !sets_status && !account->disabled && disables(record);
     plan.other_uuid = line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
     return plan;
 }
@@ -206,6 +211,13 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
 
 bool line_plan_creates(const struct line_plan *plan) {
     return plan->action == LINE_CREATE || plan->action == LINE_REASSIGN;
+}
+
+const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record) {
+    if (!record->guest) return NULL;
+    return line_plan_creates(plan)
+               ? "is a guest and is created disabled, because an enabled user can read every open room"
+               : "is a guest, so the import neither enables nor disables the account";
 }
 
 int line_mention_groups(const struct list_record *record, struct seen *mentioned) {

@@ -73,6 +73,8 @@ struct line_plan {
 struct line_plan line_plan(const struct list_record *record, const struct line_account *account,
                            bool address_taken, const struct line_options *options);
 bool line_plan_creates(const struct line_plan *plan); // Returns true if the line gets a new account.
+// Explains a status that the admin may not expect after an accepted line, or returns NULL. The text follows the login.
+const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record);
 
 // Adds the line's groups to `mentioned`, unless the line fails line_check. Call it also for lines that line_plan refuses.
 // Returns -1 if out of memory.

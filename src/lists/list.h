@@ -101,6 +101,7 @@ struct list {
     } groups;
     struct list_accounts accounts;
     struct seen seen;
+    struct seen bots;      // the logins of the bots that were left out
     struct parser *parser; // not owned
 };
 
@@ -112,11 +113,13 @@ struct list_record {
     bool verified;                 // the e-mail address is verified
     bool named;                    // the record has a column or field for the name
     bool disabled, told;           // the user is disabled; the record states a status
-    bool has_password;             // the record has a password or a hash
-    bool email_dropped;            // The exported address is invalid. The caller reports LIST_EMAIL_DROPPED.
-    bool attribute_dropped;        // A user attribute is invalid. The caller reports LIST_ATTRIBUTE_INVALID.
-    bool declared_unverified;      // The file says that the address is not verified.
-    bool declared_verified;        // The file itself says that the address is verified.
+    bool guest; // `disabled` is set only because the user is a guest, and applies only to a new account.
+    bool skipped_bot;         // The cause of LIST_DELETED is LIST_BOT_SKIPPED. Only `login` is set.
+    bool has_password;        // the record has a password or a hash
+    bool email_dropped;       // The exported address is invalid. The caller reports LIST_EMAIL_DROPPED.
+    bool attribute_dropped;   // A user attribute is invalid. The caller reports LIST_ATTRIBUTE_INVALID.
+    bool declared_unverified; // The file says that the address is not verified.
+    bool declared_verified;   // The file itself says that the address is verified.
     bool locked;       // The user is disabled because of a locked hash. The caller reports LIST_LOCKED.
     bool digest;       // The password looks like a digest. The caller reports LIST_DIGEST.
     bool drops_uuid;   // The record's entryUUID is not imported. The caller reports LIST_UUID_DROPPED.
@@ -142,7 +145,8 @@ bool list_record_drop_attributes(struct list_record *record);
     "admin user"
 #define LIST_EMAIL_DROPPED                                                                                   \
     "the e-mail address is invalid and is left out; set a valid one with herald user modify LOGIN --email"
-#define LIST_LOCKED "the password hash is locked, so the user is imported as disabled"
+#define LIST_BOT_SKIPPED "is a bot in the file and is skipped"
+#define LIST_LOCKED      "the password hash is locked, so the user is imported as disabled"
 #define LIST_DIGEST                                                                                          \
     "the password looks like a hash (MD5, SHA, DES) but is imported as plain text; use --columns password= " \
     "to ignore the column"
@@ -160,12 +164,13 @@ uint64_t list_position(const struct list *reader, uint64_t offset);
 
 enum list_result { LIST_RECORD, LIST_AGAIN, LIST_DELETED, LIST_END, LIST_WRONG, LIST_FAILED };
 // Reads the next record. LIST_AGAIN means an exact duplicate of an earlier record. LIST_DELETED means that
-// the user is marked as deleted. LIST_WRONG means that this record is invalid, with the cause in `err`, but
+// the user is deleted or a bot. LIST_WRONG means that this record is invalid, with the cause in `err`, but
 // reading can continue. LIST_FAILED means that reading cannot continue.
 enum list_result list_next(struct list *reader, struct list_record *record, struct err *err);
 
 // Returns true if a record with this login has been read.
 bool list_has(const struct list *reader, struct str login);
+bool list_has_skipped_bot(const struct list *reader, struct str login);
 
 // heading.c: processes a CSV record while the header is still unknown. Returns 0 to continue with the next
 // record, also if this record was the header. Returns -1 and sets `err` on failure.

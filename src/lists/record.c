@@ -33,7 +33,7 @@ void record_clear(struct list_record *record) {
     record->setting = record->of_group = record->named = record->disabled = record->told =
         record->has_password = record->email_dropped = record->attribute_dropped = false;
     record->declared_unverified = record->locked = record->digest = record->drops_uuid = false;
-    record->drops_sub = record->declared_verified = false;
+    record->drops_sub = record->declared_verified = record->guest = record->skipped_bot = false;
     record->plain = record->attribute_bytes = 0;
     record->attributes[0] = '\0';
 }
@@ -420,6 +420,21 @@ bool list_has(const struct list *reader, struct str login) {
     return seen_has(&reader->seen, folded(login, &parsed));
 }
 
+bool list_has_skipped_bot(const struct list *reader, struct str login) {
+    struct login parsed;
+    return seen_has(&reader->bots, folded(login, &parsed));
+}
+
+static enum list_result skip_bot(struct list *reader, struct str login, struct list_record *record,
+                                 struct err *err) {
+    struct login parsed;
+    record->skipped_bot = true;
+    if (buf_append_str(&record->login, login) ||
+        seen_put(&reader->bots, folded(login, &parsed), reader->line) < 0)
+        return record_no_memory(err);
+    return LIST_DELETED;
+}
+
 // Rejects a login that appeared earlier in the file, because the intended record would be ambiguous.
 static enum list_result check_once(struct list *reader, const struct list_record *record, struct err *err) {
     struct login login;
@@ -448,6 +463,8 @@ static int settle(struct list *reader, struct texts *texts, enum account_status 
     if (*standing == ACCOUNT_STATUS_FREE && texts->suspect)
         return cells_refuse_suspect(reader, texts->suspect, err);
     if (texts->of[COLUMN_LOGIN].len == 0) return err_set(err, ERR_INVALID, "the login is missing");
+    // The admin can still import bots as Herald's bots, with --columns bot=NAME.
+    if (account_status_truth(texts->of[COLUMN_BOT]) == 1) texts->role = SLACK_MEMBER;
     if (is_shortened(texts->of[COLUMN_LOGIN]))
         return err_set(err, ERR_INVALID,
                        "the login is a number that a spreadsheet has shortened; format that column as text");
@@ -499,12 +516,15 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
         record_note(&reader->deleted, reader->line);
         return LIST_DELETED;
     }
+    if (texts->role == SLACK_BOT) return skip_bot(reader, texts->of[COLUMN_LOGIN], record, err);
     if (drop_duplicate_groups(reader, &record->groups, err)) return LIST_WRONG;
     record->locked = texts->locked;
     record->digest = texts->digest;
     record->drops_uuid = texts->drops_uuid;
     record->drops_sub = texts->drops_sub;
-    record->disabled = standing == ACCOUNT_STATUS_DISABLED || texts->locked;
+    bool blocked = standing == ACCOUNT_STATUS_DISABLED || texts->locked;
+    record->guest = texts->role == SLACK_GUEST && !blocked;
+    record->disabled = blocked || record->guest;
     record->told = texts->of[COLUMN_DISABLED].len > 0 || texts->of[COLUMN_ENABLED].len > 0 ||
                    (texts->of[COLUMN_STATUS].len > 0 && !reader->columns.loose);
     if (texts->login_is_email && !memchr(texts->of[COLUMN_LOGIN].ptr, '@', texts->of[COLUMN_LOGIN].len))
@@ -518,7 +538,7 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
     record->declared_verified = verified.len > 0 && record->verified;
     if (take_attributes(record, texts) || write_body(record, texts)) return record_no_memory(err);
     enum list_result result = check_once(reader, record, err);
-    if (result == LIST_RECORD && record->disabled)
+    if (result == LIST_RECORD && blocked)
         record_note(record->locked ? &reader->locked : &reader->disabled, reader->line);
     if (result == LIST_RECORD && record->attribute_dropped)
         record_note(&reader->invalid_attribute, reader->line);

@@ -16,6 +16,7 @@ struct texts {
     bool has_full_name;                // The full name has its own column, and is not joined from its parts.
     bool drops_attribute;              // The row has an invalid first or last name, which is left out.
     bool login_is_email;               // The login comes from the e-mail column.
+    enum slack_role role;
     const struct column_candidate *suspect; // An unused column suggests that the user is blocked; or NULL.
 };
 

@@ -1,11 +1,17 @@
 """Imports a file with `herald import`, or over HTTP as the web UI does."""
 
 import urllib.parse
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from . import Http, admin
+from . import Http, admin, new_name
 from .command import DONE, herald_run, url
+
+
+def flags_of(options: Iterable[str]) -> list[str]:
+    """Returns the command's flags for the switches of POST /v1/import."""
+    return [{"verified": "--email-verified=yes", "preview": "--dry-run"}.get(one, "--" + one.replace("_", "-")) for one in options]
 
 
 class Importer:
@@ -24,15 +30,43 @@ class Importer:
             (self.folder / name).write_bytes(content)
             done = self.command(self.folder / name, *(["--columns", columns] if columns else []))
             return done.returncode == DONE, done.stderr
-        query, reports = {"file": name, **({"columns": columns} if columns else {})}, []
-        with Http(self.server) as http:
-            while query.get("after", "") is not None:
-                piece = http.request("POST", "/v1/import?" + urllib.parse.urlencode(query, quote_via=urllib.parse.quote), content,
-                                     token=self.token).json
-                reports += [f"line {line['line']}: {line['why']}" for line in piece["lines"]]
-                reports += [piece["trouble"]] if "trouble" in piece else []
-                query["after"] = piece["next"]
+        reports = []
+        for piece in self.pieces(content, file=name, columns=columns or ""):
+            reports += [f"line {line['line']}: {line['why']}" for line in piece["lines"]]
+            reports += [piece["trouble"]] if "trouble" in piece else []
         return not reports, "\n".join(reports)
+
+    def report(self, content: str | bytes, *options: str, name: str = "a.csv", columns: str = "") -> str:
+        """Imports with options that are named as in the query. Returns the refusals and the notes, one on each line."""
+        content = content if isinstance(content, bytes) else content.encode()
+        if self.way == "command":
+            (self.folder / name).write_bytes(content)
+            return str(self.command(self.folder / name, *flags_of(options), *(["--columns", columns] if columns else [])).stderr)
+        pieces = self.pieces(content, file=name, columns=columns, **dict.fromkeys(options, "true"))
+        assert not any("trouble" in piece for piece in pieces), pieces
+        entries = (entry for piece in pieces for entry in piece["lines"] + piece["notes"])
+        return "".join(f"line {entry['line']}: {entry['login']} {entry['why']}\n" for entry in entries)
+
+    def pieces(self, content: bytes, **query: str) -> list[Any]:
+        """Sends the file to POST /v1/import until it is complete, and returns the responses."""
+        query, pieces = {key: value for key, value in query.items() if value}, []
+        while query.get("after", "") is not None:
+            pieces.append(self.ask("POST", "/v1/import?" + urllib.parse.urlencode(query, quote_via=urllib.parse.quote), content))
+            query["after"] = pieces[-1]["next"]
+        return pieces
+
+    def ask(self, method: str, path: str, body: Any = None) -> Any:
+        with Http(self.server) as http:
+            response = http.request(method, path, body, token=self.token)
+        assert response.status < 300, response
+        return response.json
+
+    def add(self, **fields: Any) -> str:
+        """Creates an account, and returns its login."""
+        return str(self.ask("POST", "/v1/identities", {"login": new_name(), **fields})["login"])
+
+    def modify(self, login: str, **fields: Any) -> None:
+        self.ask("PATCH", f"/v1/identities/{self.user(login)['uuid']}", fields)
 
     def user(self, login: str) -> Any:
         with Http(self.server) as http:

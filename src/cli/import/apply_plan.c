@@ -21,6 +21,10 @@ static void make_plain(struct import *import, struct slot *slot) {
 void apply_plan_begin(struct import *import, struct slot *slot) {
     make_plain(import, slot);
     if (import->rules.names_only && slot->record.disabled) { // An enabled account would be worse than none.
+        if (slot->record.guest)
+            work_say_user(
+                import, slot,
+                "is a guest and is skipped, because this server does not support disabled accounts");
         work_finish(import, slot, LEFT_OUT);
         return;
     }

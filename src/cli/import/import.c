@@ -85,7 +85,10 @@ static void read_one(struct import *import) {
     import->unread += result == LIST_WRONG;
     if (slot->done) {
         slot->end = result == LIST_AGAIN ? PRESENT : result == LIST_DELETED ? LEFT_OUT : REFUSED;
-        if (result != LIST_DELETED) work_say_lines(import, slot->line, import->reader.lines, err.text);
+        if (result != LIST_DELETED)
+            work_say_lines(import, slot->line, import->reader.lines, err.text);
+        else if (slot->record.skipped_bot)
+            work_say_user(import, slot, LIST_BOT_SKIPPED);
         return;
     }
     if (slot->record.of_group) {

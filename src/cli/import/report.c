@@ -35,13 +35,20 @@ void work_say_rename(struct import *import, const struct slot *slot, const char 
         (int)before.len, before.ptr ? before.ptr : "", (int)name.len, name.ptr ? name.ptr : "", what, more);
 }
 
+void work_say_user(struct import *import, const struct slot *slot, const char *what) {
+    struct str login = buf_str(&slot->record.login);
+    progress_hide(&import->progress);
+    say("line %" PRIu64 ": %.*s %s", slot->line, (int)login.len, login.ptr, what);
+}
+
 void work_tell(struct import *import, struct slot *slot, const char *what, struct str more) {
     struct buf *line = &slot->told;
+    bool disabled = slot->record.guest ? line_plan_creates(&slot->plan) : slot->record.disabled;
     buf_truncate(line, 0);
     if (!import->api.args->dry_run || import->api.args->json) return;
     if (buf_append_text(line, what) || plain_append(line, buf_str(&slot->record.login)) ||
         plain_append_after(line, "  ", buf_str(&slot->record.name)) ||
-        (slot->record.disabled && buf_append_text(line, "  (disabled)")) ||
+        (disabled && buf_append_text(line, "  (disabled)")) ||
         (more.len > 0 && plain_append_after(line, "  ", more)))
         buf_truncate(line, 0);
 }
@@ -127,6 +134,12 @@ void work_note(struct import *import, const struct slot *slot) {
     struct login folded;
     if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_NAME)
         work_say_rename(import, slot, "the full name changes; the password is kept", "");
+    if (plan->enables)
+        work_say_user(import, slot,
+                      import->api.args->dry_run ? "is disabled, and this import would enable the account"
+                                                : "was disabled, and this import has enabled the account");
+    const char *remark = line_plan_remark(plan, record);
+    if (remark) work_say_user(import, slot, remark);
     // An unverified address needs no warning if the admin or the file asked for it.
     bool declined =
         record->declared_unverified || (import->api.args->email_verified && !import->source.verifies);

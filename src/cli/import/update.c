@@ -218,8 +218,9 @@ static int add_missing(void *context, struct buf *out, const struct value *ident
     struct str login = value_member_text(identity, "login");
     (void)out;
     missing->all++;
-    if (list_has(missing->reader, login) || value_is_true(value_member(identity, "disabled")) ||
-        value_is_true(value_member(identity, "admin")) || value_is_true(value_member(identity, "bot")))
+    if (list_has(missing->reader, login) || list_has_skipped_bot(missing->reader, login) ||
+        value_is_true(value_member(identity, "disabled")) || value_is_true(value_member(identity, "admin")) ||
+        value_is_true(value_member(identity, "bot")))
         return 0;
     missing->count++;
     return put_text(&missing->people, value_member_text(identity, "uuid")) ||

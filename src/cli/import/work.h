@@ -152,6 +152,8 @@ void work_count(struct import_mark *mark, const struct slot *slot); // counts a 
 void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why);
 // Reports a line that has another full name than its account. The message ends with `what` and `more`.
 void work_say_rename(struct import *import, const struct slot *slot, const char *what, const char *more);
+// Prints "line 7: LOGIN WHAT", however many lines have been reported.
+void work_say_user(struct import *import, const struct slot *slot, const char *what);
 // For --dry-run, prepares the line that describes what would happen. The lines are printed in file order.
 void work_tell(struct import *import, struct slot *slot, const char *what, struct str more);
 void work_note(struct import *import,

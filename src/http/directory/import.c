@@ -13,6 +13,7 @@
 #include "http/directory/edit.h"
 #include "http/directory/import_columns.h"
 #include "http/directory/import_guard.h"
+#include "http/directory/import_notes.h"
 #include "http/directory/import_reader.h"
 #include "http/directory/import_reassign.h"
 #include "http/directory/import_update.h"
@@ -38,12 +39,13 @@ struct import {
     struct list_record record;
     struct err trouble; // why nothing more can be read
     uint64_t made, present, refused, no_password, shown;
-    uint64_t disabled;              // of the accounts that are created
-    uint64_t joined, noted;         // existing accounts that get a new group; entries for `notes`
-    struct buf first, lines, notes; // JSON, as in the response
-    struct line_forecast forecast;  // empty unless this is a preview
-    struct buf why;                 // the one who is looked at just now is refused
-    bool joins;                     // `who` has groups in the record, from this place on
+    uint64_t disabled;       // of the accounts that are created
+    uint64_t joined;         // existing accounts that get a new group
+    struct buf first, lines; // JSON, as in the response
+    struct import_notes notes;
+    struct line_forecast forecast; // empty unless this is a preview
+    struct buf why;                // the one who is looked at just now is refused
+    bool joins;                    // `who` has groups in the record, from this place on
     size_t group_at;
     struct uuid who;
     struct import_options options;
@@ -63,7 +65,7 @@ static void forget(void *kept) {
     list_record_fini(&import->record);
     buf_free(&import->first);
     buf_free(&import->lines);
-    buf_free(&import->notes);
+    buf_free(&import->notes.json);
     line_forecast_fini(&import->forecast);
     buf_free(&import->why);
     buf_free(&import->leaving);
@@ -133,7 +135,7 @@ static void answer(struct call *call, bool more) {
         buf_append_str(out, buf_str(&import->lines)) |
         buf_printf(out, "],\"disabled\":%llu,\"joined\":%llu,\"notes\":[",
                    (unsigned long long)import->disabled, (unsigned long long)import->joined) |
-        buf_append_str(out, buf_str(&import->notes)) |
+        buf_append_str(out, buf_str(&import->notes.json)) |
         buf_printf(out, "],\"updated\":%llu,\"without_password\":[", (unsigned long long)import->updated) |
         buf_append_str(out, buf_str(&import->without_password)) | buf_append_text(out, "],\"next\":") |
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
@@ -145,13 +147,11 @@ static void answer(struct call *call, bool more) {
     call_json(call, 200);
 }
 
-static void add_line(struct import *import, struct buf *out, struct str why, const char *code) {
-    if (import_put_line(out, import->reader.line, &import->record, why, import->codes ? code : NULL) != 0)
-        err_set(&import->trouble, ERR_MEMORY, "out of memory");
-}
-
 static void refuse_with_code(struct import *import, struct str why, const char *code) {
-    if (import->refused++ < LINES_MOST) add_line(import, &import->lines, why, code);
+    if (import->refused++ < LINES_MOST &&
+        import_put_line(&import->lines, import->reader.line, &import->record, why,
+                        import->codes ? code : NULL) != 0)
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
 static void refuse(struct import *import, struct str why) {
@@ -269,13 +269,21 @@ static void join(struct import *import, const struct account *account) {
     import->joins = !import->preview;
 }
 
+static void note_with_code(struct import *import, struct str text, const char *code) {
+    if (import_notes_add(&import->notes, import->reader.line, &import->record, text, code, import->codes) !=
+        0)
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
+}
+
 static void note(struct import *import, const char *text) {
-    if (import->noted++ < LINES_MOST) add_line(import, &import->notes, str_of(text), NULL);
+    note_with_code(import, str_of(text), NULL);
 }
 
 // Reports the results of an accepted line that the admin may not expect.
 static void note_plan(struct import *import) {
     const struct line_plan *plan = &import->plan;
+    const char *remark = line_plan_remark(plan, &import->record);
+    if (remark != NULL) note_with_code(import, str_of(remark), "status");
     if (plan->shares_address)
         note(import, "shares its e-mail address with another user, so the address is not verified");
     if (plan->kept_attributes) note(import, LIST_ATTRIBUTES_KEPT);
@@ -313,7 +321,7 @@ static void plan_departures(struct call *call, const struct account *account) {
 static void finish_update(struct import *import, const struct account *account) {
     if (import->summary.len > 0) {
         import->updated++;
-        if (import->noted++ < LINES_MOST) add_line(import, &import->notes, buf_str(&import->summary), NULL);
+        note_with_code(import, buf_str(&import->summary), import->plan.enables ? "enabled" : NULL);
     } else {
         import->present++;
     }
@@ -361,8 +369,8 @@ static bool take_new(struct call *call, const struct account *owner) {
     note_plan(import);
     if (record->digest) note(import, LIST_DIGEST);
     if (record->drops_uuid && import->new_uuids++ == 0) note(import, LIST_UUID_DROPPED);
-    if (record->drops_sub && import->new_subs++ == 0 && import->noted++ < LINES_MOST)
-        add_line(import, &import->notes, STR(LIST_SUB_DROPPED), "sub_dropped");
+    if (record->drops_sub && import->new_subs++ == 0)
+        note_with_code(import, STR(LIST_SUB_DROPPED), "sub_dropped");
     if (line_changes_username(&import->reader.list, record, NULL) && import->new_usernames++ < FIRST_MOST)
         note(import, "applications get this login, like all others, in lower case; " LINE_USERNAME_REMEDY);
     import->reassignment.renamed |= owner != NULL;
@@ -530,6 +538,7 @@ bool import_next(struct call *call) {
             break;
         if (!read_one(call, &result, &err)) return false;
         if (result == LIST_WRONG) refuse(import, str_of(err.text));
+        if (result == LIST_DELETED && import->record.skipped_bot) note(import, LIST_BOT_SKIPPED);
         import->present += result == LIST_AGAIN;
         if (result == LIST_RECORD && take_person(call)) return true;
     }

@@ -79,6 +79,15 @@ const listed = (lines, file = "refused.csv") => [
   sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Download as CSV"),
 ];
 
+// Separates the notes about who can sign in from the many routine notes of a large update.
+
+/** @param {Line[]} notes */
+const sortNotes = (notes) => ({
+  enabled: notes.filter(({ code }) => code === "enabled"),
+  status: notes.filter(({ code }) => code === "status"),
+  other: notes.filter(({ code }) => code !== "enabled" && code !== "status"),
+});
+
 /** @type {Tab} */
 export const open = (root, page) => {
   const { herald } = page;
@@ -197,6 +206,9 @@ export const open = (root, page) => {
   const count = (title, count, ...more) =>
     count ? [make("dt", "number", count.toLocaleString()), make("dd", {}, title, ...more)] : [];
 
+  /** @param {string} title @param {Line[]} notes @param {string} fileName */
+  const countNotes = (title, notes, fileName) => (notes.length ? count(title, notes.length, ...listed(notes, fileName)) : []);
+
   // Returns a button that maps a column and repeats the preview.
 
   /** @param {string} label @param {string} field @param {string} title */
@@ -272,6 +284,7 @@ export const open = (root, page) => {
       ),
       seen.first.length < all && make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`),
     );
+    const { enabled, status, other } = sortNotes(seen.notes);
     const what = make(
       "div",
       "sheet form",
@@ -288,7 +301,9 @@ export const open = (root, page) => {
         ...count("to update", seen.updated),
         ...count(seen.present === 1 ? "already exists" : "already exist", seen.present),
         ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
-        ...count("to review:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : [])),
+        ...countNotes("to enable again:", enabled, "enabled.csv"),
+        ...countNotes("with a status to check:", status, "status.csv"),
+        ...countNotes("to review:", other, "check.csv"),
       ),
     );
     if (seen.trouble) fill(what, ...explain(seen, seen.trouble, !all), ...what.childNodes);
@@ -377,6 +392,8 @@ export const open = (root, page) => {
     const withoutPassword = new Set();
     /** @type {Line[]} */
     const lines = [];
+    /** @type {Line[]} */
+    const notes = [];
     let after = "",
       stopped = false;
     const bar = make("progress", { max: all, value: 0, "aria-label": "Import progress" });
@@ -398,6 +415,7 @@ export const open = (root, page) => {
           const piece = await ask({ after });
           for (const key of /** @type {const} */ (["made", "updated", "present", "refused"])) done[key] += piece[key];
           lines.push(...piece.lines);
+          notes.push(...piece.notes);
           for (const uuid of piece.without_password) withoutPassword.add(uuid);
           bar.value = done.made + done.updated + done.present + done.refused;
           left.textContent = `${bar.value.toLocaleString()} of ${all.toLocaleString()}. You can use other pages of this app meanwhile.`;
@@ -445,6 +463,11 @@ export const open = (root, page) => {
           page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…",
         );
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
+      const { enabled, status } = sortNotes(notes);
+      const changes = [
+        ...countNotes("enabled again:", enabled, "enabled.csv"),
+        ...countNotes("with a status to check:", status, "status.csv"),
+      ];
       settings.hidden = over;
       // Let the admin choose the same file again after correcting it.
       input.value = "";
@@ -453,6 +476,7 @@ export const open = (root, page) => {
         heading,
         wrong && make("p", "wrong", wrong),
         ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines)] : []),
+        changes.length > 0 && make("dl", "counts", ...changes),
         logins && make("p", {}, make("b", {}, "Next step: "), nextStep),
         inRow(logins, over ? make("a", { href: "#people" }, "View users") : button("Resume", go, { className: "main" })),
       );

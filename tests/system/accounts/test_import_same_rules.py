@@ -1,18 +1,20 @@
 """Random lists give the same accounts and groups through `herald import` and through POST /v1/import."""
 
 import json
+import re
 
 import pytest
 from herald_harness import Http, admin, control
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.dice import new_dice
+from herald_harness.importer import flags_of
 
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
 KINDS = ["visitor", "admin", "bot", "disabled", "a", "b", "c", "d"]
 OPTIONS = {"update": 0.5, "replace_groups": 0.2, "enable_listed": 0.3, "reassign": 0.4, "allow_self_registered": 0.3,
            "verified": 0.7}
-COLUMNS = {"name": 0.8, "email": 0.8, "groups": 0.8, "disabled": 0.3, "email_verified": 0.3, "password": 0.3}
+COLUMNS = {"name": 0.8, "email": 0.8, "groups": 0.8, "disabled": 0.3, "email_verified": 0.3, "password": 0.3, "status": 0.3}
 
 
 class Site:
@@ -36,26 +38,26 @@ class Site:
         return response.json
 
     def by_command(self, text, options, as_user):
-        """Returns the numbers of created and refused lines."""
+        """Returns the numbers of created and refused lines, and the logins that are reported as enabled."""
         (self.home / "a.csv").write_text(text)
-        flags = [{"verified": "--email-verified=yes", "preview": "--dry-run"}.get(one, "--" + one.replace("_", "-"))
-                 for one in options]
+        flags = flags_of(options)
         flags += ["--user", "head", "--password", PASSWORD] if as_user else []
         done = herald_run(self.home, "import", self.home / "a.csv", "--json", *flags, HERALD_SERVERS=url(self.server),
                           HERALD_TOKEN=None if as_user else self.token)
         print(done.stderr)
         result = json.loads(done.stdout)
-        return result["created"], result["refused"]
+        return result["created"], result["refused"], set(re.findall(r"(\S+) \w+ disabled, and this import", done.stderr))
 
     def by_route(self, text, options, as_user):
-        path = "/v1/import?file=a.csv" + "".join(f"&{one}=true" for one in options)
-        created, refused, after = 0, 0, ""
+        path = "/v1/import?file=a.csv&codes=true" + "".join(f"&{one}=true" for one in options)
+        created, refused, enabled, after = 0, 0, set(), ""
         while after is not None:
             piece = self.ask("POST", path + (after and f"&after={after}"), text.encode(),
                              **({"user": ("head", PASSWORD)} if as_user else {}))
             print(*piece["lines"], sep="\n")
             created, refused, after = created + piece["made"], refused + piece["refused"], piece["next"]
-        return created, refused
+            enabled |= {note["login"] for note in piece["notes"] if note.get("code") == "enabled"}
+        return created, refused, enabled
 
     def accounts(self):
         page = self.ask("GET", "/v1/identities?groups=true&has_password=true&limit=1000")
@@ -76,6 +78,7 @@ def random_line(random, login, school, accounts):
             "email": random.choices([f"{random.choice('pqrsP')}@s{school}.example", "", "invalid"], [16, 3, 1])[0],
             "groups": ";".join(f"{group}{school}" for group in random.sample("wxyzXY", random.randrange(3))),
             "disabled": random.choice(["", "", "no", "yes"]), "email_verified": random.choice(["", "no", "yes"]),
+            "status": random.choice(["", "Member", "Member", "Single-Channel Guest", "Bot", "Deactivated"]),
             "password": random.choice(["", "", "", PASSWORD])}  # Later lines overtake a line whose password is hashed.
 
 

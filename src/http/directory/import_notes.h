@@ -1,0 +1,20 @@
+// The list `notes` of POST /v1/import. Its length is limited, and a yearly import has two notes for most users. Notes with
+// a code therefore displace the others, so that the admin still sees which accounts are enabled or disabled.
+#pragma once
+
+#include "lists/list.h"
+
+#define IMPORT_NOTES_MAX 1000u
+
+// Zero it first, and free `json` afterwards.
+struct import_notes {
+    struct buf json; // the entries, separated by commas
+    size_t count, plain_count;
+    struct {
+        size_t start, end;
+    } plain[IMPORT_NOTES_MAX]; // the position of each entry without a code, including the comma before it
+};
+
+// Adds a note unless the list is full. `code` may be NULL, and is only written with `with_code`. Returns -1 if out of memory.
+int import_notes_add(struct import_notes *notes, uint64_t line, const struct list_record *record,
+                     struct str text, const char *code, bool with_code);

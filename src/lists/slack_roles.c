@@ -1,0 +1,30 @@
+// Recognizes Slack's guests and bots. See slack_roles.h.
+#include "lists/slack_roles.h"
+
+#include "lists/account_status.h"
+#include "lists/record.h"
+
+#include <string.h>
+
+enum slack_role slack_role_of_heading(const char *heading) {
+    if (strcmp(heading, "isbot") == 0) return SLACK_BOT;
+    bool guest = strcmp(heading, "isrestricted") == 0 || strcmp(heading, "isultrarestricted") == 0;
+    return guest ? SLACK_GUEST : SLACK_MEMBER;
+}
+
+bool slack_is_slackbot(struct str id) {
+    return str_equal_text(id, "USLACKBOT");
+}
+
+static struct str cell_at(const struct str *cells, size_t at) {
+    return at == COLUMN_ABSENT ? STR("") : record_trim(cells[at]);
+}
+
+enum slack_role slack_role_of_row(const struct column_places *columns, const struct str *cells) {
+    if (slack_is_slackbot(cell_at(cells, columns->slack_id))) return SLACK_BOT;
+    enum slack_role role = account_status_role(cell_at(cells, columns->at[COLUMN_STATUS]));
+    for (size_t i = 0; i < columns->role_count; i++)
+        if (columns->roles[i].is > role && account_status_truth(cell_at(cells, columns->roles[i].at)) == 1)
+            role = columns->roles[i].is;
+    return role;
+}

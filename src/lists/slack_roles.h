@@ -1,0 +1,12 @@
+// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json.
+//
+// Herald has no restricted users: an enabled guest could read every open room.
+#pragma once
+
+#include "lists/columns.h"
+
+// Returns the role that a true value in this column gives. `heading` is in lower case, without punctuation.
+enum slack_role slack_role_of_heading(const char *heading);
+// Returns true for the ID of Slackbot, which Slack does not mark as a bot.
+bool slack_is_slackbot(struct str id);
+enum slack_role slack_role_of_row(const struct column_places *columns, const struct str *cells);

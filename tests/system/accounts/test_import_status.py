@@ -1,0 +1,130 @@
+"""An import gives no access to leavers, guests or bots without saying so. All names are invented."""
+
+import json
+import re
+import shlex
+
+import pytest
+from herald_harness import new_name
+from herald_harness.command import DONE, REFUSED, herald_run, url
+from herald_harness.importer import Importer
+from herald_harness.server import ROOT
+
+PASSWORD = "a long password"
+YEARLY = "verified", "update", "replace_groups", "enable_listed"
+
+
+@pytest.fixture(params=["command", "http"])
+def importer(request, shared, home, tmp_path):
+    return Importer(request.param, shared, home, tmp_path)
+
+
+@pytest.mark.parametrize("disabled", [False, True])
+def test_a_new_pupil_with_the_leavers_login_and_address_gets_a_new_account(importer, disabled):
+    address, group = f"{new_name()}@example.org", new_name()
+    login = importer.add(name="Jon Lee", email=address, email_verified=True, password=PASSWORD, disabled=disabled)
+    leaver, text = importer.user(login), f"login,name,email,groups\n{login},Jade Lee,{address},{group}\n"
+    for more in [], ["preview"], *([] if disabled else [["reassign"]]):
+        assert "another person" in importer.report(text, *YEARLY, *more)
+        assert importer.user(login) == leaver
+    importer.modify(login, disabled=True)
+    importer.report(text, *YEARLY, "reassign")
+    pupil = importer.user(login)
+    assert pupil["uuid"] != leaver["uuid"] and (pupil["email"], pupil["email_verified"], pupil["groups"]) == (address, True, [group])
+    assert not importer.signs_in(login, PASSWORD)
+
+
+@pytest.mark.parametrize("mark", ["", "yes"])
+def test_two_imports_cannot_rename_and_then_enable_a_leavers_account(importer, mark):
+    login = importer.add(name="Jon Lee", email="jlee@example.org", disabled=True)
+    leaver, text = importer.user(login), f"login,name,email,disabled\n{login},Jade Lee,jlee@example.org,"
+    assert "could mean another person" in importer.report(text + mark, "update")
+    assert "belong to another person" in importer.report(text, "enable_listed")
+    assert importer.user(login) == leaver
+
+
+def test_the_yearly_import_of_the_manual(start, home, tmp_path, monkeypatch):
+    site = Importer("command", start(), home, tmp_path)
+    blocks = re.findall(r"(?s)```sh\n(.*?)```", (ROOT / "docs/admin/importing.md").read_text())
+    monkeypatch.chdir(tmp_path)
+
+    def paste(file, lines):
+        (tmp_path / file).write_text("login,name,email,groups\n" + lines)
+        block = next(block for block in blocks if f"import {file}" in block)
+        return [herald_run(home, *shlex.split(line, comments=True)[1:], HERALD_SERVERS=url(site.server),
+                           HERALD_TOKEN=site.token).returncode for line in block.splitlines()]
+
+    assert paste("users.csv", "jm,Jon Moe,jm@example.org,10a\nida,Ida Roth,,7b\ntim,Tim Aas,,10a\n") == [DONE, DONE]
+    leaver, successor = site.user("jm"), "jm,Jade Moe,jm@example.org,5b\n"
+    assert paste("next.csv", successor + "ida,Ida Roth,,8b\n") == [REFUSED, REFUSED]
+    assert site.user("jm") == leaver and site.user("ida")["groups"] == ["8b"] and site.user("tim")["disabled"]
+    assert paste("jm.csv", successor) == [DONE, DONE]
+    assert site.user("jm.former1")["uuid"] == leaver["uuid"] and site.user("jm")["email_verified"]
+    assert "Jade Moe" in (tmp_path / "jm-sheet.csv").read_text()
+
+
+def test_every_account_that_an_older_export_enables_is_named(importer):
+    leavers, colleague = [importer.add(disabled=True) for _ in range(22)], importer.add()
+    text = "login,disabled\n" + "".join(f"{login},no\n" for login in [colleague, *leavers])
+    for preview in ["preview"], []:
+        assert sorted(re.findall(r"line \d+: (\S+) .*enable", importer.report(text, "update", *preview))) == sorted(leavers)
+        assert importer.user(leavers[0]).get("disabled", False) == bool(preview)
+
+
+@pytest.mark.parametrize("guests", [0, 999, 1001])
+def test_routine_notes_do_not_hide_an_enabled_account(shared, home, tmp_path, guests):
+    importer = Importer("http", shared, home, tmp_path)
+    leaver = importer.add(disabled=True)
+    lines = ["login,status", *(f"bot{number},Bot" for number in range(1001)), f"{leaver},active",
+             *(f"guest{number},Guest" for number in range(guests))]
+    preview, = importer.pieces("\n".join(lines).encode(), preview="true", update="true", codes="true")
+    shown = min(guests, 999)
+    assert [note.get("code") for note in preview["notes"]] == [None] * (999 - shown) + ["enabled"] + ["status"] * shown
+
+
+def slack_file(name, logins):
+    """The logins belong to a member, a single-channel guest, a multi-channel guest, a bot and Slackbot."""
+    users = list(zip(logins, ["U01AB2CD3", "U02AB2CD3", "U03AB2CD3", "U04AB2CD3", "USLACKBOT"],
+                     ["Member", "Single-Channel Guest", "Multi-Channel Guest", "Bot", "Member"], strict=True))
+    if name.endswith(".csv"):
+        return "username,email,status,billing-active,has-2fa,has-sso,userid,fullname,displayname,expiration-timestamp\n" + "".join(
+            f"{login},{login}@example.org,{status},1,0,0,{key},Ann Lee,ann,\n" for login, key, status in users)
+    return json.dumps([{"id": key, "team_id": "T01AB2CD3", "name": login, "deleted": False, "real_name": "Ann Lee",
+                        "profile": {"real_name": "Ann Lee", "status_text": "", "email": f"{login}@example.org"},
+                        "is_restricted": "Guest" in status, "is_ultra_restricted": "Single" in status, "is_bot": status == "Bot"}
+                       for login, key, status in users], indent=4)
+
+
+@pytest.mark.parametrize("name", ["members.csv", "users.json"])
+def test_slacks_guests_are_created_disabled_and_its_bots_are_left_out(importer, name):
+    member, single, multi, *bots = logins = [new_name() for _ in range(5)]
+    text = slack_file(name, logins)
+    for preview in ["preview"], []:
+        report = importer.report(text, *preview, name=name)
+        assert set(re.findall(r"(\S+) is a guest and is created disabled", report)) == {single, multi}, report
+        assert re.findall(r"(\S+) is a bot in the file and is skipped", report) == bots
+    assert [importer.user(login).get("disabled") for login in (member, single, multi)] == [None, True, True]
+    importer.modify(multi, disabled=False)
+    for options in [], ["update"], YEARLY:
+        assert "stay" not in importer.report(text, *options, name=name)
+        assert [importer.user(login).get("disabled") for login in (member, single, multi)] == [None, True, None]
+    assert not any(map(importer.user, [*bots, "USLACKBOT"]))
+
+
+def test_a_guest_whom_the_file_also_blocks_is_disabled(importer):
+    login = importer.add()
+    importer.report(f"login,status,suspended\n{login},Guest,yes\n", "update")
+    assert importer.user(login)["disabled"]
+
+
+def test_columns_overrides_slacks_roles(importer):
+    _, guest, _, bot, _ = logins = [new_name() for _ in range(5)]
+    importer.report(slack_file("users.json", logins), name="users.json", columns="status=,bot=is_bot")
+    assert "disabled" not in importer.user(guest) and importer.user(bot)["bot"]
+
+
+def test_the_existing_account_of_a_skipped_bot_is_not_missing(start, home, tmp_path):
+    site = Importer("command", start(), home, tmp_path)
+    bot, leaver = site.add(), site.add()
+    site.report(f"login,status\nann,Member\n{bot},Bot\n", "update", "disable_missing", "yes")
+    assert site.user(leaver)["disabled"] and "disabled" not in site.user(bot)
