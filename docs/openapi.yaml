@@ -7416,6 +7416,12 @@ components:
       type: integer
       format: int64
       description: The version of an avatar or of the logo. The field is absent if there is no image.
+    Expiry:
+      type: [string, 'null']
+      description: >-
+        When the account is to be disabled: an RFC 3339 time, a date (its end in UTC), or null for never.
+        Only admins can set it, and an admin cannot have it. Enabling an account removes a past time.
+      examples: ['2037-07-31']
     Identity:
       type: object
       required: [uuid, login, name, created_at, modified_at, created_from]
@@ -7428,9 +7434,10 @@ components:
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
         created_from: {type: string, description: "The IP address of the client that created the account."}
-        email: {type: string, description: "Absent if not set. Only the user and admins see `email`, `email_verified`, `disabled` and `admin`."}
+        email: {type: string, description: "Absent if not set. Only the user and admins see `email`, `email_verified`, `disabled`, `expires_at` and `admin`."}
         email_verified: {const: true, description: "An admin has verified the address. Only one account can have a given address verified."}
         disabled: {const: true, description: "The user cannot authenticate."}
+        expires_at: {$ref: '#/components/schemas/Time'}
         admin: {const: true}
         avatar: {$ref: '#/components/schemas/ImageVersion'}
         bot: {const: true, description: "Incoming webhooks can post as this account."}
@@ -7477,6 +7484,7 @@ components:
         email: {type: [string, 'null'], description: "At most 254 bytes."}
         email_verified: {type: boolean, description: "Only admins can set `email_verified`, `disabled` and `admin`."}
         disabled: {type: boolean}
+        expires_at: {$ref: '#/components/schemas/Expiry'}
         admin: {type: boolean, description: "Only an admin account can set this field. An admin token cannot."}
         bot: {type: boolean, description: "Only admins can create a bot. The field cannot change."}
         signup:
@@ -7566,6 +7574,7 @@ components:
         email: {type: [string, 'null']}
         email_verified: {type: boolean, description: "Setting this to true requires `email` in the same request."}
         disabled: {type: boolean}
+        expires_at: {$ref: '#/components/schemas/Expiry'}
         admin: {type: boolean}
     SignIn:
       type: object
@@ -7850,7 +7859,7 @@ components:
         member: {$ref: '#/components/schemas/Uuid'}
         sets:
           type: array
-          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, first_name, last_name]}
+          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, expires_at, first_name, last_name]}
     ChangeEvents:
       description: The data of the events in the change feed. An event is named after its `kind`.
       type: object
@@ -8936,6 +8945,9 @@ components:
             - admin_revoked
             - group_joined
             - group_left
+            - expiry_set
+            - expiry_removed
+            - expired
         by:
           description: >-
             `user` is the account itself, `server` a command on the server, `link` the holder of a

@@ -1,6 +1,7 @@
 // The audit log. See audit.h.
 #include "auth/audit.h"
 
+#include "base/expiry_date.h"
 #include "wire/app.h"
 #include "wire/change_cases.h"
 #include "wire/known_settings.h"
@@ -82,7 +83,9 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
                  {CHANGE_SETS_DISABLED, "disabled"},     {CHANGE_SETS_ADMIN, "admin"},
                  {CHANGE_SETS_SPEAKERS, "speakers"},     {ROOM_SETS_HISTORY << ROOM_SHIFT, "history"},
                  {ROOM_SETS_PAST << ROOM_SHIFT, "past"}, {ROOM_SETS_MAX_AGE << ROOM_SHIFT, "max_age"},
-                 USER_ATTRIBUTES(ATTRIBUTE_NAME)};
+                 {CHANGE_SETS_EXPIRY, "expires_at"},     USER_ATTRIBUTES(ATTRIBUTE_NAME)};
+    static_assert(1 << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_ATTRIBUTE_COUNT) <= CHANGE_SETS_EXPIRY,
+                  "the bits of the attributes must end below CHANGE_SETS_EXPIRY");
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the audit log");
     size_t len = 0;
     text[0] = '\0';
@@ -96,7 +99,7 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
 static void audit_account(enum audit_event event, const struct change *change, const struct answer *answer,
                           struct audit what) {
     const struct account *account = &answer->account;
-    char changed[CHANGED_SIZE];
+    char changed[CHANGED_SIZE], date[EXPIRY_TEXT_SIZE];
     unsigned sets = change->kind == CHANGE_MODIFY ? change->sets | answer->also_sets : 0;
     what.login = str_of(account->login);
     what.uuid = &account->uuid;
@@ -108,7 +111,9 @@ static void audit_account(enum audit_event event, const struct change *change, c
     if (change->verified) add_detail(&what, flag_field("email_verified", true));
     if (change->is_bot) add_detail(&what, flag_field("bot", true));
     if (change->signin.removes_ssh_keys) add_detail(&what, flag_field("remove_ssh_keys", true));
-    audit(event, &what);
+    if (change->extension.sets_expiry || change->extension.expired || sets & CHANGE_SETS_EXPIRY)
+        add_detail(&what, L_STR("expires_at", expiry_format(account->expires_ms, date)));
+    audit(change->extension.expired ? AUDIT_account_expired : event, &what);
 }
 
 static void audit_signup_link(const struct change *change, struct audit what) {
@@ -296,7 +301,7 @@ static void audit_bulk_deletion(const struct message_change *erase, struct audit
 }
 
 static void audit_token(const struct change *change, struct audit what) {
-    char id[UUID_TEXT_SIZE], group[UUID_TEXT_SIZE], scopes[TOKEN_SCOPES_SIZE];
+    char id[UUID_TEXT_SIZE], group[UUID_TEXT_SIZE], scopes[TOKEN_SCOPES_SIZE], date[EXPIRY_TEXT_SIZE];
     bool adds = change->kind != CHANGE_TOKEN_REVOKE;
     add_detail(&what, uuid_field("id", &change->uuid, id));
     if (adds) add_detail(&what, L_STR("label", change->label));
@@ -305,6 +310,8 @@ static void audit_token(const struct change *change, struct audit what) {
     if (change->signin.act_for_everyone) add_detail(&what, L_STR("act_for", "everyone"));
     if (!uuid_is_nil(&change->signin.act_for))
         add_detail(&what, uuid_field("act_for", &change->signin.act_for, group));
+    if (change->extension.sets_expiry)
+        add_detail(&what, L_STR("expires_at", expiry_format(change->extension.expires_ms, date)));
     audit(adds ? AUDIT_token_made : AUDIT_token_revoked, &what);
 }
 

@@ -22,6 +22,7 @@
     X(token_revoked, "admin token revoked")                                                                  \
     X(account_made, "account created")                                                                       \
     X(account_changed, "account changed")                                                                    \
+    X(account_expired, "account expired")                                                                    \
     X(account_deleted, "account deleted")                                                                    \
     X(account_erased, "account erased")                                                                      \
     X(link_made, "password reset link created")                                                              \

@@ -24,6 +24,13 @@ const char *const core_schemas[] = {
     "      type: integer",
     "      format: int64",
     "      description: The version of an avatar or of the logo. The field is absent if there is no image.",
+    "    Expiry:",
+    "      type: [string, 'null']",
+    "      description: >-",
+    "        When the account is to be disabled: an RFC 3339 time, a date (its end in UTC), or null for "
+    "never.",
+    "        Only admins can set it, and an admin cannot have it. Enabling an account removes a past time.",
+    "      examples: ['2037-07-31']",
     "    Identity:",
     "      type: object",
     "      required: [uuid, login, name, created_at, modified_at, created_from]",
@@ -36,10 +43,11 @@ const char *const core_schemas[] = {
     ("        created_from: {type: string, description: \"The IP address of the client that created the "
      "account.\"}"),
     ("        email: {type: string, description: \"Absent if not set. Only the user and admins see `email`, "
-     "`email_verified`, `disabled` and `admin`.\"}"),
+     "`email_verified`, `disabled`, `expires_at` and `admin`.\"}"),
     ("        email_verified: {const: true, description: \"An admin has verified the address. Only one "
      "account can have a given address verified.\"}"),
     "        disabled: {const: true, description: \"The user cannot authenticate.\"}",
+    "        expires_at: {$ref: '#/components/schemas/Time'}",
     "        admin: {const: true}",
     "        avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "        bot: {const: true, description: \"Incoming webhooks can post as this account.\"}",
@@ -88,6 +96,7 @@ const char *const core_schemas[] = {
     ("        email_verified: {type: boolean, description: \"Only admins can set `email_verified`, "
      "`disabled` and `admin`.\"}"),
     "        disabled: {type: boolean}",
+    "        expires_at: {$ref: '#/components/schemas/Expiry'}",
     ("        admin: {type: boolean, description: \"Only an admin account can set this field. An admin token "
      "cannot.\"}"),
     "        bot: {type: boolean, description: \"Only admins can create a bot. The field cannot change.\"}",
@@ -196,6 +205,7 @@ const char *const core_schemas[] = {
     ("        email_verified: {type: boolean, description: \"Setting this to true requires `email` in the "
      "same request.\"}"),
     "        disabled: {type: boolean}",
+    "        expires_at: {$ref: '#/components/schemas/Expiry'}",
     "        admin: {type: boolean}",
     "    SignIn:",
     "      type: object",
@@ -514,7 +524,7 @@ const char *const core_schemas[] = {
     "        sets:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, "
-     "admin" USER_ATTRIBUTES(ATTRIBUTE_WORD) "]}"),
+     "admin, expires_at" USER_ATTRIBUTES(ATTRIBUTE_WORD) "]}"),
     "    ChangeEvents:",
     "      description: The data of the events in the change feed. An event is named after its `kind`.",
     "      type: object",

@@ -374,6 +374,7 @@ static const struct {
     {23, "CREATE INDEX IF NOT EXISTS credentials_factor ON credentials (account, kind) WHERE kind <= 2;"},
     // The tables behind batch level 21.
     {24, LOGOUTS_MIGRATION},
+    {24, ACCOUNT_EXPIRY_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -1,6 +1,7 @@
 // The list of all prepared SQL statements, and the columns of an account. Only rows.h includes this file.
 #pragma once
 
+#include "store/directory/account_expiry_sql.h"
 #include "store/directory/account_history_sql.h"
 #include "store/directory/attributes_sql.h"
 #include "store/directory/erasure_sql.h"
@@ -41,6 +42,7 @@
     X(FLAG, disabled)                                                                                        \
     X(FLAG, admin)                                                                                           \
     X(FLAG, bot)                                                                                             \
+    X(NUMBER, expires_ms)                                                                                    \
     X(NATURAL, enabled)
 
 enum {
@@ -71,6 +73,7 @@ enum {
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
     LOGOUT_STATEMENTS(X)                                                                                     \
     UNIX_STATEMENTS(X)                                                                                       \
+    ACCOUNT_EXPIRY_STATEMENTS(X)                                                                             \
     ACCOUNT_HISTORY_STATEMENTS(X)                                                                            \
     ERASURE_STATEMENTS(X)                                                                                    \
     FILE_STATEMENTS(X)                                                                                       \
@@ -97,10 +100,12 @@ enum {
     X(SETTINGS, true,                                                                                        \
       "SELECT key, version, modified_ms, length(value), CASE WHEN ?4 THEN value END FROM settings "          \
       "WHERE key >= ?1 AND key <> ?2 ORDER BY key LIMIT ?3")                                                 \
-    X(FIND_TOKEN, true, "SELECT id, label, created_ms, created, scopes FROM tokens WHERE token = ?1")        \
-    X(TOKEN, true, "SELECT id, label, created_ms, created, scopes, token FROM tokens WHERE id = ?1")         \
+    X(FIND_TOKEN, true,                                                                                      \
+      "SELECT id, label, created_ms, created, scopes, expires_ms FROM tokens WHERE token = ?1")              \
+    X(TOKEN, true,                                                                                           \
+      "SELECT id, label, created_ms, created, scopes, expires_ms, token FROM tokens WHERE id = ?1")          \
     X(TOKENS, true,                                                                                          \
-      "SELECT id, label, created_ms, created, scopes FROM tokens WHERE created > ?1 "                        \
+      "SELECT id, label, created_ms, created, scopes, expires_ms FROM tokens WHERE created > ?1 "            \
       "ORDER BY created LIMIT ?2")                                                                           \
     X(META, true,                                                                                            \
       "SELECT epoch, clock, at_ms, accounts, settings, tokens, changes_after, requests, elapsed_ms, "        \
@@ -156,8 +161,8 @@ enum {
       "ON CONFLICT (key) DO UPDATE SET version = ?2, modified_ms = ?3, value = ?4")                          \
     X(SETTING_DELETE, false, "DELETE FROM settings WHERE key = ?1")                                          \
     X(TOKEN_ADD, false,                                                                                      \
-      "INSERT INTO tokens (created, id, label, token, created_ms, scopes) VALUES (?1, ?2, ?3, ?4, ?5, ?6) "  \
-      "ON CONFLICT DO NOTHING")                                                                              \
+      "INSERT INTO tokens (created, id, label, token, created_ms, scopes, expires_ms) "                      \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT DO NOTHING")                                          \
     X(TOKEN_REVOKE, false, "DELETE FROM tokens WHERE id = ?1")                                               \
     X(LOG, false,                                                                                            \
       "INSERT INTO changes (clock, kind, sets, uuid, login, name, at_ms, member) "                           \

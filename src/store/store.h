@@ -80,9 +80,9 @@ int store_settings(struct store *store, const char *prefix, const char *after, u
 struct admin_token {
     struct uuid id;
     char label[CHANGE_LABEL_MAX + 1];
-    int64_t created_ms;
-    uint64_t created; // event clock
-    uint8_t scopes;   // TOKEN_SCOPE_..., or 0 for a token with full rights
+    int64_t created_ms, expires_ms; // A token that never expires has 0.
+    uint64_t created;               // event clock
+    uint8_t scopes;                 // TOKEN_SCOPE_..., or 0 for a token with full rights
 };
 
 // 1 found, 0 not there, -1.
@@ -154,7 +154,7 @@ struct answer {
     bool ended;           // DONE: whoever was let in as `whose` before must go
     struct uuid whose;    // an account: CHANGE_SETS_ENDING, or it was deleted; a token that was revoked
     struct account_before before; // DONE of a MODIFY or of a change of credentials
-    unsigned also_sets;           // DONE of a MODIFY: the result of attributes_apply (directory/attributes.h)
+    unsigned also_sets;           // DONE of a MODIFY: the result of attributes_apply, and CHANGE_SETS_EXPIRY
     char app[APP_NAME_MAX + 1];   // DONE of a CREDENTIAL_ADD: the application of an app password, or empty
     bool ban_lifted;              // DONE of a ROOM_MEMBER_SET: The account may join again, but was not added.
     // DONE: The room of a message that was deleted, pinned or unpinned, or lost an emoji. `account` is its author.

@@ -147,7 +147,7 @@ static void code_modify(struct coder *coder, struct change *change, bool secret,
     change->credential = code_natural(coder, change->credential, 8);
     change->sets = (unsigned)code_natural(coder, change->sets, 1);
     unsigned known = later ? CHANGE_SETS_ACCOUNT | CHANGE_SETS_ATTRIBUTES : 7;
-    coder_require(coder, change->sets != 0 && (change->sets & ~known) == 0);
+    coder_require(coder, (change->sets & ~known) == 0);
     coder_require(coder, !secret || change->sets & CHANGE_SETS_SECRET);
     if (change->sets & CHANGE_SETS_LOGIN) code_login(coder, &change->login);
     if (change->sets & CHANGE_SETS_NAME) CODE_TEXT(coder, change->name, 0);
@@ -490,6 +490,7 @@ static void fields(struct coder *coder, struct change *change) {
     if (who & WHO_PRIVACY) code_privacy(coder, change);
     code_attributes(coder, change, flags & FLAG_ATTRIBUTES);
     if (first & EXTENDED) change_extension_code(coder, change);
+    coder_require(coder, change->kind != CHANGE_MODIFY || change->sets || change->extension.sets_expiry);
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets);
     coder_require(coder, coder->status != 0 || later == change_is_later(change));
 }

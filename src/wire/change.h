@@ -60,6 +60,7 @@ enum {
     CHANGE_SETS_ATTRIBUTES = 128, // change.attributes is not empty. This is the last bit of the encoded byte.
     CHANGE_SETS_ATTRIBUTE_SHIFT =
         8, // The change log and the audit log have a bit for each attribute from here on.
+    CHANGE_SETS_EXPIRY = 1 << 15, // Only those logs have this bit. A change has extension.sets_expiry.
     // Who was let in before may have to go (struct answer, `ended`).
     CHANGE_SETS_ENDING = CHANGE_SETS_LOGIN | CHANGE_SETS_SECRET | CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN,
 };

@@ -1,4 +1,5 @@
 // Encodes the extension of a change. See change_extension.h.
+#include "base/expiry_date.h"
 #include "wire/change.h"
 #include "wire/coder.h"
 
@@ -48,6 +49,19 @@ static void code_flags(struct coder *coder, struct change_extension *extension) 
 #undef EXTENSION_READ
 }
 
+static void code_expiry(struct coder *coder, struct change *change) {
+    struct change_extension *extension = &change->extension;
+    enum change_kind kind = change->kind;
+    extension->expires_ms = (int64_t)code_natural(coder, (uint64_t)extension->expires_ms, 8);
+    coder_require(coder, extension->expires_ms >= 0 && extension->expires_ms <= EXPIRY_MAX_MS);
+    if (extension->expired)
+        coder_require(coder, kind == CHANGE_MODIFY && change->sets == CHANGE_SETS_DISABLED &&
+                                 change->disabled && !extension->sets_expiry && extension->expires_ms != 0);
+    else
+        coder_require(coder, kind == CHANGE_CREATE || kind == CHANGE_MODIFY || kind == CHANGE_TOKEN_ADD ||
+                                 kind == CHANGE_SCOPED_TOKEN_ADD);
+}
+
 void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
@@ -63,4 +77,5 @@ void change_extension_code(struct coder *coder, struct change *change) {
         code_bytes(coder, extension->logouts.app.bytes, sizeof extension->logouts.app.bytes);
         code_bytes(coder, extension->logouts.sid.bytes, sizeof extension->logouts.sid.bytes);
     }
+    if (extension->sets_expiry || extension->expired) code_expiry(coder, change);
 }

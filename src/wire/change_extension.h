@@ -20,7 +20,10 @@
 //             thread sets it once every node has the level. Its fields are `address` and `merged`.
 //   keeps_spent  A GRANT_REFRESH does not change which refresh token was used last, or when (signin_change.h).
 //   logs_out  A SESSION_END also makes the back-channel logouts in `logouts` due, even if its session is gone.
-#define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20) X(logs_out, 21)
+//   sets_expiry  A CREATE or MODIFY gives the account the date `expires_ms`, or a new token gets it. Such a MODIFY needs
+//             no bit in `sets`.
+//   expired   A MODIFY only disables the account, if its date is still `expires_ms` (store/directory/account_expiry.h).
+#define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20) X(logs_out, 21) X(sets_expiry, 21) X(expired, 21)
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out, which spares the sessions with offline_access.
@@ -35,6 +38,7 @@ struct change_extension {
     bool merged;                          // The change repeats one from the other side of a split.
     char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
     struct logout_selection logouts;
+    int64_t expires_ms;                   // wall clock time, or 0 for never
 };
 
 struct change;

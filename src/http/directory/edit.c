@@ -100,6 +100,8 @@ void edit_fingerprint(struct call *call, unsigned has) {
     if (change_is_of_user_room(change->kind)) rc |= buf_append_str(&text, change->value);
     if (change->signin.removes_ssh_keys) rc |= buf_append_text(&text, "remove_ssh_keys");
     if (change->is_bot) rc |= buf_append_text(&text, "bot");
+    if (change->extension.sets_expiry)
+        rc |= buf_printf(&text, "expires_at %" PRId64, change->extension.expires_ms);
     if (change->room.sets != 0) rc |= buf_append_u64(&text, change->room.options.max_age_ms);
     if (rc != 0) change->request.key[0] = '\0'; // Without memory, a repeat will not be recognized.
     secret_digest(&key, buf_str(&text), &change->request.fingerprint);

@@ -1,5 +1,6 @@
 // The routes that create, change and delete accounts. identity_read.c has those that read them.
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "base/hash_text.h"
 #include "base/imported_hash.h"
 #include "base/translatable.h"
@@ -24,6 +25,7 @@ enum {
     FIELD_VERIFIED,
     FIELD_DISABLED,
     FIELD_ADMIN,
+    FIELD_EXPIRES,
     FIELD_ATTRIBUTES, // the first of the user attributes
     FIELDS_OF_CHANGE = FIELD_ATTRIBUTES + USER_ATTRIBUTE_COUNT,
     FIELD_UUID = FIELDS_OF_CHANGE,
@@ -42,6 +44,7 @@ enum { FIELD_REMOVE_SSH_KEYS = FIELDS_OF_CHANGE, FIELDS_OF_PATCH };
     [FIELD_EMAIL] = {.name = "email", .nullable = true},                                                     \
     [FIELD_VERIFIED] = {.name = "email_verified", .is_bool = true},                                          \
     [FIELD_DISABLED] = {.name = "disabled", .is_bool = true},                                                \
+    [FIELD_EXPIRES] = {.name = "expires_at", .nullable = true},                                              \
     [FIELD_ADMIN] = {.name = "admin", .is_bool = true}
 
 static bool take_login(struct call *call, const struct value *value, struct change *change) {
@@ -130,6 +133,27 @@ static bool take_own(struct call *call, const struct field fields[FIELDS_OF_CHAN
     return true;
 }
 
+// A new account has no date to remove, so null is left out, and older nodes can create it.
+static bool take_expiry(struct call *call, const struct field *field, unsigned sets) {
+    struct change *change = &call->edit->proposal.change;
+    int64_t *expires_ms = &change->extension.expires_ms;
+    struct err err;
+    if (field->value == NULL) return true;
+    call->edit->of_admins = field->name;
+    if (value_kind(field->value) != VALUE_NULL &&
+        expiry_parse_date(value_text(field->value), expires_ms, &err) != 0) {
+        call_problem(call, PROBLEM_FIELD, err.text, field->name);
+        return false;
+    }
+    change->extension.sets_expiry = change->kind == CHANGE_MODIFY || *expires_ms != 0;
+    bool enables = change->kind == CHANGE_MODIFY && sets & CHANGE_SETS_DISABLED && !change->disabled;
+    if (!enables || !expiry_has_passed(*expires_ms, clock_wall_ms())) return true;
+    call_problem(call, PROBLEM_FIELD,
+                 "an account cannot be enabled with an expiry date in the past; choose a later date or none",
+                 field->name);
+    return false;
+}
+
 // "" is what a roll tells to those who may not see it.
 static bool is_address(struct str text) {
     for (size_t i = 0; i < text.len; i++)
@@ -208,6 +232,7 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
         return false;
     if (!take_attributes(call, fields + FIELD_ATTRIBUTES, sets)) return false;
     if (!take_own(call, fields, sets) || (count == FIELDS && !take_past(call, fields))) return false;
+    if (!take_expiry(call, &fields[FIELD_EXPIRES], *sets)) return false;
     change->is_bot = count == FIELDS && value_is_true(fields[FIELD_BOT].value);
     if (change->is_bot) call->edit->of_admins = "bot";
     parser_forget(call->worker->parser); // the password is not kept in it
@@ -252,7 +277,7 @@ bool identities_modify(struct call *call) {
     unsigned sets;
     if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_PATCH, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
-    if (sets == 0) {
+    if (sets == 0 && !change->extension.sets_expiry) {
         call_problem(call, PROBLEM_FIELD,
                      "the body has no field to change; send a field such as login, name or password",
                      "login");

@@ -73,7 +73,8 @@ static int put_account(const struct call *call, const struct account *account,
 // The ETag covers neither the avatar nor the optional fields. A cache may also hold the public fields alone under it.
 static bool tag_covers_response(const struct call *call, const struct account *account,
                                 const struct identity_fields *fields) {
-    bool has_private = account->email[0] != '\0' || account->disabled || account->admin;
+    bool has_private =
+        account->email[0] != '\0' || account->disabled || account->admin || account->expires_ms != 0;
     return !(has_private && permit_private(call, &account->uuid)) && !account->has_had_avatar &&
            !fields->groups && !fields->has_password && !fields->activity;
 }

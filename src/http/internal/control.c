@@ -153,6 +153,8 @@ static void on_proposed(struct proposal *proposal, void *context) {
                                              : "another client is registering this login; try again");
     else if (proposal->answer.outcome == OUTCOME_CREDENTIAL)
         talk_refuse(talk, "disabled", "the account is disabled; enable it with herald user enable LOGIN");
+    else if (proposal->answer.refusal != NULL)
+        talk_refuse(talk, "refused", proposal->answer.refusal);
     else if (proposal->err.code == ERR_VERSION)
         talk_refuse(talk, "storage", proposal->err.text);
     else if (proposal->answer.outcome == OUTCOME_UNKNOWN)

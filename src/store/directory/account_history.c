@@ -2,6 +2,7 @@
 #include "store/directory/account_history.h"
 
 #include "base/address.h"
+#include "base/expiry_date.h"
 #include "store/signin/signin_private.h"
 
 #include <string.h>
@@ -124,6 +125,9 @@ int account_history_compare(struct store *store, const struct change *change, co
     const struct account *old = before != NULL ? before : after;
     bool sets_password = old->credential_version != after->credential_version;
     bool moves = strcmp(old->email, after->email) != 0;
+    bool redates = after->expires_ms != (before != NULL ? before->expires_ms : 0);
+    enum account_event_kind disabling = change->extension.expired ? HISTORY_expired : HISTORY_disabled;
+    char date[EXPIRY_TEXT_SIZE];
     const struct {
         bool happened;
         struct account_action action;
@@ -137,7 +141,10 @@ int account_history_compare(struct store *store, const struct change *change, co
          {.kind = HISTORY_email_verified, .value = str_of(after->email)}},
         {sets_password, {.kind = after->has_secret ? HISTORY_password_changed : HISTORY_password_removed}},
         {after->disabled != (before != NULL && before->disabled),
-         {.kind = after->disabled ? HISTORY_disabled : HISTORY_enabled}},
+         {.kind = after->disabled ? disabling : HISTORY_enabled}},
+        {redates && after->expires_ms != 0,
+         {.kind = HISTORY_expiry_set, .value = str_of(expiry_format(after->expires_ms, date))}},
+        {redates && after->expires_ms == 0, {.kind = HISTORY_expiry_removed}},
         {after->admin != (before != NULL && before->admin),
          {.kind = after->admin ? HISTORY_admin_granted : HISTORY_admin_revoked}},
     };

@@ -39,7 +39,10 @@
     X(admin_granted,      15, 365, NULL,    NULL)       \
     X(admin_revoked,      16, 365, NULL,    NULL)       \
     X(group_joined,       17, 365, "group", NULL)       \
-    X(group_left,         18, 365, "group", NULL)
+    X(group_left,         18, 365, "group", NULL)       \
+    X(expiry_set,         19, 365, NULL,    "to")       \
+    X(expiry_removed,     20, 365, NULL,    NULL)       \
+    X(expired,            21, 365, NULL,    NULL)
 // clang-format on
 
 enum account_event_kind {
@@ -54,7 +57,7 @@ enum account_actor {
     ACTOR_USER = 1, // the account itself
     ACTOR_ADMIN = 2,
     ACTOR_TOKEN = 3,
-    ACTOR_SERVER = 4, // the control socket
+    ACTOR_SERVER = 4, // the control socket, or the server itself when an account expires
     ACTOR_LINK = 5,   // the holder of a link that sets a password or verifies an address
     ACTOR_MERGE = 6,  // a node that repeats its own changes after a split
     ACTOR_END
@@ -63,9 +66,9 @@ enum account_actor {
 // What happened. The texts are borrowed, and may be empty.
 struct account_action {
     enum account_event_kind kind;
-    unsigned variant;    // FACTOR_... for a sign-in, and enum credential_kind for a credential
-    struct str subject;  // the name of an application or a group
-    struct str value;    // a label, or the new login or e-mail address; a folded row has the latest
+    unsigned variant;   // FACTOR_... for a sign-in, and enum credential_kind for a credential
+    struct str subject; // the name of an application or a group
+    struct str value; // a label, or the new login, e-mail address or expiry date; a folded row has the latest
     struct str previous; // the old login or e-mail address; a folded row has the first
     struct str address;  // When an action is recorded, this defaults to the address in the change.
 };

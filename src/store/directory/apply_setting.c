@@ -66,6 +66,7 @@ enum outcome apply_token_add(struct store *store, const struct change *change, s
     row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
     row_put_number(&row, change->at_ms);
     row_put_number(&row, change->kind == CHANGE_SCOPED_TOKEN_ADD ? change->signin.scopes : 0);
+    row_put_number(&row, change->extension.sets_expiry ? change->extension.expires_ms : 0);
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.tokens++;

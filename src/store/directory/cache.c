@@ -20,7 +20,7 @@
 struct kept {
     struct kept *next; // in its bucket
     uint64_t hash;
-    int64_t created_ms, modified_ms;
+    int64_t created_ms, modified_ms, expires_ms;
     uint64_t created, version, credential_version, enabled, avatar;
     struct uuid uuid;
     uint16_t fold, login, name, from, email, attributes; // lengths of the texts, with their terminators
@@ -69,6 +69,7 @@ static struct kept *kept_new(uint64_t hash, const char *fold, const struct accou
     *kept = (struct kept){.hash = hash,
                           .created_ms = account->created_ms,
                           .modified_ms = account->modified_ms,
+                          .expires_ms = account->expires_ms,
                           .created = account->created,
                           .version = account->version,
                           .credential_version = account->credential_version,
@@ -99,6 +100,7 @@ static void kept_copy(const struct kept *kept, struct account *account) {
     account->uuid = kept->uuid;
     account->created_ms = kept->created_ms;
     account->modified_ms = kept->modified_ms;
+    account->expires_ms = kept->expires_ms;
     account->created = kept->created;
     account->version = kept->version;
     account->credential_version = kept->credential_version;

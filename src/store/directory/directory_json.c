@@ -35,6 +35,7 @@ static int put_own(struct buf *out, const struct account *account) {
                  : 0;
     if (account->verified) rc |= buf_append_text(out, ",\"email_verified\":true");
     if (account->disabled) rc |= buf_append_text(out, ",\"disabled\":true");
+    if (account->expires_ms != 0) rc |= time_write(out, "expires_at", account->expires_ms);
     return account->admin ? rc | buf_append_text(out, ",\"admin\":true") : rc;
 }
 
@@ -96,7 +97,7 @@ static int write_account(struct buf *out, const struct logged *logged, bool own)
     } fields[] = {{"login", CHANGE_SETS_LOGIN, true},        {"name", CHANGE_SETS_NAME, true},
                   {"password", CHANGE_SETS_SECRET, true},    {"email", CHANGE_SETS_EMAIL, false},
                   {"disabled", CHANGE_SETS_DISABLED, false}, {"admin", CHANGE_SETS_ADMIN, false},
-                  USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
+                  {"expires_at", CHANGE_SETS_EXPIRY, false}, USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the change feed");
     const char *before = ",\"sets\":[";
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {

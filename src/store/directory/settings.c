@@ -59,6 +59,7 @@ static bool copy_token(struct row *row, struct admin_token *token) {
     token->created = row_natural(row, 3);
     uint64_t scopes = row_natural(row, 4);
     token->scopes = (uint8_t)scopes;
+    token->expires_ms = row_number(row, 5);
     return scopes <= TOKEN_SCOPES_ALL && row_bytes(row, 0, token->id.bytes, sizeof token->id.bytes) &&
            row_text(row, 1, token->label, sizeof token->label);
 }
@@ -86,7 +87,7 @@ int store_token(struct store *store, const struct uuid *id, struct admin_token *
     struct row row = row_begin(store, STATEMENT_TOKEN);
     row_put_bytes(&row, id->bytes, sizeof id->bytes);
     int there = row_next(&row, err);
-    if (there == 1 && (!copy_token(&row, token) || !row_bytes(&row, 5, digest->bytes, sizeof digest->bytes)))
+    if (there == 1 && (!copy_token(&row, token) || !row_bytes(&row, 6, digest->bytes, sizeof digest->bytes)))
         there = row_damaged(&row, err);
     row_end(&row);
     return there;

@@ -223,7 +223,7 @@ static void a_difference_that_no_log_explains_keeps_it(void **state) {
         "UPDATE membership SET grp = 0 WHERE grp = (SELECT min(created) FROM groups)",
         "UPDATE general SET speakers = zeroblob(16)",
         "UPDATE room_joins SET revision = 1",
-        "INSERT INTO tokens VALUES (1, zeroblob(16), 'token', zeroblob(32), 0, 0)",
+        "INSERT INTO tokens VALUES (1, zeroblob(16), 'token', zeroblob(32), 0, 0, 0)",
         "INSERT INTO apps VALUES (1, 1, zeroblob(16), 'wiki', zeroblob(32), 1, 0, 0, 0, x'')",
         "INSERT INTO keys VALUES (1, 1, zeroblob(16), 0, 0, x'41')",
         "INSERT INTO credentials VALUES (1, zeroblob(16), 1, 2, 'passkey', zeroblob(32), 1, 0, x'41', 0)",

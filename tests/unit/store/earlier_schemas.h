@@ -14,6 +14,10 @@
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_23(struct store *store) {
+    const char *of_expiry = "DROP INDEX accounts_expiring; ALTER TABLE accounts DROP COLUMN expires_ms;"
+                            "ALTER TABLE requests DROP COLUMN expires_ms;"
+                            "ALTER TABLE tokens DROP COLUMN expires_ms";
+    assert_int_equal(store_exec(store, of_expiry, NULL), 0);
     assert_int_equal(store_exec(store, "DROP TABLE logouts", NULL), 0);
 }
 
