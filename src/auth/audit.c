@@ -390,6 +390,7 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_FILE_WRITE:
     case CHANGE_FILE_DELETE:
     case CHANGE_LAST_ACTIVE:
+    case CHANGE_LOGOUTS_FINISH:
     case CHANGE_SEND_PROGRESS:
     case CHANGE_GRANT_REFRESH:
     case CHANGE_RESERVE:

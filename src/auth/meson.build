@@ -6,6 +6,7 @@ auth_lib = static_library('herald-auth',
     'audit.c',
     'cose.c',
     'desk.c',
+    'keyring.c',
     'login_lookup.c',
     'otp.c',
     'policy.c',
@@ -23,5 +24,5 @@ auth_lib = static_library('herald-auth',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [base_foreign, cbor, cluster, serve, tree])
-auth = declare_dependency(link_with: auth_lib, include_directories: src, dependencies: [base_foreign, cbor, cluster, serve, tree])
+  dependencies: [base_foreign, cbor, cluster, oauth, serve, tree])
+auth = declare_dependency(link_with: auth_lib, include_directories: src, dependencies: [base_foreign, cbor, cluster, oauth, serve, tree])

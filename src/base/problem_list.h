@@ -31,6 +31,7 @@
     X(FILE_SPACE, "file_space", "the space for uploaded files is nearly used up")                            \
     X(MAIL, "mail", "the server cannot send e-mail")                                                         \
     X(MAIL_DEFERRED, "mail_deferred", "the mail server keeps deferring e-mails")                             \
+    X(LOGOUT, "logout", "an application does not accept logouts")                                            \
     X(WEBHOOK_FAILING, "webhook_failing", "an outgoing webhook does not deliver its events")                 \
     X(WEBHOOK_PAUSED, "webhook_paused", "an outgoing webhook was paused")                                    \
     X(PUSH, "push", "a push service does not accept notifications")                                          \
@@ -60,7 +61,7 @@ enum listed_id {
 #define LISTED_SHARED                                                                                        \
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \
      LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_FAILING) |         \
-     LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE))
+     LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE) | LISTED_BIT(LISTED_LOGOUT))
 
 #define LISTED_TEXT_SIZE 640
 // In a remedy, this follows each command that needs an admin's credentials.

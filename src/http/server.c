@@ -20,6 +20,7 @@
 #include "http/signup/signup_routes.h"
 #include "http/webhooks/incoming.h"
 #include "http/write_limit.h"
+#include "notify/logout_transport.h"
 #include "notify/push.h"
 #include "notify/sender.h"
 #include "notify/webhook_transport.h"
@@ -97,6 +98,8 @@ static int start_sender(struct http_server *server, struct err *err) {
     if (server->webhooks == NULL) return -1;
     server->push = push_open(server->sender, err);
     if (server->push == NULL) return -1;
+    server->logouts = logout_transport_open(server->sender, err);
+    if (server->logouts == NULL) return -1;
     configure_push(server);
     return sender_start(server->sender, err);
 }
@@ -220,6 +223,12 @@ void http_server_home(const struct http_server *server, char text[HTTP_HOME_SIZE
              HTTP_HOME_SIZE);
 }
 
+void http_server_send_logouts(struct http_server *server) {
+    char home[HTTP_HOME_SIZE];
+    http_server_home(server, home);
+    logout_transport_set_issuer(server->logouts, home);
+}
+
 void http_server_reload(struct http_server *server, const struct http_settings *settings) {
     struct address listen = server->settings.listen;
     server->settings = *settings;
@@ -227,6 +236,7 @@ void http_server_reload(struct http_server *server, const struct http_settings *
     privacy_apply(&server->when_private, &server->settings);
     member_note_url(server->member, settings->address);
     problem_monitor_reload(server->monitor);
+    http_server_send_logouts(server);
     configure_push(server);
     for (unsigned i = 0; i < server->workers_open; i++) worker_reload(&server->workers[i], &server->settings);
 }
@@ -290,6 +300,7 @@ void http_server_close(struct http_server *server) {
     mailer_close(server->mailer);
     sender_close(server->sender);
     webhook_transport_close(server->webhooks);
+    logout_transport_close(server->logouts);
     push_close(server->push);
     mail_limits_close(server->mail_limits);
     rate_table_close(server->webhook_posts);

@@ -41,6 +41,9 @@ void http_server_address(const struct http_server *server, struct address *addre
 // works on this machine. The server must be listening.
 #define HTTP_HOME_SIZE 300
 void http_server_home(const struct http_server *server, char text[HTTP_HOME_SIZE]);
+// Lets back-channel logouts begin. Call it after any http_server_listen, because an application that cannot fetch the
+// keys would reject them.
+void http_server_send_logouts(struct http_server *server);
 
 // Applies new settings, except `listen`.
 void http_server_reload(struct http_server *server, const struct http_settings *settings);

@@ -40,6 +40,7 @@ struct http_server {
     struct mailer *mailer;
     struct sender *sender;
     struct webhook_transport *webhooks;
+    struct logout_transport *logouts;
     struct push *push;
     struct invitations *invitations;
     struct mail_limits *mail_limits;

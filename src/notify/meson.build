@@ -1,6 +1,9 @@
 notify_lib = static_library('herald-notify',
   files(
     'cursor_saver.c',
+    'logout_health.c',
+    'logout_queue.c',
+    'logout_transport.c',
     'mailer.c',
     'push.c',
     'push_health.c',

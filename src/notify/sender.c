@@ -13,7 +13,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define TRANSPORTS_MAX 2
+#define TRANSPORTS_MAX 3
 #define COMMIT_GAP_MS  20u   // Commits within this time share one step.
 #define SAVE_GAP_MS    500u  // between two changes with cursors
 #define RETRY_MS       1000u // after a database error
@@ -60,20 +60,23 @@ struct sender {
 struct own_proposal {
     struct proposal proposal;
     uint64_t term, epoch;
+    sender_result *report; // or NULL
+    void *context;
     char value[];
 };
 
 static void log_failure(struct sender *sender, const struct err *err) {
     if (log_backoff_is(&sender->logged, "failed", "sender", clock_monotonic_ms()))
-        log_error(L_MSG("cannot send webhooks or push notifications"), L_STR("why", err->text));
+        log_error(L_MSG("cannot send webhooks, push notifications or logouts"), L_STR("why", err->text));
 }
 
 // --- proposals -------------------------------------------------------------------------------------------------
 
-static int submit(struct sender *sender, const struct change *change,
-                  void (*done)(struct proposal *proposal, void *context)) {
+// Returns NULL if memory runs out. The proposal is valid until `done`, which comes in a later turn of the loop.
+static struct own_proposal *submit(struct sender *sender, const struct change *change,
+                                   void (*done)(struct proposal *proposal, void *context)) {
     struct own_proposal *own = calloc(1, sizeof *own + change->value.len);
-    if (own == NULL) return -1;
+    if (own == NULL) return NULL;
     own->proposal = (struct proposal){.home = sender->mailbox, .change = *change, .done = done};
     own->term = sender->term;
     own->epoch = sender->epoch;
@@ -81,20 +84,31 @@ static int submit(struct sender *sender, const struct change *change,
     own->proposal.change.value.ptr = own->value;
     own->proposal.change.at_ms = clock_wall_ms();
     propose(sender->proposer, &own->proposal);
-    return 0;
+    return own;
 }
 
 static void on_proposed(struct proposal *proposal, void *context) {
     struct sender *sender = context;
+    const struct own_proposal *own = (const struct own_proposal *)proposal;
     if (proposal->answer.outcome == OUTCOME_DONE)
         audit_change(&proposal->change, &proposal->answer, (struct audit){0});
     // The next poll acts on the flag, so that a refused change is not repeated at once.
     sender->reconfigured = true;
+    sender->access_version = 0; // The change may have removed a transport's last destination.
+    if (own->report != NULL) own->report(own->context, proposal->answer.outcome == OUTCOME_DONE);
     free(proposal);
 }
 
+int sender_submit(struct sender *sender, const struct change *change, sender_result *report, void *context) {
+    struct own_proposal *own = submit(sender, change, on_proposed);
+    if (own == NULL) return -1;
+    own->report = report;
+    own->context = context;
+    return 0;
+}
+
 void sender_propose(struct sender *sender, const struct change *change) {
-    if (submit(sender, change, on_proposed) != 0) sender->reconfigured = true;
+    if (sender_submit(sender, change, NULL, NULL) != 0) sender->reconfigured = true;
 }
 
 // --- cursors ---------------------------------------------------------------------------------------------------
@@ -111,7 +125,7 @@ static void save_cursors(struct sender *sender) {
     if (sender->saver.cursors == NULL) return;
     sender->saving = cursor_saver_take(&sender->saver, &value) == 0 &&
                      submit(sender, &(struct change){.kind = CHANGE_SEND_PROGRESS, .value = buf_str(&value)},
-                            on_saved) == 0;
+                            on_saved) != NULL;
     sender->save_ms = loop_now(sender->loop) + SAVE_GAP_MS;
     buf_free(&value);
 }
@@ -205,7 +219,7 @@ static bool update_state(struct sender *sender) {
         become_dormant(sender);
     } else if (sender->state == DORMANT && sender->member == NULL) {
         become_active(sender);
-    } else if (sender->state == DORMANT && submit(sender, &(struct change){0}, on_barrier) == 0) {
+    } else if (sender->state == DORMANT && submit(sender, &(struct change){0}, on_barrier) != NULL) {
         sender->state = CATCHING_UP;
     }
     return sender->state == ACTIVE;

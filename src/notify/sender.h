@@ -1,5 +1,6 @@
-// The thread that sends webhooks and push notifications. There is no outbox: each kind of destination, or
-// *transport*, follows the existing tables with replicated cursors (store/send_cursors.h).
+// The thread that sends webhooks, push notifications and back-channel logouts. Each of the three is a *transport*.
+// The first two have no outbox, and follow the existing tables with replicated cursors (store/send_cursors.h).
+// Logouts are rows that the sender removes when it has finished them (store/signin/due_logouts.h).
 //
 //   DORMANT ── a transport is used, and this node is the coordinator ──► CATCHING UP ── a log barrier ──► ACTIVE
 //      ▲                                                                                                   │
@@ -9,7 +10,7 @@
 // state, while etcd has not confirmed its term recently (member_coordinator_term). A single server is always the
 // coordinator, and needs no barrier. A dormant sender does not watch commits, so it adds nothing to a message's cost.
 //
-// Cursors are saved within a second and at a clean shutdown. Only a crash, a failover or a lost response therefore
+// Progress is saved within a second and at a clean shutdown. Only a crash, a failover or a lost response therefore
 // repeats a delivery. The exception is Web Push, whose devices share one cursor (push_select.h, push_queue.h).
 #pragma once
 
@@ -53,7 +54,7 @@ struct transport {
 // `member` is NULL on a single server. It and the other arguments must outlive the sender's thread.
 struct sender *sender_open(const char *directory, struct proposer *proposer, struct member *member,
                            struct err *err);
-// Adds one of at most two transports, before sender_start. The context must stay valid until sender_close.
+// Adds one of at most three transports, before sender_start. The context must stay valid until sender_close.
 void sender_add(struct sender *sender, const struct transport *transport, void *context);
 int sender_start(struct sender *sender, struct err *err);
 // Gives running requests a second to finish, proposes the last cursors, and joins the thread. Call it before
@@ -84,3 +85,6 @@ void sender_save_cursor(struct sender *sender, const struct send_cursor *cursor)
 // Proposes a copy of a change and of its `value`, sets its time, and audits it. The result is not reported: a step with
 // `reconfigured` follows it, in which the database shows whether the change took effect.
 void sender_propose(struct sender *sender, const struct change *change);
+// The same, but it calls the optional `report` before that step, even after a `reset`. Returns -1 if memory runs out.
+typedef void sender_result(void *context, bool done);
+int sender_submit(struct sender *sender, const struct change *change, sender_result *report, void *context);

@@ -1,4 +1,4 @@
-// Writes and reads ID tokens. See claims.h.
+// Writes and reads ID tokens, and writes logout tokens. See claims.h.
 #include "oauth/claims.h"
 
 #include "base/base64.h"
@@ -10,6 +10,7 @@
 
 // Applications reject a token that was issued in their future, so `iat` allows for a clock that is late.
 #define ISSUED_EARLY_S 5
+#define LOGOUT_VALID_S 120
 
 const char *oauth_full_name(const struct oauth_user *user) {
     return user->name[0] != '\0' ? user->name : user->login;
@@ -73,18 +74,40 @@ static int write_claims(const struct oauth_id_token *token, struct buf *out) {
     return json_end(&json);
 }
 
-int oauth_id_token_write(const struct oauth_id_token *token, struct buf *out) {
-    struct buf header = {0}, claims = {0};
+static int write_parts(const char *type, const struct uuid *key, struct str claims, struct buf *out) {
+    struct buf header = {0};
     struct json_writer json = json_begin(&header);
     json_put_text(&json, "alg", "RS256");
-    json_put_text(&json, "typ", "JWT");
-    json_put_uuid(&json, "kid", &token->key);
-    bool failed = json_end(&json) != 0 || write_claims(token, &claims) != 0 ||
-                  base64url_encode(buf_str(&header), out) != 0 || buf_append_text(out, ".") != 0 ||
-                  base64url_encode(buf_str(&claims), out) != 0;
+    json_put_text(&json, "typ", type);
+    json_put_uuid(&json, "kid", key);
+    bool failed = json_end(&json) != 0 || base64url_encode(buf_str(&header), out) != 0 ||
+                  buf_append_text(out, ".") != 0 || base64url_encode(claims, out) != 0;
     buf_free(&header);
-    buf_free(&claims);
     return failed ? -1 : 0;
+}
+
+int oauth_id_token_write(const struct oauth_id_token *token, struct buf *out) {
+    struct buf claims = {0};
+    int rc = write_claims(token, &claims) == 0 ? write_parts("JWT", &token->key, buf_str(&claims), out) : -1;
+    buf_free(&claims);
+    return rc;
+}
+
+int oauth_logout_token_write(const struct oauth_logout_token *token, struct buf *out) {
+    struct buf claims = {0};
+    struct json_writer json = json_begin(&claims);
+    int64_t issued = token->now_ms / 1000 - ISSUED_EARLY_S;
+    json_put_text(&json, "iss", token->issuer);
+    json_put_text(&json, "aud", token->client_id);
+    json_put_int(&json, "iat", issued);
+    json_put_int(&json, "exp", issued + LOGOUT_VALID_S);
+    json_put_uuid(&json, "jti", &token->id);
+    json_put_raw(&json, "events", STR("{\"http://schemas.openid.net/event/backchannel-logout\":{}}"));
+    json_put_uuid(&json, "sid", &token->session);
+    if (token->subject != NULL) json_put_uuid(&json, "sub", token->subject);
+    int rc = json_end(&json) == 0 ? write_parts("logout+jwt", &token->key, buf_str(&claims), out) : -1;
+    buf_free(&claims);
+    return rc;
 }
 
 bool oauth_id_token_split(struct str token, struct str *signed_part, struct str *signature) {

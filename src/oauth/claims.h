@@ -1,4 +1,4 @@
-// ID tokens and the claims about a user. An ID token is a JSON Web Token, signed with RS256:
+// ID tokens, logout tokens and the claims about a user. Each token is a JSON Web Token, signed with RS256:
 //
 //   base64url(header) . base64url(claims) . base64url(signature over the first two parts)
 //
@@ -50,6 +50,17 @@ struct oauth_id_token {
 
 // Appends the first two parts of an ID token, without the second dot. Returns -1 if out of memory.
 int oauth_id_token_write(const struct oauth_id_token *token, struct buf *out);
+
+// The token of OpenID Connect Back-Channel Logout 1.0. It is valid for two minutes.
+struct oauth_logout_token {
+    struct uuid key, id, session; // `kid`, `jti` and `sid`
+    const struct uuid *subject;   // `sub` is left out if this is NULL.
+    const char *issuer, *client_id;
+    int64_t now_ms;
+};
+
+// Appends the first two parts, like oauth_id_token_write.
+int oauth_logout_token_write(const struct oauth_logout_token *token, struct buf *out);
 
 // Splits a token at its last dot. Returns false if it has no dot.
 bool oauth_id_token_split(struct str token, struct str *signed_part, struct str *signature);

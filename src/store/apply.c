@@ -11,6 +11,7 @@
 #include "store/files/files_private.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
+#include "store/signin/due_logouts.h"
 #include "store/signin/signups_private.h"
 #include "wire/change_cases.h"
 
@@ -41,6 +42,7 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_UNPIN: return apply_annotation;
     case CHANGE_WEBHOOK_POST: return apply_webhook_post;
     case CHANGE_LAST_ACTIVE: return apply_last_active;
+    case CHANGE_LOGOUTS_FINISH: return apply_logouts_finish;
     case CHANGE_SEND_PROGRESS: return apply_send_progress;
     case CHANGE_GRANT_ADD: return apply_grant_add;
     case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
@@ -114,6 +116,7 @@ static apply_function *function_of(enum change_kind kind) {
 static int note_done(struct store *store, const struct change *change, struct answer *answer,
                      struct err *err) {
     struct store_meta *meta = &store->meta;
+    if (logout_status_follow(store, change, err) != 0) return -1;
     if (last_active_follow(store, change, err) != 0) return -1;
     store->changed = true;
     answer->at_ms = change->at_ms;

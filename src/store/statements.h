@@ -20,6 +20,7 @@
 #include "store/messages/user_rooms_sql.h"
 #include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
+#include "store/signin/due_logouts_sql.h"
 #include "store/signin/logouts_sql.h"
 #include "store/signin/push_sql.h"
 #include "store/signin/sessions_sql.h"
@@ -72,6 +73,7 @@ enum {
     AVATAR_STATEMENTS(X)                                                                                     \
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
     LOGOUT_STATEMENTS(X)                                                                                     \
+    DUE_LOGOUT_STATEMENTS(X)                                                                                 \
     UNIX_STATEMENTS(X)                                                                                       \
     ACCOUNT_EXPIRY_STATEMENTS(X)                                                                             \
     ACCOUNT_HISTORY_STATEMENTS(X)                                                                            \

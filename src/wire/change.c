@@ -13,6 +13,7 @@
 #include "wire/coder.h"
 #include "wire/file_change.h"
 #include "wire/last_active_change.h"
+#include "wire/logout_change.h"
 #include "wire/preference_change.h"
 #include "wire/push_change.h"
 #include "wire/send_cursor.h"
@@ -366,6 +367,7 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_UNPIN: annotation_change_code(coder, change); break;
     case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
     case CHANGE_LAST_ACTIVE: last_active_code(coder, &change->value); break;
+    case CHANGE_LOGOUTS_FINISH: logouts_finish_code(coder, &change->value); break;
     case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;
     case CHANGE_GRANT_ADD:
     case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;

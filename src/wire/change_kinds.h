@@ -103,6 +103,8 @@
     X(SEND_PROGRESS,     65, "send_progress",     CURSOR,     11, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* last_active_change.h describes this kind. */                                                          \
     X(LAST_ACTIVE,       66, "last_active",       CURSOR,     20, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* logout_change.h describes this kind. */                                                               \
+    X(LOGOUTS_FINISH,    67, "logouts_finish",    CURSOR,     21, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* user_room_change.h describes the next seven kinds. */                                                 \
     X(USER_ROOM_ADD,      50, "user_room_add",      USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
     X(USER_ROOM_MODIFY,   51, "user_room_modify",   USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
@@ -152,7 +154,7 @@ enum change_family {
     FAMILY_UNIX,        // a Unix account or group
     // The families from here on have no events.
     FAMILY_RESERVATION,
-    FAMILY_CURSOR, // a position of the sender or a last activity, on which no permission depends
+    FAMILY_CURSOR, // the progress of the sender or a last activity, on which no permission depends
     FAMILY_SESSION,
     FAMILY_PUSH,
     FAMILY_MESSAGE,

@@ -1,12 +1,12 @@
 // Issues and checks challenges. See challenges.h.
 #include "http/factors/challenges.h"
 
+#include "auth/keyring.h"
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/fields.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
 #include "http/qr_code.h"
 #include "http/signin/credentials.h"

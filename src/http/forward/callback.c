@@ -6,12 +6,12 @@
 //
 // A callback that is merely out of date returns to the first URL without the site's cookie, which starts a new
 // sign-in. A failure that the new sign-in could repeat gets 403, so that the browser does not loop.
+#include "auth/keyring.h"
 #include "base/clock.h"
 #include "base/translatable.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/forward/site.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
 #include "http/oauth/redeem.h"
 #include "store/signin/lifetimes.h"

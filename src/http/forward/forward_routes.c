@@ -4,6 +4,7 @@
 // credentials or parameters.
 #include "http/forward/forward_routes.h"
 
+#include "auth/keyring.h"
 #include "auth/signed_in.h"
 #include "auth/uses.h"
 #include "base/base64.h"
@@ -13,7 +14,6 @@
 #include "http/call_answer.h"
 #include "http/forward/site.h"
 #include "http/forward/site_password.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
 #include "http/oauth/user_claims.h"
 #include "http/routes.h"

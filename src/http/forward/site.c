@@ -1,12 +1,12 @@
 // Reads the request and the cookies of a site's visitor, and sends every response other than 200. See site.h.
 #include "http/forward/site.h"
 
+#include "auth/keyring.h"
 #include "auth/signed_in.h"
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/glyph.h"
 #include "http/call_answer.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/page.h"
 #include "http/oauth/provider.h"
 #include "http/server_private.h"

@@ -2,13 +2,13 @@
 // access_tokens.h.
 #include "http/oauth/access_tokens.h"
 
+#include "auth/keyring.h"
 #include "auth/uses.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/fields.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/server_private.h"

@@ -5,6 +5,7 @@
 //
 // With response_mode=form_post, a page with a form replaces the last redirect. The login page opens GET /oauth/response
 // for that form, and so keeps the policy that stops it from posting to other origins.
+#include "auth/keyring.h"
 #include "base/clock.h"
 #include "base/seal.h"
 #include "base/translatable.h"
@@ -13,7 +14,6 @@
 #include "http/fields.h"
 #include "http/forward/site.h"
 #include "http/oauth/endpoint.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/oauth/unregistered.h"

@@ -1,6 +1,7 @@
 // The steps and responses that the OAuth endpoints share. See endpoint.h.
 #include "http/oauth/endpoint.h"
 
+#include "auth/keyring.h"
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/translatable.h"
@@ -8,7 +9,6 @@
 #include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/page.h"
 #include "http/oauth/provider.h"

@@ -1,4 +1,5 @@
 // Publishes the public keys (JWKS), and lets admins list and rotate keys.
+#include "auth/keyring.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -6,7 +7,6 @@
 #include "http/fields.h"
 #include "http/oauth/endpoint.h"
 #include "http/oauth/key_maker.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/server_private.h"

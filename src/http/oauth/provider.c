@@ -2,11 +2,11 @@
 #include "http/oauth/provider.h"
 
 #include "auth/audit.h"
+#include "auth/keyring.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/forward/site_cache.h"
 #include "http/oauth/key_maker.h"
-#include "http/oauth/keyring.h"
 #include "http/server_private.h"
 #include "oauth/redirect.h"
 #include "store/signin/apps.h"

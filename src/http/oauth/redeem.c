@@ -1,12 +1,12 @@
 // Turns an authorization code into a grant. See redeem.h.
 #include "http/oauth/redeem.h"
 
+#include "auth/keyring.h"
 #include "base/clock.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/oauth/endpoint.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
 #include "oauth/scope.h"
 

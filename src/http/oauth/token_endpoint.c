@@ -5,12 +5,12 @@
 //   refresh_token        decrypt ──► check the grant ──► GRANT_REFRESH, if needed ──► tokens
 //                                        └── replaced before ──► end the grant ──► invalid_grant
 //   client_credentials   look up the account ──► access token, without any write
+#include "auth/keyring.h"
 #include "auth/uses.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/oauth/endpoint.h"
-#include "http/oauth/keyring.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/oauth/redeem.h"

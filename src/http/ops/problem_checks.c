@@ -10,6 +10,7 @@
 #include "http/server_private.h"
 #include "http/webhooks/webhook_problems.h"
 #include "languages/languages.h"
+#include "notify/logout_health.h"
 #include "notify/push.h"
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
@@ -500,6 +501,7 @@ void problem_checks_run(struct problem_checks *checks) {
     check_push(checks);
     check_nodes(checks);
     check_two_nodes(checks);
+    logout_health_check(checks->store, clock_wall_ms());
     webhook_problems_check(checks->store);
     problem_checks_refresh(checks->server, checks->store);
 }

@@ -1,5 +1,5 @@
 // Keys in memory. See keyring.h.
-#include "http/oauth/keyring.h"
+#include "auth/keyring.h"
 
 #include "base/base64.h"
 #include "base/seal.h"
