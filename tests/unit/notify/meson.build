@@ -1,4 +1,4 @@
-foreach name : ['cursors', 'push_origins', 'push_queue', 'push_request', 'push_select', 'refusals', 'webhook_retry']
+foreach name : ['cursors', 'logout_queue', 'push_origins', 'push_queue', 'push_request', 'push_select', 'refusals', 'webhook_retry']
   test('notify ' + name, executable('notify_' + name, name + '.c', dependencies: [notify, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 
