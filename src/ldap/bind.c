@@ -251,6 +251,17 @@ static void bind_user(struct pending_bind *bind) {
     desk_ask(worker->server->on.desk, request, worker->mailbox, on_verdict, bind);
 }
 
+// Only a client that knows a retired secret is reported, so guessing raises no problem.
+static void note_if_stale_host(const struct pending_bind *bind, const struct secret_digest *digest,
+                               bool app_is_gone) {
+    const struct ldap_conn *conn = bind->conn;
+    struct stale_host host = {.app_is_gone = app_is_gone, .seen_ms = now_ms(conn)};
+    if (store_retired_secret(conn->worker->view.store, str_of(bind->name.data), digest, host.app, NULL) != 1)
+        return;
+    address_format_host(&conn->transport.peer, host.address);
+    stale_hosts_note(&conn->worker->server->stale_hosts, &host);
+}
+
 static void catch_up(struct pending_bind *bind);
 
 // A client secret is long and meant to be random, so it needs neither a throttle nor a slow hash.
@@ -284,6 +295,7 @@ static void bind_app(struct pending_bind *bind) {
                    (struct audit){.details = {L_STR("app", found == 1 ? app.name : bind->name.data),
                                               L_STR("reason", why)}});
         log_refusal(bind, why);
+        note_if_stale_host(bind, &digest, found == 0 || (app.settings.flags & APP_UNIX) == 0);
         finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
     }
 }

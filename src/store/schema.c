@@ -375,6 +375,7 @@ static const struct {
     // The tables behind batch level 21.
     {24, LOGOUTS_MIGRATION},
     {24, ACCOUNT_EXPIRY_MIGRATION},
+    {24, RETIRED_SECRETS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

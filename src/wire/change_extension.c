@@ -28,6 +28,11 @@ bool change_can_be_recorded(const struct change *change) {
     }
 }
 
+bool change_can_retire_secret(const struct change *change) {
+    return change->kind == CHANGE_APP_SECRET || change->kind == CHANGE_APP_MODIFY ||
+           change->kind == CHANGE_APP_DELETE;
+}
+
 uint8_t change_extension_level(const struct change_extension *extension) {
     uint8_t needed = 0;
 #define EXTENSION_LEVEL(flag, level)                                                                         \
@@ -66,6 +71,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
     coder_require(coder, !extension->keeps_spent || change->kind == CHANGE_GRANT_REFRESH);
+    coder_require(coder, !extension->retires_secret || change_can_retire_secret(change));
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

@@ -23,7 +23,10 @@
 //   sets_expiry  A CREATE or MODIFY gives the account the date `expires_ms`, or a new token gets it. Such a MODIFY needs
 //             no bit in `sets`.
 //   expired   A MODIFY only disables the account, if its date is still `expires_ms` (store/directory/account_expiry.h).
-#define CHANGE_EXTENSIONS(X) X(recorded, 20) X(keeps_spent, 20) X(logs_out, 21) X(sets_expiry, 21) X(expired, 21)
+//   retires_secret  A change that ends a secret's use by Linux hosts keeps its digest (store/signin/apps.h). The storage
+//             thread sets it once every node has the level.
+#define CHANGE_EXTENSIONS(X)                                                                                 \
+    X(recorded, 20) X(keeps_spent, 20) X(logs_out, 21) X(sets_expiry, 21) X(expired, 21) X(retires_secret, 21)
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out, which spares the sessions with offline_access.
@@ -38,7 +41,7 @@ struct change_extension {
     bool merged;                          // The change repeats one from the other side of a split.
     char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
     struct logout_selection logouts;
-    int64_t expires_ms;                   // wall clock time, or 0 for never
+    int64_t expires_ms; // wall clock time, or 0 for never
 };
 
 struct change;
@@ -46,6 +49,8 @@ struct coder;
 
 // Returns whether `recorded` can alter the effect of this change.
 bool change_can_be_recorded(const struct change *change);
+// The same for `retires_secret`.
+bool change_can_retire_secret(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.
 uint8_t change_extension_level(const struct change_extension *extension);
 // For change.c: encodes or decodes an extension that has at least one flag.

@@ -7,11 +7,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from .directory import BASE
+from .http import control
 from .machine import Machine
 from .pages import ROOT, blocks_of
+from .server import Server
 from .veil import make_certificate
 
 NAME = "herald.example.org"
+NEW_SECRET = "bash herald-login.sh --secret FILE"
 SSH = "ssh", "-oStrictHostKeyChecking=no", "-oLogLevel=error", "-oNumberOfPasswordPrompts=1"
 
 
@@ -20,6 +23,14 @@ def documented(text: str) -> str:
     page = (ROOT / "docs/admin/linux-logins.md").read_text(encoding="utf-8")
     block, = (block.text for block in blocks_of(page) if text in block.text)
     return block
+
+
+def disconnect_command() -> str:
+    return documented("disable --now").strip()
+
+
+def host_problem(server: Server) -> dict[str, str] | None:
+    return next((one for one in control(server, command="status")["status"]["problems"] if one["name"] == "linux_hosts"), None)
 
 
 class LinuxHost(Machine):

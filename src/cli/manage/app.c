@@ -11,6 +11,7 @@
 #include "cli/manage/exchange.h"
 #include "render/plain.h"
 #include "wire/app.h"
+#include "wire/host_commands.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -94,6 +95,21 @@ static bool show_credentials(struct result *result) {
         say("the secret is shown only once; copy it into the application now");
     say_warnings(result->value);
     return shown;
+}
+
+static bool show_new_secret(struct result *result) {
+    bool shown = show_credentials(result);
+    if (value_is_true(value_member(result->value, "unix")))
+        say("warning: Linux hosts with the old secret keep admitting their cached users, even disabled ones; "
+            "on every "
+            "host, save the new secret in a file, and run as root: " HOST_COMMAND_NEW_SECRET);
+    return shown;
+}
+
+static void warn_of_connected_hosts(void) {
+    say("warning: Linux hosts keep admitting their cached users, even disabled ones; sign in to every host "
+        "of this "
+        "application as a local admin, and run as root: " HOST_COMMAND_DISCONNECT);
 }
 
 static int add_settings(struct result *result) {
@@ -190,6 +206,7 @@ static bool show_modified(struct result *result) {
         say("if the application has no client secret yet, create one with: herald app secret %s",
             name_of(args));
     warn_of_old_url(args, app);
+    if (app_fields_is_unset(args, "unix")) warn_of_connected_hosts();
     say_proxy_step(result, "update your reverse proxy with the new configuration");
     if (!args->json && app_fields_is_unset(args, "forward"))
         say("next, update your reverse proxy: it refuses all requests for the site while it still asks "
@@ -229,6 +246,7 @@ static bool show_list(struct result *result) {
 static bool show_deleted(struct result *result) {
     struct str site = value_member_text(result->value, "forward");
     bool shown = output_done(result->args, "deleted", name_of(result->args)) == EXIT_DONE;
+    if (value_is_true(value_member(result->value, "unix"))) warn_of_connected_hosts();
     if (!result->args->json && site.len > 0)
         say("next, remove %.*s from your reverse proxy, which now refuses all requests for it", (int)site.len,
             site.ptr);
@@ -295,7 +313,7 @@ static const struct action sssd_action = {"app_sssd", "GET",     "/v1/apps/",
 
 // So does `app secret --client-secret-file`.
 static const struct action supply_action = {"app_secret_set", "PUT",       "/v1/apps/",
-                                            "/secret",        BODY_SECRET, show_credentials};
+                                            "/secret",        BODY_SECRET, show_new_secret};
 
 static const struct action *action_of(const struct args *args) {
     const struct action *own = args->subcommand->request;
@@ -515,7 +533,7 @@ static const struct cli_row subcommands[] = {
      .more = "Only the given options change. Each given list replaces the previous list.\n" CHANGES_APP},
     {"secret", "NAME", 1, 1, "replace an application's client secret",
      .request =
-         &(const struct action){"app_secret", "POST", "/v1/apps/", "/secret", BODY_NONE, show_credentials},
+         &(const struct action){"app_secret", "POST", "/v1/apps/", "/secret", BODY_NONE, show_new_secret},
      .options = "--client-secret-file", .more = "A generated secret is shown only once.\n" CHANGES_APP},
     {"delete", "NAME", 1, 1, "delete an application",
      .request = &(const struct action){"app_delete", "DELETE", "/v1/apps/", "", BODY_NONE, show_deleted},

@@ -124,8 +124,8 @@ static enum exits add(struct api *api) {
     if (outcome != EXIT_DONE) return outcome;
     if (is_key) return output_field(args, api->parser, response, "added the SSH key ", "fingerprint");
     if (!args->json && app != NULL)
-        say("use this app password with the login %s at %s, or with the Unix name on Linux hosts; it works "
-            "nowhere else, and is not shown again",
+        say("use this app password with the login %s at %s; if that application is for Linux hosts, the "
+            "password works with the Unix name on all hosts that admit the user; it is not shown again",
             args->words[0], app);
     else if (!args->json)
         say("use this app password in place of the password of %s; it is not shown again", args->words[0]);

@@ -61,6 +61,7 @@ void batch_choose_rules(struct change *change, uint8_t level) {
     // An older node would store the setting without enforcing it, so this write is refused instead.
     change->guarded = change_is_of_private_setting(change);
     change->extension.recorded = false; // The storage thread decides this for each attempt.
+    change->extension.retires_secret = false;
 }
 
 static bool uses_site_passwords(const struct change *change) {

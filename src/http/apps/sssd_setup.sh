@@ -27,6 +27,10 @@ die() {
     exit 1
 }
 
+warn() {
+    echo "$0: warning: $*" >&2
+}
+
 read_options() {
     local name given=' '
     for name in "${!option[@]}"; do
@@ -95,17 +99,17 @@ query() {
     LDAPTLS_CACERT=$ca LDAPTLS_REQCERT=demand ldapsearch -xLLL -o nettimeout=10 -H "$@"
 }
 
-# search URL FILTER: prints the numbers of the matching groups. The secret appears on no command line.
+# search URL users|groups FILTER ATTRIBUTE: prints the attribute's values, sorted. The secret appears on no command line.
 search() {
-    query "$1" -D "cn=$app,ou=apps,$base" -y "$work/secret" -b "ou=groups,ou=unix,$base" "(&$2$number_filter)" gidNumber |
-        sed -n 's/^gidNumber: //p'
+    query "$1" -D "cn=$app,ou=apps,$base" -y "$work/secret" -b "ou=$2,ou=unix,$base" -o ldif-wrap=no "$3" "$4" |
+        sed -n "s/^$4: //p" | sort -u
 }
 
 # ldapsearch has one message for a closed port and a bad certificate. Only its debug output tells them apart.
 explain_failure() {
     local cause
     cause=$(query "$1" -d 1 -s base -b '' 2>&1 | grep -am 1 '^TLS: ') || true
-    echo "$0: warning: $1 does not work${cause:+; check its certificate and --ca ($cause)}"
+    warn "$1 does not work${cause:+; check its certificate and --ca ($cause)}"
 }
 
 check_servers() {
@@ -113,7 +117,7 @@ check_servers() {
     IFS=, read -ra urls <<<"$servers"
     working_server=''
     for url in "${urls[@]}"; do
-        if search "$url" '(cn=root)'; then working_server=$url; else explain_failure "$url" >&2; fi
+        if search "$url" groups '(cn=root)' cn; then working_server=$url; else explain_failure "$url"; fi
     done
     [ -n "$working_server" ] || die 'no server works, so the login settings are unchanged; check the secret (--secret),' \
         'the host name and firewall (--servers), and the certificate (--ca)'
@@ -123,9 +127,31 @@ find_sudo_group() {
     [ -n "${option[sudo]}" ] || return 0
     [[ ,$local_names, != *",${option[sudo]},"* ]] ||
         die "${option[sudo]} is a local user or group; give --sudo a group of Herald with another name"
-    sudo_id=$(search "$working_server" "(cn=${option[sudo]})")
+    sudo_id=$(search "$working_server" groups "(&(cn=${option[sudo]})$number_filter)" gidNumber)
     [[ $sudo_id =~ ^[0-9]+$ ]] ||
         die "Herald has no Unix group ${option[sudo]} whose number this host accepts; choose --sudo from herald unix list"
+}
+
+# list_names users|groups ATTRIBUTE NAME,NAME: saves the names that Herald has, and those that pass this host's filters.
+list_names() {
+    search "$working_server" "$1" '(gidNumber=*)' "$2" >"$work/all-$1"
+    search "$working_server" "$1" "$number_filter" "$2" | comm -23 - <(tr , '\n' <<<"$3" | sort) >"$work/visible-$1"
+}
+
+# Collects the facts for report(). It runs before any setting changes, because a search can fail.
+compare_accounts() {
+    local home
+    list_names users uid "$local_names"
+    list_names groups cn "$local_names"
+    hidden_users=$(comm -23 "$work"/{all,visible}-users | paste -sd,)
+    hidden_groups=$(comm -23 "$work"/{all,visible}-groups | comm -23 - "$work/all-users" | paste -sd,)
+    # A private group lists no members, and has its user's name.
+    [ -z "${option[sudo]}" ] ||
+        sudo_users=$({ echo "${option[sudo]}"; search "$working_server" groups "(cn=${option[sudo]})" memberUid; } | sort |
+            comm -12 - "$work/visible-users" | comm -23 - <(tr , '\n' <<<"$hidden_members"))
+    open_homes=$(search "$working_server" users "$number_filter" homeDirectory | while read -r home; do
+        [ ! -d "$home" ] || find "$home" -maxdepth 0 -type d -uid "+$((min_id - 1))" -perm /o=rw
+    done | paste -sd' ')
 }
 
 # write_file MODE FILE: replaces FILE with the mark and the standard input.
@@ -204,6 +230,10 @@ configure_pam() {
     pam-auth-update --enable sss --enable mkhomedir
     { grep -q '^[^#]*pam_sss' /etc/pam.d/common-auth && grep -q '^[^#]*pam_mkhomedir' /etc/pam.d/common-session; } ||
         die 'the files /etc/pam.d/common-* were edited; add pam_sss and pam_mkhomedir to them, and run this script again'
+    # Debian 12 would create homes that everybody can read. pam-auth-update keeps an added argument.
+    sed -i --follow-symlinks -E '/^[^#]*umask=/! s/^[^#]*pam_mkhomedir\.so/& umask=0077/' /etc/pam.d/common-session
+    grep -qE '^[^#]*pam_mkhomedir[^#]*umask=[0-7]*[67]\b' /etc/pam.d/common-session ||
+        warn 'all users can read new home directories; give pam_mkhomedir umask=0077 in /etc/pam.d/common-session'
 }
 
 configure_sshd() {
@@ -223,6 +253,23 @@ configure_sudo() {
     else
         rm -f /etc/sudoers.d/herald
     fi
+    # By default, sudo trusts the groups that a shell got at its login.
+    grep -qsiE '^\s*Set\s+group_source\s' /etc/sudo.conf || printf '\nSet group_source dynamic\n' >>/etc/sudo.conf
+    grep -qiE '^\s*Set\s+group_source\s+dynamic\b' /etc/sudo.conf ||
+        warn 'a user who leaves a group keeps its sudo rights in open shells; set group_source to dynamic in /etc/sudo.conf'
+}
+
+report() {
+    local cause="a local user or group has their name or number, or the number is below $min_id (--min-id)"
+    [ -z "$hidden_users" ] || warn "these users of Herald cannot log in: $hidden_users; $cause. Disabling a user in Herald" \
+        'does not lock a local account. See "Converting a local account" in the manual, or use herald unix modify'
+    [ -z "$hidden_groups" ] || warn "this host ignores these groups of Herald: $hidden_groups; $cause. Use herald unix modify"
+    [ -z "$hidden_members" ] || warn 'local groups list these names, so Herald users who have them' \
+        "cannot log in: $hidden_members; remove them from /etc/group and /etc/gshadow, or use --allow-members"
+    [[ -z ${option[sudo]} || -n $sudo_users ]] || warn "no member of ${option[sudo]} can log in, so nobody gets sudo through it;" \
+        "its members need a Unix account (herald unix add) and a group that the application admits (herald app show $app)"
+    [ -z "$open_homes" ] || warn "some home directories are open to all users; to close them, run: chmod 700 $open_homes"
+    echo "Herald's ${hidden_users:+other }users can now log in. Group with sudo: ${option[sudo]:-none}"
 }
 
 main() {
@@ -243,15 +290,14 @@ main() {
     find_sudo_group
     install_packages sssd-ldap libnss-sss libpam-sss openssh-server sudo
     list_local_accounts # The packages have added accounts.
+    compare_accounts
     save_options
     configure_sssd
     check_nsswitch
     configure_pam
     configure_sshd
     configure_sudo
-    [ -z "$hidden_members" ] || echo "$0: warning: local groups list these names, so Herald users who have them" \
-        "cannot log in: $hidden_members; remove them from /etc/group and /etc/gshadow, or use --allow-members" >&2
-    echo "Herald's users can now log in. Group with sudo: ${option[sudo]:-none}"
+    report
 }
 
 main "$@"

@@ -231,6 +231,8 @@ static void on_applied(struct proposal *proposal, void *context) {
         if (kind == CHANGE_KEYS_ADD) put_keys(&json, talk->control->store);
         const char *site = command->edit.app.settings.forward;
         if (kind == CHANGE_APP_DELETE && site[0] != '\0') json_put_text(&json, "forward", site);
+        if (kind == CHANGE_APP_DELETE && command->edit.app.settings.flags & APP_UNIX)
+            json_put_bool(&json, "unix", true);
         talk_end_result(talk, &json);
     } else {
         app_finish(&command->edit, &proposal->answer);

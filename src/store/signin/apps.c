@@ -79,6 +79,17 @@ int store_has_apps(struct store *store, struct err *err) {
     return row_exists(&row, err);
 }
 
+int store_retired_secret(struct store *store, struct str name, const struct secret_digest *secret,
+                         char app[APP_NAME_MAX + 1], struct err *err) {
+    struct row row = row_begin(store, STATEMENT_RETIRED_SECRET);
+    row_put_str(&row, name);
+    row_put_bytes(&row, secret->bytes, sizeof secret->bytes);
+    int found = row_next(&row, err);
+    if (found == 1 && !row_text(&row, 0, app, APP_NAME_MAX + 1)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
+}
+
 // --- admission ---------------------------------------------------------------------------------------------
 
 int store_is_member(struct store *store, const struct uuid *group, const struct account *account,
@@ -237,6 +248,17 @@ static int delete_app(struct store *store, const struct app *app, struct err *er
     return row_run(&row, err);
 }
 
+static int retire_secret(struct store *store, const struct app *app, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_RETIRED_SECRET_ADD);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_text(&row, app->name);
+    row_put_bytes(&row, app->secret.bytes, sizeof app->secret.bytes);
+    if (row_run(&row, err) != 0) return -1;
+    row = row_begin(store, STATEMENT_RETIRED_SECRETS_TRIM);
+    row_put_natural(&row, RETIRED_SECRETS_MOST);
+    return row_run(&row, err);
+}
+
 enum outcome apply_app_change(struct store *store, const struct change *change, struct answer *answer,
                               struct err *err) {
     struct app app = {0};
@@ -250,6 +272,10 @@ enum outcome apply_app_change(struct store *store, const struct change *change, 
     if (change->kind == CHANGE_APP_MODIFY) outcome = meet_settings(store, change, &flags, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     note_app(answer, change, app.name);
+    bool locks_hosts_out = (app.settings.flags & APP_UNIX) != 0 &&
+                           (change->kind != CHANGE_APP_MODIFY || (flags & APP_UNIX) == 0);
+    if (locks_hosts_out && change->extension.retires_secret && retire_secret(store, &app, err) != 0)
+        return OUTCOME_FAILED;
     int rc = change->kind == CHANGE_APP_DELETE ? delete_app(store, &app, err)
                                                : update_app(store, change, &app, flags, err);
     if (rc == 0) rc = logouts_follow_app(store, change, &app, err);

@@ -34,6 +34,13 @@ int store_apps(struct store *store, uint64_t after, unsigned limit,
 // Returns 1 if any application exists, 0 if none does, and -1 on error.
 int store_has_apps(struct store *store, struct err *err);
 
+// The secret of an application with APP_UNIX is retired when it is replaced, or when the application is deleted or loses
+// that flag. A retired secret grants nothing. It tells a host with outdated settings from a client that guesses.
+#define RETIRED_SECRETS_MOST 1000 // Beyond this number, the oldest one is forgotten.
+// Looks up a retired secret of the application `name`, ignoring case. Copies the name's own spelling to `app`.
+int store_retired_secret(struct store *store, struct str name, const struct secret_digest *secret,
+                         char app[APP_NAME_MAX + 1], struct err *err);
+
 // Cheaper forms of store_membership and store_groups_of, for an account that was read from this database.
 int store_is_member(struct store *store, const struct uuid *group, const struct account *account,
                     struct err *err);

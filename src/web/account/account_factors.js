@@ -223,14 +223,17 @@ export function passkeys(state) {
 export function appPasswords(state) {
   const { herald } = state.page;
   const create = async () => {
-    const sites = [...(await herald.loadApps()).filter((app) => app.app_passwords), ...state.unixApps];
+    /** @type {{name: string, display_name: string}[]} */
+    const sites = (await herald.loadApps()).filter((app) => app.app_passwords);
+    // A user's bind does not name its host, so a password for any of these applications works for all of them.
+    if (state.unixApps.length) sites.push({ name: state.unixApps[0].name, display_name: t("All Linux machines") });
     const site = make(
       "select",
       { name: "app" },
       make("option", { value: "" }, t("Chat and other programs")),
       ...sites.map((one) => make("option", { value: one.name }, one.display_name)),
     );
-    const hint = make("small", {}, t("Each listed site needs an app password of its own, which works nowhere else."));
+    const hint = make("small", {}, t("Each choice needs an app password of its own, which works nowhere else."));
     const dialog = box(
       t("Create an app password"),
       form(

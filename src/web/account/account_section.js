@@ -4,7 +4,7 @@ import { t } from "../language.js";
 
 /**
  * @typedef {{id: string, kind: string, label: string, created_at: string, suspended?: true, display_name?: string,
- *   fingerprint?: string}} StoredCredential
+ *   app?: string, fingerprint?: string}} StoredCredential
  * @typedef {object} AccountState What each section receives.
  * @property {AppPage} page
  * @property {string} path The API path of the credentials.

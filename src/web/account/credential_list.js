@@ -4,7 +4,10 @@ import { date } from "../list.js";
 import { t } from "../view_language.js";
 
 /** @typedef {import("./account_section.js").StoredCredential} StoredCredential */
-/** @typedef {{page: {herald: Herald}, path: string, credentials: StoredCredential[], refresh: () => Promise<void>}} ListState */
+/**
+ * @typedef {{page: {herald: Herald}, path: string, credentials: StoredCredential[], unixApps?: {name: string}[],
+ *   refresh: () => Promise<void>}} ListState
+ */
 
 /** @param {ListState} state @param {StoredCredential} credential @param {string} title @param {string} consequence */
 export function confirmRemoval({ page, path, refresh }, credential, title, consequence) {
@@ -44,7 +47,13 @@ export function listOf(state, kind, noun, question, consequence) {
           !!one.fingerprint && make("div", "small names", make("code", { translate: false }, one.fingerprint)),
           make("div", "soft small", t("Added {date}", { date: date(one.created_at) })),
           !!one.display_name &&
-            make("div", "soft small names", t("Works only at {application}", { application: one.display_name })),
+            make(
+              "div",
+              "soft small names",
+              state.unixApps?.some((app) => app.name === one.app)
+                ? t("Works on all Linux machines that you can log in to")
+                : t("Works only at {application}", { application: one.display_name }),
+            ),
           one.suspended && make("div", "wrong small", t("Suspended")),
         ),
         make(

@@ -1,8 +1,9 @@
 // The Applications admin page: registers OpenID Connect clients, LDAP clients and sites behind a reverse proxy.
 import { appForm, FIELD_NAMES, hasSecret, typeOf, TYPES } from "./app_form.js";
+import { disconnectAdvice, newSecretAdvice } from "./app_hosts.js";
 import { signingKeys } from "./app_keys.js";
 import { appValues, showSecret } from "./app_values.js";
-import { box, button, closer, focusedCloser, form, make, name, toast } from "../dom.js";
+import { box, button, closer, focusedCloser, form, inRow, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { address, byName, list, search } from "../list.js";
 import { columns, Edits, Entry, panel } from "../panel.js";
@@ -16,7 +17,9 @@ async function application({ herald, about }, id, on) {
   const values = appValues(herald, entry.path);
 
   const settings = appForm(about, groups, app(), async () => {
+    const hadHosts = app().unix;
     await edits.save();
+    if (hadHosts && !app().unix) box("Disconnect the Linux hosts", disconnectAdvice(), inRow(closer("Done")));
     values.draw(app());
     on.changed();
     toast(app().warnings.length ? "Saved. See the warnings above." : "Saved.");
@@ -30,14 +33,16 @@ async function application({ herald, about }, id, on) {
   const replaceSecret = () => {
     const dialog = box(
       `Replace the secret of ${id}?`,
-      make("p", {}, "The current secret stops working at once. The application fails until you give it the new one."),
+      app().unix
+        ? newSecretAdvice()
+        : make("p", {}, "The current secret stops working at once. The application fails until you give it the new one."),
       form(
         [],
         "Replace secret",
         async () => {
           const changed = await herald.request("POST", `${entry.path}/secret`);
           dialog.close();
-          showSecret(changed);
+          showSecret(changed, changed.unix ? [newSecretAdvice()] : []);
         },
         focusedCloser("Cancel"),
       ),
@@ -46,7 +51,10 @@ async function application({ herald, about }, id, on) {
   const remove = () =>
     entry.remove(
       id,
-      [make("p", {}, "Users can no longer sign in to this application, and its tokens stop working. This cannot be undone.")],
+      [
+        make("p", {}, "Users can no longer sign in to this application, and its tokens stop working. This cannot be undone."),
+        ...(app().unix ? [disconnectAdvice()] : []),
+      ],
       () => {
         on.changed();
         on.close();

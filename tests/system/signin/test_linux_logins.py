@@ -12,13 +12,14 @@ from herald_harness.command import herald_run
 from herald_harness.directory import Directory, ldap_port
 from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.forward import add_password
-from herald_harness.linux_host import NAME, documented, linux_host
+from herald_harness.linux_host import NAME, NEW_SECRET, disconnect_command, documented, host_problem, linux_host
 
 pytestmark = pytest.mark.long
 SUDO = "sudo -kS id -un"
 # This is well above the minute for which a host caches, and below the defaults of SSSD.
 CACHE_DEADLINE = 240
 CACHE = "/var/lib/sss/db/cache_herald.ldb"
+RESOLVED = "problem resolved.* problem=linux_hosts"
 SSSD_PACKAGES = "sssd-ldap", "libnss-sss", "libpam-sss", "sudo", "ldap-utils"
 
 
@@ -64,6 +65,12 @@ class Site(factors.Site):
         done = self.host.ssh(login, SUDO, key=login, password=self.users[login].password)
         assert done.stdout == "root\n" or "sudoers" in done.stderr, done
         return done.returncode == 0
+
+    def restart(self, start):
+        """Starts the current version, and copies its script to the host."""
+        self.server.stop()
+        self.server = start(data=self.server.directory, ldap="127.0.0.1:636", **self.host.server_options)
+        self.host.path("/herald-login.sh").write_text(self.herald("app", "show", "servers", "--sssd"))
 
     def run_script(self, *options, **more):
         return self.host.run("bash", "herald-login.sh", *options, **more)
@@ -132,7 +139,9 @@ def check_local_accounts(site, host):
                         "/etc/gshadow": ["wheelers:!:keeper:"],
                         "/etc/sudoers": ["Builder, %releasers, %second, %locals ALL=(ALL) ALL"]}.items():
         host.run("tee", "-a", path, input="\n".join(lines) + "\n")
-    assert "cannot log in: former,keeper;" in site.run_script().stderr
+    warnings = site.run_script().stderr
+    assert "cannot log in: former,keeper;" in warnings and "groups of Herald: low-number,releasers,same-number;" in warnings
+    assert "users of Herald cannot log in: builder,low,primary,same-gid,same-uid,shipper,wheelers;" in warnings
     # The first request starts the process that serves keys, which must already have its filters.
     assert host.output("sss_ssh_authorizedkeys", "shipper") == ""
     for login, name in (*((login, login) for login in (*numbers, "low")), ("builder", "Builder"), ("shipper", "SHIPPER"),
@@ -255,9 +264,7 @@ def check_setup_after_upgrade(site, host, start):
     site.run_script("--ca", "/srv/ca.pem", "--secret", "/srv/secret", "--sudo", "herald-ops")
     assert site.has_sudo("alice") and host.admits("bob", key="bob")
     site.change_user(site.users["bob"], disabled=True)
-    site.server.stop()
-    site.server = start(data=site.server.directory, ldap="127.0.0.1:636", **host.server_options)
-    host.path("/herald-login.sh").write_text(site.herald("app", "show", "servers", "--sssd"))
+    site.restart(start)
     assert cached(host, "bob", "dn") and cached(host, "alice", "cachedPassword")
     assert "Group with sudo: herald-ops" in site.run_script().stdout
     assert not cached(host, "bob", "dn") and not cached(host, "alice", "cachedPassword")
@@ -302,28 +309,140 @@ def check_password_expiry_during_an_outage(site, host):
     assert "incorrect password" in host.ssh("alice", SUDO, key="alice", password=site.users["alice"].password).stderr
 
 
-def test_an_outage_restores_no_removed_access_on_a_host_that_was_first_set_up_by_0_3_0(start, tmp_path, home, monkeypatch):
+@pytest.fixture
+def released_site(start, tmp_path, home, monkeypatch):
+    """A server of 0.3.0, and a host that has its script."""
     released = earlier(LEVEL_18)
     with linux_host(tmp_path, *SSSD_PACKAGES, "ldb-tools") as host:
         host.apt("install", "--no-install-recommends", "ldb-tools")
         with monkeypatch.context() as patch:
             patch.setenv("HERALDD", str(released))
             server = start(ldap="127.0.0.1:636", **host.server_options)
-        site = Site(server, host, home)
-        check_setup_after_upgrade(site, host, start)
-        check_removals_before_an_outage(site, host)
-        check_password_expiry_during_an_outage(site, host)
+        yield Site(server, host, home)
+
+
+def test_an_outage_restores_no_removed_access_on_a_host_that_was_first_set_up_by_0_3_0(released_site, start):
+    site, host = released_site, released_site.host
+    check_setup_after_upgrade(site, host, start)
+    check_removals_before_an_outage(site, host)
+    check_password_expiry_during_an_outage(site, host)
+
+
+def remove_home_mode(host):
+    """Debian 12 lacks this setting."""
+    host.run("sed", "-i", "/^HOME_MODE/d", "/etc/login.defs")
+
+
+def check_private_homes(site, host, start):
+    remove_home_mode(host)
+    site.run_script("--ca", "/srv/ca.pem", "--secret", "/srv/secret", "--sudo", "herald-ops")
+    assert host.ssh("alice", "stat -c %a .", key="alice").stdout == "755\n"
+    site.restart(start)
+    host.run("sh", "-ec", site.run_script().stderr.partition("to close them, run: ")[2])
+    edited = "/etc/sudo.conf", "/etc/pam.d/common-session"
+    before = host.output("cat", *edited).split()
+    assert "warning" not in site.run_script().stderr
+    host.run("pam-auth-update", "--package", DEBIAN_FRONTEND="noninteractive")
+    assert host.output("cat", *edited).split() == before
+    assert host.ssh("bob", "stat -c %a . ../alice", key="bob").stdout == "700\n700\n"
+
+    host.run("sed", "-i.before", "s/umask=0077/umask=0022/; s/^Set group_source dynamic/Set group_source static/", *edited)
+    before, warnings = host.output("cat", *edited).split(), site.run_script().stderr
+    assert "umask=0077" in warnings and "group_source" in warnings
+    assert host.output("cat", *edited).split() == before, "the script keeps an admin's own values"
+    for path in edited:
+        host.run("mv", f"{path}.before", path)
+
+
+def check_sudo_group_without_admitted_members(site):
+    site.add_unix_user("outsider", groups=())
+    site.herald("unix", "add", "--group", site.add_group(site.users["outsider"])["name"], "--name", "herald-it")
+    assert "no member of herald-it can log in" in site.run_script("--sudo", "herald-it").stderr
+    assert "warning" not in site.run_script("--sudo", "alice").stderr
+
+
+def add_local_user(host, name):
+    host.run("useradd", "--create-home", "--groups", "sudo", name)
+    host.run("chpasswd", input=f"{name}:a local password\n")
+
+
+def check_conversion(site, host):
+    for name in "rescue", "olga":
+        add_local_user(host, name)
+    host.run("runuser", "-u", "olga", "touch", "/home/olga/notes", "/var/tmp/draft")
+    site.add_unix_user("olga")
+    done = site.run_script("--sudo", "herald-ops")
+    assert "cannot log in: olga;" in done.stderr and "other users can now log in" in done.stdout and site.ways_in("olga") == []
+    done = host.run("sh", "-c", documented("userdel"))
+    assert done.stdout.endswith("herald-ops\n/var/tmp/draft\n") and "warning" not in done.stderr, done
+    assert site.ways_in("olga") == ["key", "password"] and not host.admits("olga", password="a local password")
+    assert host.ssh("olga", "stat -c '%U %G' . notes; id -Gn", key="olga").stdout == "olga olga\nolga olga\nolga herald-devs\n"
+
+
+def check_demotion_in_an_open_shell(site, host):
+    site.add_unix_user("demoted", groups=["devs", "ops"])
+    sudo = f"echo {shlex.quote(site.users['demoted'].password)} | {SUDO}"
+    shell = f"{sudo}; mkfifo resume; (cat resume; {sudo}; echo finished) >result 2>&1 &"
+    assert host.ssh("demoted", shell, key="demoted").stdout == "root\n"
+    site.set_member("DELETE", "ops", "demoted")
+    eventually(lambda: not site.has_sudo("demoted"), "a new login has no sudo", CACHE_DEADLINE)
+    host.run("tee", "/home/demoted/resume")
+    result = host.path("/home/demoted/result")
+    eventually(lambda: "finished" in result.read_text(), "the open shell runs sudo")
+    assert "sudoers" in result.read_text()
+
+
+def check_problem_of_an_idle_host(site, host, start):
+    assert host.admits("bob", key="bob")
+    secret = site.control("app_secret", name="servers")["client_secret"]
+    site.change_user(site.users["bob"], disabled=True)
+    site.server.wait_log("problem=linux_hosts", seconds=CACHE_DEADLINE)
+    site.restart(start)
+    # Nobody uses the host, so these are SSSD's own retries. They outlast the three minutes for which one refusal counts.
+    site.server.wait_log(msg="LDAP bind refused", count=7, seconds=3 * CACHE_DEADLINE)
+    assert "servers has a new secret: 127.0.0.1" in host_problem(site.server)["cause"]
+    assert not site.server.count_log(RESOLVED) and host.admits("bob", key="bob")
+    host.run("sh", "-c", NEW_SECRET.replace("FILE", "/dev/stdin"), input=secret)
+    assert not cached(host, "bob", "dn") and site.ways_in("bob") == [] and site.has_sudo("alice")
+    site.server.wait_log(RESOLVED, seconds=CACHE_DEADLINE)
+
+
+def check_disconnection(site, host):
+    site.herald("app", "delete", "servers")
+    assert site.has_sudo("alice")
+    assert "servers was deleted" in eventually(lambda: host_problem(site.server), "the host is refused", CACHE_DEADLINE)["cause"]
+    host.run("sh", "-c", disconnect_command())
+    assert site.ways_in("alice") == [] and not host.path(CACHE).exists()
+    host.run("systemctl", "start", "sssd", check=False)  # An upgrade of the package may do this.
+    assert site.ways_in("alice") == []
+    assert host.ssh("rescue", SUDO, password="a local password").stdout == "root\n"
+    secret = site.add_app(name="servers", unix=True).secret
+    site.run_script("--ca", "/srv/ca.pem", "--secret", "/dev/stdin", input=secret)
+    assert site.ways_in("alice") == ["key", "password"]
+
+
+@pytest.mark.timeout(30 * 60)  # It waits for the real intervals of SSSD, about ten minutes in total.
+def test_the_printed_advice_removes_access_on_a_host_that_was_first_set_up_by_0_3_0(released_site, start):
+    site, host = released_site, released_site.host
+    check_private_homes(site, host, start)
+    check_sudo_group_without_admitted_members(site)
+    check_conversion(site, host)
+    check_demotion_in_an_open_shell(site, host)
+    check_problem_of_an_idle_host(site, host, start)
+    check_disconnection(site, host)
 
 
 def test_the_documented_setup_works_with_nslcd(start, tmp_path, home):
     with linux_host(tmp_path, "nslcd", "libnss-ldapd", "libpam-ldapd") as host:
         site = Site(start(ldap="127.0.0.1:636", **host.server_options), host, home)
         site.herald("unix", "add", "--group", site.add_group(site.users["alice"])["name"], "--name", "low-number", "--id", "1000")
+        remove_home_mode(host)
         host.run("bash", "-ec", documented("nslcd.conf").replace("CLIENT_SECRET", site.secret)
                  .replace("/etc/ssl/certs/ca-certificates.crt", "/srv/ca.pem"))
         assert re.fullmatch(r"alice:.:(2\d{4}):\1:.*:/home/alice:/bin/bash", host.output("getent", "passwd", "alice"))
         assert host.output("getent", "group", "herald-devs").endswith(":bob")
         assert host.ssh("alice", "pwd; id -Gn", password=site.users["alice"].password).stdout == "/home/alice\nalice herald-ops\n"
+        assert host.output("stat", "-c", "%a", "/home/alice") == "700"
         assert site.ways_in("bob", "alice") == []
         site.change_user(site.users["alice"], disabled=True)
         assert site.ways_in("alice") == []

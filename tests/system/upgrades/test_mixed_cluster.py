@@ -434,6 +434,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_avatars(Site(cluster.members[2], ADDRESS))
     write_signups(Site(cluster.members[2], ADDRESS))
     add_unix(Site(cluster.members[2], ADDRESS), user="scrypt")
+    write_retired_secret(Site(cluster.members[2], ADDRESS))
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201
@@ -681,6 +682,10 @@ def test_session_lifetimes_wait_for_the_last_node_of_0_2_0(start, tmp_path, monk
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 
+def write_retired_secret(site):
+    site.control("app_secret", name=site.add_app(unix=True).name)
+
+
 def write_unix_accounts(site):
     """Leaves a Unix account with an SSH key, and the reserved name of an erased user."""
     kept, erased = site.add_user(), site.add_user()
@@ -689,6 +694,7 @@ def write_unix_accounts(site):
         key = {"kind": "ssh_key", "label": "Laptop", "key": encode_key("ssh-ed25519", bytes(32))}
         as_user(site, user, "POST", credentials_of(user), key)
     add_unix(site, group=site.add_group(kept, erased)["name"])
+    write_retired_secret(site)
     site.manage("POST", f"/v1/identities/{erased.uuid}/erasure")
 
 
@@ -714,6 +720,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     history = f"/v1/identities/{upgraded.add_user().uuid}/history"
     assert "runs Herald 0.3.0" in upgraded.request("GET", history, token=upgraded.admin).json["detail"]
     assert "account_history" in empty_tables(upgraded.server)
+    assert "retired_secrets" in empty_tables(upgraded.server)
     site = Workspace(cluster.members[1], service, start.keep(Receiver()))
     site.await_delivered("first")
     expected = site.describe()
@@ -727,8 +734,10 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
+    write_retired_secret(upgraded)
     write_at(cluster, 0)
     assert "account_history" not in empty_tables(cluster.members[2])
+    assert "retired_secrets" not in empty_tables(cluster.members[2])
     restart(cluster, 1)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 

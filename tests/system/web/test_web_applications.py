@@ -6,6 +6,7 @@ import pytest
 from herald_harness import Http, control, new_name
 from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, signed_in, tick, with_admin
 from herald_harness.browser import Driver
+from herald_harness.linux_host import NEW_SECRET, disconnect_command
 from herald_harness.server import reserve_port
 
 SAVE = "aside form > .row > .main"
@@ -401,6 +402,33 @@ def test_deleting_the_only_group_of_an_application_warns(window, server):
     window.press("Delete group…")
     window.reads(f"Users can no longer sign in to the applications that have no other group: {name}.")
     look(window, "group-delete")
+    window.press("Cancel")
+
+
+@pytest.mark.long
+def test_the_dialogs_say_what_to_run_on_every_linux_host(window, server):
+    name = register(server, unix=True, redirect_uris=["https://wiki.example.org/cb"])
+    show(window, f"apps?open={name}")
+    window.press("New secret…")
+    window.reads(NEW_SECRET)
+    window.press("Replace secret")
+    window.reads("Copy the secret now.")
+    check_screen(window, "app-unix-secret")
+    assert NEW_SECRET in window.text()
+    take_secret(window)
+    window.press("Delete…")
+    window.reads(disconnect_command())
+    check_screen(window, "app-unix-delete")
+    window.press("Cancel")
+    window.wait("!document.querySelector('dialog')")
+    tick(window, "Also allow Linux logins")
+    window.press("Save")
+    window.reads(disconnect_command())
+    window.press("Done")
+    window.wait("!document.querySelector('dialog')")
+    window.press("Delete…")
+    window.reads("This cannot be undone.")
+    assert "sssd" not in window.text()
     window.press("Cancel")
 
 

@@ -40,7 +40,8 @@ def submit_key(window, text, outcome):
 
 def test_a_user_with_a_unix_account_manages_keys_and_an_app_password(site, window):
     user, chief = site.add_user(), site.add_admin()
-    site.control("app_add", body={"name": "servers", "unix": True, "groups": [site.add_group(user)["name"]]})
+    for name in "servers", "lab":
+        site.control("app_add", body={"name": name, "unix": True, "groups": [site.add_group(user)["name"]]})
     enter(window, user, "account")
     window.reads("App passwords")
     assert "SSH" not in window.text()
@@ -66,10 +67,14 @@ def test_a_user_with_a_unix_account_manages_keys_and_an_app_password(site, windo
     window.wait("!document.body.innerText.includes('SHA256:')")
     window.press("Create app password")
     window.type("dialog [name=label]", "sudo")
+    choices = window.run("return Array.from(document.querySelectorAll('dialog option'), (one) => one.text)")
+    assert choices == ["Chat and other programs", "All Linux machines"]
     window.run("document.querySelector('dialog select').value = 'servers'")
     window.press("Create")
     window.reads("asks for the password of ann")
     assert [one["app"] for one in site.manage("GET", credentials_of(user))["credentials"]] == ["servers"]
+    window.press("Done")
+    window.reads("Works on all Linux machines")
 
 
 @pytest.mark.parametrize("has_totp, removes", [(False, False), (False, True), (True, True)])

@@ -133,6 +133,7 @@ static void every_sample_fits_its_share_of_a_batch_with_the_longest_texts(void *
         if (!change_is_silent(change->kind)) LENGTHEN(change->request.key);
         change->admin = some;
         change->extension.recorded = change_can_be_recorded(change);
+        change->extension.retires_secret = change_can_retire_secret(change);
         LENGTHEN(change->extension.address);
         assert_fits(&proposal);
         change->person = change->link = some; // These select the second form of the encoding.

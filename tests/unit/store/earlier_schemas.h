@@ -18,6 +18,7 @@ static inline void undo_migrations_after_23(struct store *store) {
                             "ALTER TABLE requests DROP COLUMN expires_ms;"
                             "ALTER TABLE tokens DROP COLUMN expires_ms";
     assert_int_equal(store_exec(store, of_expiry, NULL), 0);
+    assert_int_equal(store_exec(store, "DROP TABLE retired_secrets", NULL), 0);
     assert_int_equal(store_exec(store, "DROP TABLE logouts", NULL), 0);
 }
 
