@@ -18,6 +18,7 @@ fuzzers = [
   ['download', http],
   ['emoji', base],
   ['etcd', etcd],
+  ['expiry_date', base],
   ['foreign', wire],
   ['frame', wire],
   ['http', http],

@@ -141,3 +141,7 @@ const char *expiry_format(int64_t expires_ms, char text[EXPIRY_TEXT_SIZE]) {
 bool expiry_has_passed(int64_t expires_ms, int64_t now_ms) {
     return expires_ms != 0 && now_ms >= expires_ms;
 }
+
+int64_t expiry_earlier(int64_t one_ms, int64_t other_ms) {
+    return one_ms == 0 || expiry_has_passed(other_ms, one_ms) ? other_ms : one_ms;
+}

@@ -23,3 +23,5 @@ int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct er
 const char *expiry_format(int64_t expires_ms, char text[EXPIRY_TEXT_SIZE]);
 
 bool expiry_has_passed(int64_t expires_ms, int64_t now_ms);
+// Returns the earlier time, where 0 is later than any other.
+int64_t expiry_earlier(int64_t one_ms, int64_t other_ms);

@@ -45,6 +45,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_email_verified] = "In an import, `yes` marks the addresses as verified unless their line "
                                   "says otherwise. Applications receive only verified addresses.",
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
+    [CLI_OPTION_expires] =
+        "The account is then disabled, or the token refused. A date means the end of that day in UTC. A time "
+        "needs a zone, as in 2027-07-31T17:00+02:00. The units are s, min, h, d and w.",
     [CLI_OPTION_avatar] = "It must be a PNG, JPEG, GIF or WebP image.",
     [CLI_OPTION_new_password] = "The prompt asks twice.",
     [CLI_OPTION_token_file] = "Without this option, the token comes from `HERALD_TOKEN` or "

@@ -166,6 +166,8 @@
     X(unix_id, "--id", NULL, "N", ONE, CLI_IN(unix), "the UID and GID (the next from 20000)")                \
     X(unix_home, "--home", NULL, "DIR", ONE, CLI_IN(unix), "the home directory (/home/NAME)")                \
     X(unix_shell, "--shell", NULL, "PATH", ONE, CLI_IN(unix), "the login shell (/bin/bash)")                 \
+    X(expires, "--expires", NULL, "WHEN", ONE, CLI_IN(user) | CLI_IN(modify) | CLI_IN(admin),                \
+      "a date (2027-07-31), a duration (30d, 12h) or never")                                                 \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(inactive, "--inactive", NULL, "DAYS", ONE, CLI_IN(user),                                               \

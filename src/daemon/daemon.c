@@ -18,12 +18,14 @@
 #include "base/notice.h"
 #include "base/problem_list.h"
 #include "base/secret.h"
+#include "base/startup_step.h"
 #include "cluster/files/file_repair.h"
 #include "cluster/log/propose.h"
 #include "cluster/members/member.h"
 #include "cluster/members/member_files.h"
 #include "daemon/backup_schedule.h"
 #include "daemon/certificate.h"
+#include "daemon/expiry_schedule.h"
 #include "daemon/membership.h"
 #include "daemon/option.h"
 #include "daemon/reload.h"
@@ -54,6 +56,7 @@ static const int watched[] = {SIGTERM, SIGINT, SIGHUP};
 #define WATCHED (sizeof watched / sizeof *watched)
 
 #define TICK_MS         1000
+#define EXPIRY_START_MS 30000 // Accounts that take longer are disabled while the server serves.
 #define FEW_CONNECTIONS 4096
 #define SECRET_FILE     "server_secret" // in the data directory
 
@@ -75,6 +78,7 @@ struct daemon {
     bool serves_http;         // it listens
     struct ldap_server *ldap; // NULL if LDAP is off
     struct backup_schedule *backups;
+    struct expiry_schedule *expiry;
     unsigned draining;
     struct signal_watch *signals[WATCHED];
     struct timer *watchdog; // of the service manager; NULL: none
@@ -362,6 +366,7 @@ static void tick(void *context) {
     if (!daemon->started) return;
     check_workers(daemon);
     active_users_tick(uses_table(daemon->on.desk), clock_wall_ms());
+    expiry_schedule_tick(daemon->expiry);
     systemd_show_problems();
 }
 
@@ -424,6 +429,20 @@ static int open_storage(struct daemon *daemon, struct settings *settings, struct
     return rc == 0 ? use_detected_address(daemon, settings, err) : rc;
 }
 
+// A single server first disables the accounts that expired while it was stopped. A node has to wait for the others.
+static int open_expiry(struct daemon *daemon, struct err *err) {
+    daemon->expiry =
+        expiry_schedule_open(daemon->config->data, daemon->proposer, daemon->member, daemon->mailbox, err);
+    if (!daemon->expiry) return -1;
+    if (!daemon->member) expiry_schedule_tick(daemon->expiry);
+    uint64_t until_ms = clock_monotonic_ms() + EXPIRY_START_MS;
+    while (expiry_schedule_is_busy(daemon->expiry) && !daemon->stopping && clock_monotonic_ms() < until_ms) {
+        startup_step_set("disabling expired accounts");
+        loop_turn(daemon->loop, true);
+    }
+    return 0;
+}
+
 static int open_membership(struct daemon *daemon, struct err *err) {
     if (!daemon->member) return 0;
     daemon->membership = membership_serve(daemon->loop, daemon->config, daemon->member, daemon->proposer,
@@ -452,11 +471,11 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
     if (make_parents(config, err) == 0 && (daemon->loop = loop_open(err)) &&
         (daemon->mailbox = mailbox_open(daemon->loop, daemon, err)) && watch_signals(daemon, err) == 0 &&
         open_tick(daemon, err) == 0 && open_cache(daemon, err) == 0 &&
-        open_storage(daemon, settings, err) == 0 && open_serving(daemon, settings, err) == 0 &&
-        open_stream(daemon, settings, err) == 0 && open_ldap(daemon, settings, err) == 0 &&
-        open_http(daemon, settings, err) == 0 && open_membership(daemon, err) == 0 &&
-        open_backups(daemon, err) == 0 && workers_start(daemon->on.workers, err) == 0 &&
-        open_watchdog(daemon, err) == 0) {
+        open_storage(daemon, settings, err) == 0 && open_expiry(daemon, err) == 0 &&
+        open_serving(daemon, settings, err) == 0 && open_stream(daemon, settings, err) == 0 &&
+        open_ldap(daemon, settings, err) == 0 && open_http(daemon, settings, err) == 0 &&
+        open_membership(daemon, err) == 0 && open_backups(daemon, err) == 0 &&
+        workers_start(daemon->on.workers, err) == 0 && open_watchdog(daemon, err) == 0) {
         say_listening(daemon, settings);
         inherited_sockets_forget();
         if (!daemon->stopping) systemd_ready();
@@ -498,12 +517,14 @@ void daemon_close(struct daemon *daemon) {
     stream_stop(daemon->stream);
     http_server_stop(daemon->http);
     save_active_users(daemon);
+    expiry_schedule_stop(daemon->expiry);
     desk_end(daemon->on.desk); // nobody proposes or watches any more
     rooms_import_stop(daemon->import);
     if (daemon->member) member_leave_off(daemon->member);
     file_repair_close(daemon->repair);
     proposer_close(daemon->proposer);                    // answers lie in the mailbox,
     if (daemon->mailbox) mailbox_drain(daemon->mailbox); // and are heard while who has asked is there
+    expiry_schedule_close(daemon->expiry);
     rooms_import_close(daemon->import);
     if (daemon->stream) log_totals(daemon->stream);
     stream_close(daemon->stream);

@@ -379,7 +379,7 @@ void call_changed(struct call *call, const struct answer *answer) {
     case OUTCOME_CREDENTIAL:
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
                      call->asker == ASKER_ADMIN
-                         ? "the admin token was revoked during the request; use another token"
+                         ? "the admin token expired or was revoked during the request; use another token"
                          : "the password was changed during the request; send the new password",
                      "Authorization");
         break;

@@ -7,6 +7,7 @@
 //                   │                  │                │         request are noted
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
+#include "base/expiry_date.h"
 #include "store/directory/last_active.h"
 #include "store/files/files_private.h"
 #include "store/messages/webhooks_private.h"
@@ -158,6 +159,7 @@ static int still_holds(struct store *store, const struct change *change, struct 
         struct secret_digest digest;
         int known = store_token(store, &change->admin, &token, &digest, err);
         if (known <= 0) return known;
+        if (expiry_has_passed(token.expires_ms, change->at_ms)) return 0;
         if (token.scopes != 0) return 0; // The only change that a scope allows is MESSAGE.
     }
     if (change->strict && !uuid_is_nil(&change->link)) {

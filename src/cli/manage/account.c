@@ -9,9 +9,11 @@
 #include "base/uuid.h"
 #include "cli/local/password.h"
 #include "cli/manage/exchange.h"
+#include "cli/manage/expires.h"
 #include "cli/manage/leaver_report.h"
 #include "cli/manage/mail.h"
 #include "cli/manage/picture.h"
+#include "cli/manage/server_features.h"
 #include "render/plain.h"
 #include "wire/email.h"
 #include "wire/user_attributes.h"
@@ -30,8 +32,10 @@ static enum exits show_done(struct api *api, const struct value *identity, const
     struct buf line = {0};
     if (!identity) return EXIT_REFUSED;
     if (api->args->json) return output_json(api->parser, identity);
-    int status = plain_append_after(&line, did, value_member_text(identity, "login")) ||
-                 plain_append_after(&line, ": ", value_member_text(identity, "uuid"));
+    int status =
+        plain_append_after(&line, did, value_member_text(identity, "login")) ||
+        plain_append_after(&line, ": ", value_member_text(identity, "uuid")) ||
+        (args_listed(api->args, CLI_OPTION_expires) && expires_append(&line, identity, " (", " ", ")"));
     return output_line(&line, status);
 }
 
@@ -82,6 +86,17 @@ static int add_attributes(struct buf *body, const struct args *args) {
         if (value && add_member(body, user_attributes[each].field, str_of(value))) return -1;
     }
     return 0;
+}
+
+// Adds --expires to the body, and prints the cause of a failure.
+static enum exits add_expiry(struct api *api, struct buf *body) {
+    char date[EXPIRY_TEXT_SIZE];
+    int64_t expires_ms;
+    if (!args_listed(api->args, CLI_OPTION_expires)) return EXIT_DONE;
+    if (!expires_read(api->args, &expires_ms)) return EXIT_USAGE;
+    int status = expires_ms == 0 ? add_word(body, "expires_at", "null")
+                                 : add_member(body, "expires_at", str_of(expiry_format(expires_ms, date)));
+    return status ? output_out_of_memory() : server_features_require(api, FEATURE_LEAVERS, "--expires");
 }
 
 // The body is what is to be done, and the intent's name; the password joins it last. -1: it was said what is
@@ -168,6 +183,8 @@ static enum exits create(struct api *api, const struct args_password *password, 
                  (args->email_verified && add_word(body, "email_verified", args->email_verified));
     buf_free(&name);
     if (status) return output_out_of_memory();
+    outcome = add_expiry(api, body);
+    if (outcome != EXIT_DONE) return outcome;
     intent_begin(&intent, buf_str(body));
     if (add_password(body, password)) return output_out_of_memory();
     api_fill(api, &ask, "POST", IDENTITIES, (struct str){0});
@@ -241,7 +258,7 @@ enum exits account_create(struct args *args) {
 // As with `modify`, --password belongs to --user, and without --user to the account that the command names.
 enum exits account_add(struct args *args) {
     bool has_new = args_has_password(&args->new_password);
-    if (!check_full_name(args)) return EXIT_USAGE;
+    if (!check_full_name(args) || !expires_read(args, &(int64_t){0})) return EXIT_USAGE;
     if (args->user) return exchange_run(args, args->user, CREDENTIALS_REQUIRED, create_as_user);
     if (args_has_password(&args->code) || (has_new && args_has_password(&args->password))) {
         say("%s needs the admin's login; add --user ADMIN",
@@ -375,7 +392,8 @@ static enum exits modify(struct api *api, struct buf *body) {
         return output_out_of_memory();
     bool disables = str_equal_text(str_of(args->disabled), "true");
     struct buf facts = {0};
-    enum exits outcome = change(api, "PATCH", body, disables ? &facts : NULL, &ask);
+    enum exits outcome = add_expiry(api, body);
+    if (outcome == EXIT_DONE) outcome = change(api, "PATCH", body, disables ? &facts : NULL, &ask);
     if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "modified ");
     // Without quotes, `--name Otto Berg` makes "Berg" the new login.
     if (outcome == EXIT_DONE && args->login && args->name)
@@ -384,6 +402,9 @@ static enum exits modify(struct api *api, struct buf *body) {
                 ? "; if that was meant as a part of the full name, rename the user back and quote the name"
                 : "");
     if (outcome == EXIT_DONE) warn_if_unverified(api, &ask);
+    if (outcome == EXIT_DONE && args_listed(args, CLI_OPTION_expires) && !args->disabled &&
+        value_is_true(value_member(api_value(api, &ask), "disabled")))
+        say("the account stays disabled; enable it with herald user enable LOGIN");
     if (outcome == EXIT_DONE && disables) say_remaining_access(api, &facts);
     buf_free(&facts);
     ask_fini(&ask);
@@ -405,7 +426,9 @@ enum exits account_modify(struct args *args) {
     bool renews = args_has_password(&args->new_password);
     const char *avatar = args_listed(args, CLI_OPTION_avatar);
     bool has_fields = args->login || args->name || args->email || args->email_verified || args->disabled ||
-                      args->is_admin || has_attributes(args) || renews;
+                      args->is_admin || has_attributes(args) || renews ||
+                      args_listed(args, CLI_OPTION_expires);
+    if (!expires_read(args, &(int64_t){0})) return EXIT_USAGE;
     if (!renews && args_listed(args, CLI_OPTION_remove_ssh_keys)) {
         say("--remove-ssh-keys needs --new-password; to remove one key, use herald credential remove");
         return EXIT_USAGE;
@@ -456,6 +479,17 @@ enum exits account_delete(struct args *args) {
 
 // --- link -----------------------------------------------------------------------------------------------
 
+// A link lasts less than a week if its admin token expires sooner. The margin allows for a client's wrong clock.
+static void say_link_lifetime(const char *login, const struct value *link) {
+    const int64_t almost_a_week_ms = (7 * 24 - 1) * INT64_C(3600000);
+    char date[EXPIRY_TEXT_SIZE];
+    int64_t until_ms;
+    bool is_short = clock_parse(value_member_text(link, "until"), &until_ms) &&
+                    until_ms - clock_wall_ms() < almost_a_week_ms;
+    say("anyone with this link can set the password of %s; it works once and expires %s", login,
+        is_short ? expiry_format(until_ms, date) : "in 7 days");
+}
+
 static enum exits create_link(struct api *api) {
     const struct args *args = api->args;
     const struct value *link;
@@ -466,9 +500,7 @@ static enum exits create_link(struct api *api) {
     (void)snprintf(path, sizeof path, IDENTITIES "/%s/links", uuid);
     outcome = exchange_write(api, "POST", path, "", NULL, &link);
     if (outcome == EXIT_DONE) outcome = output_field(args, api->parser, link, "", "address");
-    if (outcome == EXIT_DONE && !args->json)
-        say("anyone with this link can set the password of %s; it works once and expires in 7 days",
-            args->words[0]);
+    if (outcome == EXIT_DONE && !args->json) say_link_lifetime(args->words[0], link);
     return outcome;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/uuid.h"
 #include "cli/manage/control.h"
+#include "cli/manage/expires.h"
 #include "cli/manage/privacy.h"
 #include "cli/output.h"
 #include "render/plain.h"
@@ -10,6 +11,10 @@
 
 #include <stdio.h>
 #include <string.h>
+
+static size_t count_act_for(const struct args *args) {
+    return args_count(args, CLI_OPTION_act_for) + args_count(args, CLI_OPTION_act_for_everyone);
+}
 
 // --- showing --------------------------------------------------------------------------------------------
 
@@ -27,7 +32,8 @@ static enum exits show_added(struct parser *parser, const struct args *args, con
     else
         say("this token is shown only once; save it in ~/.config/herald/token (chmod 600) or in "
             "HERALD_TOKEN");
-    if (args->listed_count > 0 && !args_listed(args, CLI_OPTION_scope))
+    if (expires_of(answer) != 0) say("it expires %s", expiry_format(expires_of(answer), words));
+    if (count_act_for(args) > 0 && !args_listed(args, CLI_OPTION_scope))
         say("this token also has full admin rights; for a token that can only act for users, add --scope "
             "act-as");
     (void)snprintf(words, sizeof words, "admin token revoke %.*s", (int)id.len, id.ptr);
@@ -56,7 +62,7 @@ static int describe_token(struct buf *line, const struct value *token) {
     return plain_append(line, value_member_text(token, "id")) ||
            plain_append_after(line, "  ", value_member_text(token, "created_at")) ||
            plain_append_after(line, "  ", value_member_text(token, "label")) || add_scopes(line, token) ||
-           add_users(line, token);
+           add_users(line, token) || expires_append(line, token, "  (", " ", ")");
 }
 
 static enum exits show_list(struct parser *parser, const struct args *args, const struct value *answer) {
@@ -122,13 +128,10 @@ static bool take_scopes(const char *list, unsigned *scopes) {
 
 // Checks the options of `token add`, and collects the scopes. Returns false after it has printed the error.
 static bool read_rights(const struct args *args, unsigned *scopes) {
-    size_t acts = 0;
-    for (size_t i = 0; i < args->listed_count; i++) {
-        if (args->listed[i].option != CLI_OPTION_scope)
-            acts++;
-        else if (!take_scopes(args->listed[i].value, scopes))
+    size_t acts = count_act_for(args);
+    for (size_t i = 0; i < args->listed_count; i++)
+        if (args->listed[i].option == CLI_OPTION_scope && !take_scopes(args->listed[i].value, scopes))
             return false;
-    }
     if (acts > 1)
         say("give --act-for GROUP or --act-for-everyone only once");
     else if ((*scopes & TOKEN_SCOPE_ACT_AS) != 0 && acts == 0)
@@ -142,12 +145,17 @@ static bool read_rights(const struct args *args, unsigned *scopes) {
 
 // Appends the start of the request: the command, and the rights of a new token.
 static int write_command(struct buf *line, const struct action *action, const struct args *args,
-                         unsigned scopes) {
+                         unsigned scopes, int64_t expires_ms) {
     const char *group = args_listed(args, CLI_OPTION_act_for);
-    char names[TOKEN_SCOPES_SIZE];
-    int status = scopes == 0 ? buf_printf(line, "{\"command\":\"%s\"", action->command)
-                             : buf_printf(line, "{\"command\":\"scoped_token_add\",\"scopes\":[\"%s\"]",
-                                          token_scopes_format(scopes, "\",\"", names));
+    char names[TOKEN_SCOPES_SIZE], date[EXPIRY_TEXT_SIZE];
+    const char *command = expires_ms != 0 ? "expiring_token_add"
+                          : scopes != 0   ? "scoped_token_add"
+                                          : action->command;
+    int status = buf_printf(line, "{\"command\":\"%s\"", command);
+    if (!status && scopes != 0)
+        status = buf_printf(line, ",\"scopes\":[\"%s\"]", token_scopes_format(scopes, "\",\"", names));
+    if (!status && expires_ms != 0)
+        status = buf_printf(line, ",\"expires_at\":\"%s\"", expiry_format(expires_ms, date));
     if (!status && group)
         status = buf_append_text(line, ",\"act_for\":") || value_write_text(line, str_of(group));
     if (!status && args_listed(args, CLI_OPTION_act_for_everyone))
@@ -161,8 +169,9 @@ static enum exits admin_run(struct args *args) {
     struct control_response response = {0};
     struct buf line = {0};
     unsigned scopes = 0;
-    if (!read_rights(args, &scopes)) return EXIT_USAGE;
-    int status = write_command(&line, action, args, scopes);
+    int64_t expires_ms;
+    if (!read_rights(args, &scopes) || !expires_read(args, &expires_ms)) return EXIT_USAGE;
+    int status = write_command(&line, action, args, scopes, expires_ms);
     if (!status && argument)
         status = buf_printf(&line, ",\"%s\":", action->member) || value_write_text(&line, str_of(argument));
     enum exits outcome = status ? output_out_of_memory() : control_request(args, &line, &response);
@@ -197,7 +206,7 @@ static const struct cli_row subcommands[] = {
      .manual = "The state is the setting `herald.private`."},
     {"token add", "LABEL", 1, 1, "create an admin token",
      .request = &(const struct action){"token_add", "label", show_added},
-     .options = "--scope --act-for --act-for-everyone",
+     .options = "--scope --act-for --act-for-everyone --expires",
      .more = "The token is shown only once. Pass it to other commands in HERALD_TOKEN or --token-file.\n"
              "A token without --scope has full rights, even with --act-for.\n" RUNS_HERE},
     {"token list", "", 0, 0, "list the admin tokens",

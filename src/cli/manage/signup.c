@@ -205,8 +205,9 @@ static const struct cli_row subcommands[] = {
     {"add", "", 0, 0, "create a sign-up link, and print it once", .check = check_options, .action = add,
      .options = "--group --uses --expires --approve",
      .more = "  herald signup add --group choir --uses 30\n\n" NEEDS_ADMIN,
-     .manual = "The link ends when the token that created it is revoked, or when its admin is demoted, "
-               "disabled, deleted or given a new password."},
+     .manual =
+         "The link ends when the token that created it expires or is revoked, or when its admin is demoted, "
+         "disabled, deleted or given a new password."},
     {"list", "", 0, 0, "list the links and their uses", .action = list_links, .more = NEEDS_ADMIN},
     {"delete", "ID", 1, 1, "delete a link", .check = check_ids, .action = delete_link,
      .more = "Its accounts and its waiting requests remain.\n" NEEDS_ADMIN},

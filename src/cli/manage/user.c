@@ -10,7 +10,7 @@ static void append_columns(struct buf *out) {
 static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
-                "--new-password-file",
+                "--new-password-file --expires",
      .more =
          "Run it on the server, or use an admin token or an admin's --user, unless registration is open.\n"
          "--new-password sets the new user's password. Without --user, --password does the same. With "

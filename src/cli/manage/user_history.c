@@ -31,6 +31,9 @@ static const struct wording events[] = {
     {"email_verified", "verified the e-mail address"},
     {"disabled", "disabled the account"},
     {"enabled", "enabled the account"},
+    {"expiry_set", "set the expiry date"},
+    {"expiry_removed", "removed the expiry date"},
+    {"expired", "the account expired and was disabled"},
     {"admin_granted", "granted the admin role"},
     {"admin_revoked", "revoked the admin role"},
     {"group_joined", "added the user to the group"},
@@ -82,7 +85,9 @@ static int add_time(struct buf *out, const char *before, struct str time) {
            plain_append_after(out, " ", (struct str){time.ptr + 11, 8});
 }
 
-static int add_actor(struct buf *out, const struct value *by) {
+static int add_actor(struct buf *out, const struct value *event) {
+    if (str_equal_text(value_member_text(event, "event"), "expired")) return buf_append_text(out, "\t-");
+    const struct value *by = value_member(event, "by");
     struct str kind = value_member_text(by, "kind");
     const struct value *name = value_member(by, "name");
     bool is_token = str_equal_text(kind, "token");
@@ -109,8 +114,7 @@ static int add_sentence(struct buf *out, struct str event, const struct value *d
 static int add_event(void *table, struct buf *out, const struct value *event) {
     struct str address = value_member_text(event, "address"), count = value_member_text(event, "count");
     (void)out;
-    int status = add_time(table, "", value_member_text(event, "at")) ||
-                 add_actor(table, value_member(event, "by")) ||
+    int status = add_time(table, "", value_member_text(event, "at")) || add_actor(table, event) ||
                  plain_append_after(table, "\t", address.len > 0 ? address : STR("-")) ||
                  add_sentence(table, value_member_text(event, "event"), value_member(event, "detail"));
     if (status == 0 && count.len > 0 && !str_equal_text(count, "1"))

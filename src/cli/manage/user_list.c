@@ -3,6 +3,7 @@
 #include "cli/manage/user.h"
 
 #include "base/clock.h"
+#include "cli/manage/expires.h"
 #include "cli/manage/lookup.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/server_features.h"
@@ -141,6 +142,7 @@ static int add_status(struct buf *out, const struct value *user) {
         if (value_is_true(value_member(user, flags[i])) &&
             buf_printf(out, "%s%s", out->len > start ? ", " : "\t", flags[i]))
             return -1;
+    if (expires_append(out, user, out->len > start ? ", " : "\t", " ", "")) return -1;
     return out->len == start && buf_append_text(out, "\t-");
 }
 

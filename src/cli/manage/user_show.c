@@ -1,6 +1,7 @@
 // `herald user show` and its short forms. Only `user show` adds the lines about access, after the released lines.
 #include "cli/manage/user.h"
 
+#include "cli/manage/expires.h"
 #include "cli/manage/server_features.h"
 #include "lists/row.h"
 #include "render/plain.h"
@@ -22,6 +23,7 @@ static int add_own(struct buf *line, const struct value *identity) {
                                : 0;
     if (!status && value_is_true(value_member(identity, "disabled")))
         status = buf_append_text(line, "\ndisabled  cannot log in");
+    if (!status) status = expires_append(line, identity, "\n", "   ", "");
     if (!status && value_is_true(value_member(identity, "admin")))
         status = buf_append_text(line, "\nadmin     yes");
     if (!status && value_is_true(value_member(identity, "bot")))

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define ASK_AGAIN_MS 2000u
+#define CONFIRMED_MS 6000u // how long the responses count for rule 5
 
 static_assert(STATE_OTHERS <= ROSTER_MEMBERS, "every node must fit");
 
@@ -149,6 +150,46 @@ static void report(struct member *member, int64_t own_ms) {
     (void)member_trouble(member, TROUBLE_CLOCK, text);
 }
 
+// Returns the latest offset that more than half of the clocks have reached.
+static int64_t reached_by_most(const struct offsets *clocks) {
+    int64_t latest_ms = INT64_MIN;
+    for (size_t i = 0; i < clocks->count; i++) {
+        size_t reached = 0;
+        for (size_t j = 0; j < clocks->count; j++) reached += clocks->ms[j] >= clocks->ms[i];
+        if (2 * reached > clocks->count && clocks->ms[i] > latest_ms) latest_ms = clocks->ms[i];
+    }
+    return latest_ms;
+}
+
+// Rule 5.
+static void confirm_time(struct member *member, uint64_t now_ms) {
+    struct clock_check *check = &member->clock;
+    if (now_ms < check->confirm_again_ms || !member->view.reached ||
+        !atomic_exchange(&check->wants_confirmation, false))
+        return;
+    struct offsets clocks = ask_online_peers(member, now_ms);
+    bool is_alone = clocks.count == 0;
+    uint64_t asked_ms = clock_monotonic_ms();
+    check->confirm_again_ms = asked_ms + ASK_AGAIN_MS;
+    if (is_alone && reported_offsets(member, now_ms).count > 0) return;
+    if (!is_alone || !check->is_contradicted || member->view.roster.count == 1) {
+        int64_t own_ms = clock_wall_ms() - (int64_t)asked_ms;
+        if (clocks.count < ROSTER_MEMBERS) clocks.ms[clocks.count++] = own_ms;
+        int64_t confirmed_ms = reached_by_most(&clocks);
+        check->is_contradicted = own_ms - confirmed_ms >= CLOCK_WRONG_MS;
+        atomic_store(&check->confirmed_offset_ms, confirmed_ms);
+    }
+    atomic_store(&check->confirmed_until_ms, asked_ms + CONFIRMED_MS);
+}
+
+int64_t member_confirmed_time(struct member *member) {
+    struct clock_check *check = &member->clock;
+    uint64_t now_ms = clock_monotonic_ms();
+    atomic_store(&check->wants_confirmation, true);
+    if (now_ms >= atomic_load(&check->confirmed_until_ms)) return 0;
+    return (int64_t)now_ms + atomic_load(&check->confirmed_offset_ms);
+}
+
 void member_check_clock_at_start(struct member *member) {
     struct offsets fresh = {0};
     if (member->state.count < 2) return;
@@ -164,6 +205,7 @@ void member_check_clocks(struct member *member, uint64_t now_ms) {
     if (!is_outvoted) atomic_store(&member->clock_outvoted, false);
     report(member, own_ms);
     atomic_store(&member->clock_outvoted, is_outvoted);
+    confirm_time(member, now_ms);
 }
 
 bool member_has_wrong_clock(struct member *member) {

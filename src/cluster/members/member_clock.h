@@ -12,8 +12,11 @@
 //     nothing expires before it has asked them.
 //  4. A node that is not outvoted returns to its system clock once any other node agrees with that clock. Losing the
 //     other nodes does not make a wrong clock right.
+//  5. A time is confirmed once the clocks of most nodes that respond have reached it, so of two clocks the earlier one
+//     counts. A node whose peers are all offline confirms its own clock, unless they have last contradicted it.
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -28,6 +31,13 @@ struct clock_check {   // It starts zeroed.
     int64_t offset_ms; // of the time that this node uses, or 0 if it follows its system clock unconditionally
     uint64_t again_ms; // the earliest time for the next status requests
     bool overrides;    // This node does not use its system clock.
+
+    // These fields are for rule 5. Other threads use the atomic ones.
+    atomic_bool wants_confirmation;
+    _Atomic int64_t confirmed_offset_ms;
+    _Atomic uint64_t confirmed_until_ms;
+    uint64_t confirm_again_ms;
+    bool is_contradicted;
 };
 
 // Rule 1. Returns the offset of the nodes that outvote `own_ms` by at least `limit_ms`, or 0. It performs no I/O.
@@ -36,3 +46,7 @@ int64_t clocks_outvote(int64_t own_ms, const int64_t *others_ms, size_t count, i
 // Call these on the cluster thread: the first before the node serves anything, and the second in each iteration.
 void member_check_clock_at_start(struct member *member);
 void member_check_clocks(struct member *member, uint64_t now_ms);
+
+// Rule 5. Returns the latest confirmed time, or 0 if the other nodes have not been asked lately. The call makes the
+// cluster thread ask them, so call it again a second later. Any thread may call this.
+int64_t member_confirmed_time(struct member *member);

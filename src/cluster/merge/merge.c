@@ -1,6 +1,7 @@
 // Merges a node's saved old ("abandoned") database into the cluster's. Rule numbers refer to merge.h.
 #include "cluster/merge/merge.h"
 
+#include "base/expiry_date.h"
 #include "cluster/merge/merge_avatars.h"
 #include "cluster/merge/merge_signin.h"
 #include "cluster/merge/merge_unix.h"
@@ -159,6 +160,14 @@ static void list_attributes(const struct account *had, const struct account *has
     }
 }
 
+// Returns false if the cluster cannot store the date.
+static bool set_expiry(const struct merge *merge, int64_t expires_ms, struct change *change) {
+    if (merge->drops_expiry) return false;
+    change->extension.sets_expiry = true;
+    change->extension.expires_ms = expires_ms;
+    return true;
+}
+
 // Fills in the change that merges an account, but never enables the account or grants it admin rights (rule
 // 5). Returns false if it left something out.
 static bool fill_account(const struct merge *merge, const struct person *had, const struct person *has,
@@ -176,6 +185,8 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     change->disabled = account->disabled;
     if (!merge->drops_attributes) change->attributes = attributes;
     bool whole = change->attributes.len == attributes.len;
+    if (account->expires_ms != has->account.expires_ms)
+        whole &= set_expiry(merge, account->expires_ms, change);
     if (there) {
         change->kind = CHANGE_MODIFY;
         change->sets = (strcmp(account->login, has->account.login) != 0 ? CHANGE_SETS_LOGIN : 0u) |
@@ -198,18 +209,23 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     return whole && !account->admin;
 }
 
-// Rule 4: returns the restrictions (disabling, revoking admin rights) that must be merged into an account
-// even though the cluster has also changed the account.
+// Rule 4: returns the restrictions (disabling, revoking admin rights, an earlier expiry) that must be merged into an
+// account even though the cluster has also changed the account.
 static unsigned takes(const struct logged *logged, const struct account *had, const struct account *has) {
     if (logged->kind != CHANGE_MODIFY) return 0;
-    return (logged->sets & CHANGE_SETS_DISABLED && had->disabled && !has->disabled ? CHANGE_SETS_DISABLED
-                                                                                   : 0u) |
-           (logged->sets & CHANGE_SETS_ADMIN && !had->admin && has->admin ? CHANGE_SETS_ADMIN : 0u);
+    unsigned sets = logged->sets & CHANGE_SETS_ADMIN && !had->admin && has->admin ? CHANGE_SETS_ADMIN : 0u;
+    bool stays_admin = has->admin && sets == 0;
+    if (had->disabled && !has->disabled &&
+        !(stays_admin && expiry_has_passed(had->expires_ms, logged->at_ms)))
+        sets |= CHANGE_SETS_DISABLED;
+    if (!stays_admin && expiry_earlier(had->expires_ms, has->expires_ms) != has->expires_ms)
+        sets |= CHANGE_SETS_EXPIRY;
+    return sets & logged->sets;
 }
 
 // Gives a merged change the permissions that it needs, since it was authorized when it was first made.
 static void allow(struct change *change, bool of_admin) {
-    change->machine = of_admin || change_is_later(change);
+    change->machine = of_admin || change_is_later(change) || change->extension.sets_expiry;
 }
 
 static int propose_account(const struct merge *merge, const struct logged *logged, const struct person *had,
@@ -219,14 +235,18 @@ static int propose_account(const struct merge *merge, const struct logged *logge
     unsigned sets = stand->had && stand->has && stand->version > merge->shared
                         ? takes(logged, &had->account, &has->account)
                         : 0;
+    if (merge->drops_expiry) sets &= CHANGE_SETS_ACCOUNT;
     if (sets) {
-        *change = (struct change){
-            .kind = CHANGE_MODIFY, .uuid = logged->uuid, .at_ms = logged->at_ms, .sets = sets};
+        *change = (struct change){.kind = CHANGE_MODIFY,
+                                  .uuid = logged->uuid,
+                                  .at_ms = logged->at_ms,
+                                  .sets = sets & CHANGE_SETS_ACCOUNT};
         change->disabled = true;
+        if (sets & CHANGE_SETS_EXPIRY) (void)set_expiry(merge, had->account.expires_ms, change);
         advice = advice == MERGE_CONFLICT ? MERGE_PARTLY : MERGE_PROPOSE;
     } else if (advice == MERGE_PROPOSE && stand->had) {
         if (!fill_account(merge, had, has, stand->has, attributes, change)) advice = MERGE_PARTLY;
-        if (stand->has && change->sets == 0) return MERGE_CONFLICT;
+        if (stand->has && change->sets == 0 && !change->extension.sets_expiry) return MERGE_CONFLICT;
     } else if (advice == MERGE_PROPOSE) {
         change->kind = CHANGE_DELETE;
         change->uuid = logged->uuid;
@@ -252,7 +272,8 @@ static int advise_account(const struct merge *merge, const struct logged *logged
             .same = strcmp(had.account.login, has.account.login) == 0 &&
                     strcmp(had.account.name, has.account.name) == 0 && same_secret(merge, &had, &has) &&
                     same_email(&had.account, &has.account) && had.account.disabled == has.account.disabled &&
-                    had.account.admin == has.account.admin && attributes[0] == '\0'};
+                    had.account.admin == has.account.admin &&
+                    had.account.expires_ms == has.account.expires_ms && attributes[0] == '\0'};
         advice = propose_account(merge, logged, &had, &has, &stand, str_of(attributes), change);
         if (change->kind == CHANGE_CREATE &&
             store_creator(merge->had, &logged->uuid, &change->creator, err) < 0)
@@ -453,8 +474,10 @@ static int advise_token(const struct merge *merge, const struct logged *logged, 
     change->kind = logged->kind;
     (void)str_copy(str_of(token.label), change->label, sizeof change->label);
     change->signin.scopes = token.scopes;
-    if (change_deletes(logged->kind) == before || before == now) return MERGE_NOTHING;
-    return merge_has_ended(&merge->ends, logged) ? MERGE_NOTHING : MERGE_PROPOSE;
+    if (change_deletes(logged->kind) == before || before == now || merge_has_ended(&merge->ends, logged))
+        return MERGE_NOTHING;
+    return token.expires_ms == 0 || set_expiry(merge, token.expires_ms, change) ? MERGE_PROPOSE
+                                                                                : MERGE_CONFLICT;
 }
 
 int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,

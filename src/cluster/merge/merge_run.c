@@ -84,6 +84,10 @@ void merger_drop_attributes(struct merger *merger, bool drops) {
     merger->rolls.drops_attributes = drops;
 }
 
+void merger_drop_expiry(struct merger *merger, bool drops) {
+    merger->rolls.drops_expiry = drops;
+}
+
 void merger_drop_last_active(struct merger *merger, bool drops) {
     merger->drops_last_active = drops;
 }

@@ -110,6 +110,7 @@ static void answer_done(struct talk *talk, const struct wish *wish) {
     if (change->kind == CHANGE_TOKEN_ADD || change->kind == CHANGE_SCOPED_TOKEN_ADD) {
         rc |= buf_append_text(&talk->out, ",") | write_token(&talk->out, &change->uuid, change->label);
         rc |= buf_printf(&talk->out, ",\"token\":\"%s\"", wish->token);
+        rc |= control_write_expiry(&talk->out, change->extension.expires_ms);
     }
     rc |= buf_append_text(&talk->out, "}\n");
     if (rc != 0) talk->over = true;
@@ -188,11 +189,13 @@ static void token_add(struct talk *talk, const struct value *line) {
         return;
     }
     struct signin_fields rights = {0};
-    if (!control_read_rights(talk, line, &rights)) return;
+    struct change_extension expiry = {0};
+    if (!control_read_rights(talk, line, &rights) || !control_read_expiry(talk, line, &expiry)) return;
     struct wish *wish = wish_new(talk, rights.scopes != 0 ? CHANGE_SCOPED_TOKEN_ADD : CHANGE_TOKEN_ADD);
     if (wish == NULL) return;
     struct change *change = &wish->proposal.change;
     change->signin = rights;
+    change->extension = expiry;
     uuid_random(&change->uuid);
     str_copy(label, change->label, sizeof change->label);
     token_make(wish->token);
@@ -451,6 +454,7 @@ static const struct {
     void (*run)(struct talk *talk, const struct value *line);
 } commands[] = {{"token_add", token_add},
                 {"scoped_token_add", token_add},
+                {"expiring_token_add", token_add},
                 {"token_list", token_list},
                 {"token_revoke", token_revoke},
                 {"admin_add", admin_add},

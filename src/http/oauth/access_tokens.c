@@ -5,6 +5,7 @@
 #include "auth/keyring.h"
 #include "auth/uses.h"
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -199,7 +200,7 @@ static enum step_result step_issue(struct call *call) {
     uint64_t ttl_ms;
     if (!read_ttl(call, &ttl_ms)) return STEP_OVER;
     token.source = call->principal.id;
-    token.expires_ms = token.issued_ms + (int64_t)ttl_ms;
+    token.expires_ms = expiry_earlier(token.issued_ms + (int64_t)ttl_ms, call->principal.expires_ms);
     int rc = token_seal(call, TOKEN_ACCESS, &token, &text);
     call_fresh(call);
     struct json_writer json = json_begin(&call->worker->body);

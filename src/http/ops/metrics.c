@@ -1,6 +1,7 @@
 // Metrics in the text format of Prometheus (0.0.4).
 #include "http/ops/metrics.h"
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "base/log.h"
 #include "base/problem_list.h"
 #include "cluster/members/member.h"
@@ -392,6 +393,7 @@ static bool has_admin_token(struct call *call) {
         return false;
     token_digest(value, &digest);
     return store_find_token(worker_store(call->worker), &digest, &token, NULL) == 1 &&
+           !expiry_has_passed(token.expires_ms, clock_wall_ms()) &&
            (token.scopes == 0 || (token.scopes & call->route->scopes) != 0);
 }
 

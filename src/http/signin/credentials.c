@@ -5,6 +5,7 @@
 #include "auth/signed_in.h"
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -171,6 +172,17 @@ static void audit_use(struct call *call, const struct admin_token *token) {
     audit_from(AUDIT_token_used, &conn->from, (struct audit){.token = token->label});
 }
 
+static bool refuse_expired(struct call *call, const struct admin_token *token) {
+    char date[EXPIRY_TEXT_SIZE], detail[160];
+    (void)snprintf(detail, sizeof detail,
+                   "the admin token has expired (%s); create a new one with herald admin token add",
+                   expiry_format(token->expires_ms, date));
+    audit_from(AUDIT_token_refused, &call->conn->from,
+               (struct audit){.token = token->label, .details = {L_STR("reason", "expired")}});
+    call_problem(call, PROBLEM_CREDENTIALS_WRONG, detail, "Authorization");
+    return false;
+}
+
 bool credentials_admin(struct call *call) {
     struct admin_token token;
     struct err err;
@@ -185,10 +197,12 @@ bool credentials_admin(struct call *call) {
                      "Authorization");
         return false;
     }
+    if (expiry_has_passed(token.expires_ms, clock_wall_ms())) return refuse_expired(call, &token);
     call->asker = ASKER_ADMIN;
     call->principal = (struct principal){.method = PRINCIPAL_ADMIN_TOKEN,
                                          .id = token.id,
                                          .as_of = call->worker->held_clock,
+                                         .expires_ms = token.expires_ms,
                                          .token_scopes = token.scopes};
     str_copy(str_of(token.label), call->label, sizeof call->label);
     audit_use(call, &token);

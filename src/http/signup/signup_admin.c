@@ -1,5 +1,6 @@
 // Creates, lists and deletes sign-up links, and lists, approves and rejects their requests. See signup_routes.h.
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
@@ -128,7 +129,7 @@ static bool read_terms(struct call *call, struct signup_terms *terms) {
         !signup_parse_lifetime(value_text(fields[EXPIRES].value), &lifetime_ms))
         return refuse(call, PROBLEM_FIELD, SIGNUP_LIFETIME_RULE, "expires");
     terms->uses = (unsigned)count;
-    terms->expires_ms = clock_wall_ms() + (int64_t)lifetime_ms;
+    terms->expires_ms = expiry_earlier(clock_wall_ms() + (int64_t)lifetime_ms, call->principal.expires_ms);
     terms->approval = value_kind(approve) != VALUE_BOOL ? APPROVAL_WITH_APPS
                       : value_is_true(approve)          ? APPROVAL_ALWAYS
                                                         : APPROVAL_NEVER;

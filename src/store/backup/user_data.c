@@ -9,6 +9,7 @@
 #define JOINS_SCHEMA   19 // `room_joins`
 #define UNIX_SCHEMA    21 // `unix_entries`
 #define HISTORY_SCHEMA 23 // `account_history` and `last_active`
+#define EXPIRY_SCHEMA  24 // `accounts.expires_ms`
 #define LEAVERS_SCHEMA 24 // `logouts`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
@@ -27,6 +28,9 @@
 #define MESSAGES     VISIBLE_MESSAGES "AND (m.author IN (SELECT author FROM usage WHERE uuid = ?1) "         \
                      "OR m.room IN (SELECT id FROM rooms WHERE a = ?1 OR b = ?1)) "
 #define RECORD(type) "SELECT json_object('type', '" type "', "
+
+static const char expiry_query[] =
+    RECORD("expiry") "'expires_at', " TIME("expires_ms") ") FROM accounts WHERE uuid = ?1 AND expires_ms > 0";
 
 static const char *const queries[] = {
     (RECORD("account") "'uuid', uuid_text(?1), 'login', login, 'name', name, 'email', email, "
@@ -91,9 +95,9 @@ static const char application_sessions[] =
 // clang-format on
 
 // ?1 is a UUID or NULL, and ?2 is a folded login.
-static const char find_user[] =
-    "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
-    "SELECT ?1 FROM changes WHERE " EVENT_IS_OF_ACCOUNT " AND login NOT NULL UNION ALL SELECT ?1 FROM " MESSAGES;
+static const char find_user[] = "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
+                                "SELECT ?1 FROM changes WHERE " EVENT_IS_OF_ACCOUNT
+                                " AND login NOT NULL UNION ALL SELECT ?1 FROM " MESSAGES;
 // clang-format on
 
 static void uuid_text(sqlite3_context *context, int count, sqlite3_value **values) {
@@ -270,6 +274,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     for (size_t i = 0; rc == 0 && i < sizeof queries / sizeof *queries; i++)
         rc = run_query(&reading, queries[i], err);
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, application_sessions, err);
+    if (rc == 0 && reading.schema >= EXPIRY_SCHEMA) rc = run_query(&reading, expiry_query, err);
     if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

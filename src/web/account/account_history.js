@@ -41,6 +41,9 @@ const titles = () => ({
   email_verified: t("E-mail address verified"),
   disabled: t("Account disabled"),
   enabled: t("Account enabled"),
+  expiry_set: t("Expiry date set"),
+  expiry_removed: t("Expiry date removed"),
+  expired: t("Account expired"),
   admin_granted: t("Admin rights granted"),
   admin_revoked: t("Admin rights revoked"),
   group_joined: t("Added to a group"),
@@ -86,7 +89,7 @@ function row({ at, event, by, address, detail, count, first_at: firstAt }) {
       "soft small",
       ...separated(
         make("time", { dateTime: at }, moment.format(Date.parse(at))),
-        !(by.kind === "user" && ["signed_in", "grant_made"].includes(event)) && actorOf(by),
+        !(by.kind === "user" && ["signed_in", "grant_made"].includes(event)) && event !== "expired" && actorOf(by),
         address && name(address),
         count > 1 &&
           tn("{count} time since {time}", "{count} times since {time}", count, { time: moment.format(Date.parse(firstAt)) }),

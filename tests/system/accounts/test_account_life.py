@@ -12,6 +12,7 @@ from types import SimpleNamespace
 import pytest
 from herald_harness import forward, new_name, new_secret
 from herald_harness.avatars import avatar_path, png
+from herald_harness.expiry import await_disabled
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
@@ -62,7 +63,7 @@ def post(site, author, room, text):
 @pytest.fixture
 def held(site):
     """A user who holds everything. The application admits the user only through the group."""
-    user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=True), add_user(site)
+    user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=True, expires_at="2097-07-31"), add_user(site)
     group = site.add_group(user, friend)
     app = site.add_app(groups=[group["name"]])
     message = post(site, friend, f"to={group['name']}", "to the group")
@@ -123,6 +124,12 @@ def disable_and_enable(site, held):
     site.change_user(held.user, disabled=False)
 
 
+def expire_and_enable(site, held):
+    site.change_user(held.user, expires_at="2020-01-01")
+    await_disabled(site, held.user)
+    site.change_user(held.user, disabled=False)
+
+
 def delete_and_create(site, held):
     site.manage("DELETE", held.user.path)
     create_again(site, held)
@@ -155,6 +162,7 @@ def use_link(site, held, link):
 
 def use_admin_link(site, held):
     """The command itself ends the held links, so no other link is left when the reset happens."""
+    site.change_user(held.user, expires_at=None)  # The command refuses to promote an account with a date.
     link = site.control("admin_link", login=held.user.login)["address"].split("#link=")[1]
     assert site.session(link=link, password=new_secret()).status == 201
     site.control("admin_remove", login=held.user.login)
@@ -170,6 +178,7 @@ EVENTS = {
     "Rename": rename,
     "Reassign the login": reassign,
     "Disable, then enable": disable_and_enable,
+    "Expire, then enable": expire_and_enable,
     "Delete, then create the login again": delete_and_create,
     "Erase, then create the login again": erase_and_create,
     "The user changes the password": change_password,
@@ -312,6 +321,7 @@ def probe_history(site, held):
 
 HOLDINGS = {
     "Account history": probe_history,
+    "Expiry date": lambda site, held: kept_if("expires_at" in owner(site, held)),
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
     "Push subscriptions": probe_push,
     "Grants": probe_grant,

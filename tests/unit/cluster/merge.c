@@ -480,12 +480,78 @@ static void each_abandoned_roll_has_its_own_place(void **state) {
     end(&sides);
 }
 
+// Changes account 1: a digit sets that date or removes it (0), x disables it, a promotes it, and n changes its name.
+static void write_expiry(struct store *store, const char *steps) {
+    for (; *steps; steps++) {
+        struct change change = change_calling(1, "Ann");
+        change.machine = change.disabled = change.is_admin = true;
+        change.at_ms = 10;
+        if (*steps != 'n')
+            change.sets = *steps == 'x' ? CHANGE_SETS_DISABLED : *steps == 'a' ? CHANGE_SETS_ADMIN : 0;
+        if (change.sets == 0)
+            change.extension = (struct change_extension){.sets_expiry = true, .expires_ms = *steps - '0'};
+        apply(store, change);
+    }
+}
+
+static void the_earlier_expiry_applies_but_never_to_an_admin(void **state) {
+    static const struct {
+        const char *shared, *here, *there;
+        int64_t expires_ms;
+        bool disabled;
+    } cases[] = {{"", "5", "", 5},   {"5", "7", "", 7},        {"5", "0", "", 0},  {"", "3", "5", 3},
+                 {"", "5", "3", 3},  {"5", "0", "7", 7},       {"5", "7", "0", 7}, {"", "3n", "n", 3},
+                 {"5", "n", "7", 7}, {"5", "x", "7", 7, true}, {"", "5", "a", 0},  {"5", "x", "0a", 0},
+                 {"", "a", "5", 5}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct sides sides;
+        struct account account;
+        begin(&sides);
+        struct store *before = store_open_writer(sides.before, NULL);
+        write_expiry(before, cases[i].shared);
+        write_expiry(before, cases[i].here);
+        store_close(before);
+        write_expiry(sides.now, cases[i].shared);
+        write_expiry(sides.now, cases[i].there);
+        merge_after(&sides, &(struct merged){0}, SHARED + strlen(cases[i].shared));
+        assert_int_equal(store_find(sides.now, "ann", &account, NULL, NULL), 1);
+        if (account.expires_ms != cases[i].expires_ms || account.disabled != cases[i].disabled)
+            fail_msg("case %zu", i);
+        end(&sides);
+    }
+}
+
+static bool expect_conflict(const struct logged *logged, void *merge) {
+    struct change change;
+    struct buf value = {0};
+    assert_int_equal(merge_advise(merge, logged, &change, &value, NULL), MERGE_CONFLICT);
+    buf_free(&value);
+    return true;
+}
+
+static void an_expiry_is_a_conflict_in_a_cluster_that_is_too_old_for_it(void **state) {
+    struct sides sides;
+    struct change token = change_token(CHANGE_TOKEN_ADD, 5);
+    token.extension = (struct change_extension){.sets_expiry = true, .expires_ms = 5};
+    (void)state;
+    begin(&sides);
+    struct merge old = {store_open_writer(sides.before, NULL), sides.now, SHARED, .drops_expiry = true};
+    write_expiry(old.had, "5");
+    apply(old.had, token);
+    assert_int_equal(store_history(old.had, SHARED, 100, expect_conflict, &old, NULL), 2);
+    store_close(old.had);
+    end(&sides);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_one_side_changed_is_in_both),
         cmocka_unit_test(a_merge_turns_privacy_on_but_never_off),
         cmocka_unit_test(a_private_cluster_takes_no_self_registered_account),
         cmocka_unit_test(the_shorter_of_two_session_lifetimes_applies),
+        cmocka_unit_test(the_earlier_expiry_applies_but_never_to_an_admin),
+        cmocka_unit_test(an_expiry_is_a_conflict_in_a_cluster_that_is_too_old_for_it),
         cmocka_unit_test(what_both_changed_stays_as_the_cluster_has_it),
         cmocka_unit_test(what_both_did_alike_is_no_conflict),
         cmocka_unit_test(what_one_side_took_is_taken),

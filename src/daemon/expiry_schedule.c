@@ -1,0 +1,219 @@
+// Disables expired accounts. Rule numbers refer to expiry_schedule.h.
+#include "daemon/expiry_schedule.h"
+
+#include "auth/audit.h"
+#include "base/atomic_file.h"
+#include "base/expiry_date.h"
+#include "base/problem_list.h"
+#include "cluster/members/member_clock.h"
+#include "store/directory/account_expiry.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define WAIT_MS  INT64_C(3600000)
+#define SAVE_MS  (24 * WAIT_MS)
+#define JUMP_MS  (7 * SAVE_MS)
+#define RETRY_MS 5000u // the pause after a failed write
+#define ROUND    64u   // rule 5
+
+struct expiry_schedule {
+    struct proposer *proposer;
+    struct member *member;
+    struct mailbox *home;
+    struct store *store;
+    char path[ATOMIC_FILE_PATH];
+
+    uint64_t commits; // proposer_commits when `next_ms` was read
+    int64_t next_ms;  // the earliest date of an enabled account, or 0
+
+    int64_t trusted_ms; // the latest reading of the clock that was not in doubt
+    int64_t jumped_ms;  // the reading at which the current wait began, or 0
+    int64_t lead_ms;    // how far this node's clock is ahead of the confirmed time
+    int64_t saved_ms;
+
+    unsigned outstanding;
+    uint64_t retry_ms; // monotonic time
+    bool stopped;
+};
+
+struct disabling {
+    struct proposal proposal;
+    struct expiry_schedule *schedule;
+};
+
+// --- trusting the clock ------------------------------------------------------------------------------------
+
+// Rule 3. A further jump starts the hour again.
+static void watch_clock(struct expiry_schedule *schedule, int64_t now_ms) {
+    if (llabs(now_ms - schedule->trusted_ms) > JUMP_MS) {
+        int64_t waited_ms = now_ms - schedule->jumped_ms;
+        if (schedule->jumped_ms == 0 || waited_ms < 0 || waited_ms > JUMP_MS) schedule->jumped_ms = now_ms;
+        if (now_ms - schedule->jumped_ms < WAIT_MS) return;
+    }
+    schedule->trusted_ms = now_ms;
+    schedule->jumped_ms = 0;
+}
+
+// A missing or damaged file is no evidence of a jump.
+static void load_time(struct expiry_schedule *schedule) {
+    struct buf text = {0};
+    int64_t saved_ms;
+    if (atomic_file_read(schedule->path, false, &text, &(struct err){0}) == 0 &&
+        clock_parse(buf_str(&text), &saved_ms))
+        schedule->trusted_ms = schedule->saved_ms = saved_ms;
+    buf_free(&text);
+}
+
+// Rule 4. It writes if the saved time is at least `age_ms` off. The main thread must not wait for a sync.
+static void save_time(struct expiry_schedule *schedule, int64_t age_ms) {
+    char text[CLOCK_RFC3339_SIZE], temporary[ATOMIC_FILE_PATH + sizeof ".new"];
+    struct atomic_file file;
+    struct err err;
+    int64_t time_ms = schedule->trusted_ms - schedule->lead_ms;
+    if (schedule->next_ms == 0 || llabs(time_ms - schedule->saved_ms) < age_ms) return;
+    schedule->saved_ms = time_ms;
+    clock_rfc3339(time_ms, text);
+    (void)snprintf(temporary, sizeof temporary, "%s.new", schedule->path);
+    if (atomic_file_begin(&file, schedule->path, temporary, &err) == 0) {
+        file.hasty = true;
+        atomic_file_piece(&file, str_of(text));
+        if (atomic_file_commit(&file, &err) == 0) return;
+    }
+    log_warn(L_MSG("cannot save the time, so the next start may misjudge whether the clock has jumped"),
+             L_STR("why", err.text));
+}
+
+static void report_jump(const struct expiry_schedule *schedule) {
+    char from[CLOCK_RFC3339_SIZE], to[CLOCK_RFC3339_SIZE], cause[LISTED_TEXT_SIZE];
+    clock_rfc3339(schedule->trusted_ms, from);
+    clock_rfc3339(schedule->jumped_ms, to);
+    (void)snprintf(cause, sizeof cause,
+                   "the clock jumped from %s to %s, or the server was stopped for that long", from, to);
+    problem_list_set(
+        LISTED_EXPIRY, cause,
+        "if the clock is wrong, set it now; otherwise expired accounts are disabled an hour after the jump");
+}
+
+// Returns the time up to which accounts are to be disabled now, or 0.
+static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms) {
+    bool confirmed = true;
+    bool leads = schedule->member == NULL || member_coordinator_term(schedule->member, &confirmed) != 0;
+    bool is_due = leads && expiry_has_passed(schedule->next_ms, now_ms);
+    // A node also asks during the wait, because the other nodes may be gone at its end.
+    int64_t until_ms = !is_due                    ? 0
+                       : schedule->member == NULL ? now_ms
+                                                  : member_confirmed_time(schedule->member);
+    if (until_ms > now_ms) until_ms = now_ms;
+    if (leads && schedule->next_ms != 0 && schedule->jumped_ms != 0) {
+        report_jump(schedule);
+        return 0;
+    }
+    if (until_ms != 0 || !is_due) schedule->lead_ms = is_due ? now_ms - until_ms : 0;
+    if (schedule->lead_ms >= CLOCK_WRONG_MS)
+        problem_list_set(LISTED_EXPIRY,
+                         "accounts have expired by this node's clock, but not by the other nodes' clocks",
+                         "start all nodes, and synchronize their clocks with NTP");
+    else
+        problem_list_clear(LISTED_EXPIRY);
+    return confirmed ? until_ms : 0;
+}
+
+// --- disabling ---------------------------------------------------------------------------------------------
+
+static void on_disabled(struct proposal *proposal, void *context) {
+    (void)context;
+    struct expiry_schedule *schedule = ((struct disabling *)proposal)->schedule;
+    if (proposal->answer.outcome == OUTCOME_DONE)
+        audit_change(&proposal->change, &proposal->answer, (struct audit){0});
+    else
+        schedule->retry_ms = clock_monotonic_ms() + RETRY_MS;
+    free(proposal);
+    if (--schedule->outstanding == 0) expiry_schedule_tick(schedule);
+}
+
+// After a failure, a later tick finds the same accounts again.
+static void disable_due(struct expiry_schedule *schedule, int64_t until_ms) {
+    struct expiring_account due[ROUND];
+    int count = store_expiring_accounts(schedule->store, until_ms, due, ROUND, NULL);
+    for (int i = 0; i < count; i++) {
+        struct disabling *disabling = malloc(sizeof *disabling);
+        if (disabling == NULL) return;
+        disabling->schedule = schedule;
+        disabling->proposal =
+            (struct proposal){.home = schedule->home,
+                              .done = on_disabled,
+                              .change = {.kind = CHANGE_MODIFY,
+                                         .at_ms = until_ms,
+                                         .machine = true,
+                                         .uuid = due[i].uuid,
+                                         .sets = CHANGE_SETS_DISABLED,
+                                         .disabled = true,
+                                         .extension = {.expired = true, .expires_ms = due[i].expires_ms}}};
+        schedule->outstanding++;
+        propose(schedule->proposer, &disabling->proposal);
+    }
+}
+
+static void find_next(struct expiry_schedule *schedule) {
+    struct expiring_account first = {0};
+    uint64_t commits = proposer_commits(schedule->proposer);
+    if (commits == schedule->commits ||
+        store_expiring_accounts(schedule->store, INT64_MAX, &first, 1, NULL) < 0)
+        return;
+    schedule->commits = commits;
+    schedule->next_ms = first.expires_ms;
+}
+
+void expiry_schedule_tick(struct expiry_schedule *schedule) {
+    if (schedule->stopped) return;
+    int64_t now_ms = clock_wall_ms();
+    watch_clock(schedule, now_ms);
+    find_next(schedule);
+    int64_t until_ms = choose_time(schedule, now_ms);
+    save_time(schedule, SAVE_MS);
+    if (expiry_has_passed(schedule->next_ms, until_ms) && schedule->outstanding == 0 &&
+        clock_monotonic_ms() >= schedule->retry_ms)
+        disable_due(schedule, until_ms);
+}
+
+bool expiry_schedule_is_busy(const struct expiry_schedule *schedule) {
+    return schedule->outstanding > 0;
+}
+
+// --- opening and closing -----------------------------------------------------------------------------------
+
+struct expiry_schedule *expiry_schedule_open(const char *directory, struct proposer *proposer,
+                                             struct member *member, struct mailbox *home, struct err *err) {
+    struct store *store = store_open_reader(directory, err);
+    if (store == NULL) return NULL;
+    struct expiry_schedule *schedule = malloc(sizeof *schedule);
+    if (schedule == NULL) {
+        store_close(store);
+        (void)err_set(err, ERR_MEMORY, "out of memory");
+        return NULL;
+    }
+    *schedule = (struct expiry_schedule){.proposer = proposer,
+                                         .member = member,
+                                         .home = home,
+                                         .store = store,
+                                         .commits = UINT64_MAX,
+                                         .trusted_ms = clock_wall_ms()};
+    (void)snprintf(schedule->path, sizeof schedule->path, "%s/last_running", directory);
+    find_next(schedule);
+    if (schedule->next_ms != 0) load_time(schedule); // Otherwise the file was not kept current.
+    return schedule;
+}
+
+// The reader closes before the writer, which then removes the write-ahead log.
+void expiry_schedule_stop(struct expiry_schedule *schedule) {
+    if (schedule == NULL) return;
+    schedule->stopped = true;
+    find_next(schedule);
+    save_time(schedule, 1);
+    store_close(schedule->store);
+}
+
+void expiry_schedule_close(struct expiry_schedule *schedule) {
+    free(schedule);
+}

@@ -1,0 +1,28 @@
+// Disables the accounts whose expiry date has passed (store/directory/account_expiry.h). It runs on the main thread.
+//
+// Rules:
+//  1. Only a single server or the coordinator proposes. A single server begins before it serves any client.
+//  2. In a cluster, the date must also have passed by the clocks of the other nodes (member_confirmed_time).
+//  3. After the clock has jumped by more than a week, nothing is proposed for an hour, or until the clock is set back.
+//  4. While any account has a date, the file `last_running` gets the trusted time daily and at shutdown, so that rule 3
+//     also covers a jump between two runs. The time of the last change would not do, because a server can be idle for
+//     weeks. A stop of more than a week looks like a jump.
+//  5. A few changes are outstanding at a time, so that other writes take turns with them.
+#pragma once
+
+#include "cluster/members/member.h"
+
+struct expiry_schedule;
+
+// `home` belongs to the main thread's loop, and `member` is NULL on a single server. Everything is borrowed. Returns
+// NULL with `err` on failure.
+struct expiry_schedule *expiry_schedule_open(const char *directory, struct proposer *proposer,
+                                             struct member *member, struct mailbox *home, struct err *err);
+// Call this every second. It reads the database only after a commit, or while an account is due.
+void expiry_schedule_tick(struct expiry_schedule *schedule);
+// Returns true until the accounts that were due at the last tick are disabled, or a write has failed.
+bool expiry_schedule_is_busy(const struct expiry_schedule *schedule);
+
+// Stop the schedule, close the proposer, drain `home`, and then close the schedule. Both functions accept NULL.
+void expiry_schedule_stop(struct expiry_schedule *schedule);
+void expiry_schedule_close(struct expiry_schedule *schedule);

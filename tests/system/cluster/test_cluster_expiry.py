@@ -1,0 +1,161 @@
+"""The coordinator disables expired accounts, but never by its own clock alone."""
+
+import pytest
+from herald_harness import control, eventually, new_name
+from herald_harness.cluster import Cluster, await_health, needs_etcd
+from herald_harness.cluster_admin import upgrade
+from herald_harness.command import REFUSED, herald_run, url
+from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.expiry import after, await_delay, await_disabled, delay_of, expire_another, is_disabled, path_of
+from herald_harness.factors import Site
+from herald_harness.faults import Clocked
+from herald_harness.lifetimes import DAY, HOUR
+from herald_harness.network import network
+from herald_harness.replicas import await_equal_tables
+from herald_harness.survival import Surviving
+
+pytestmark = needs_etcd
+
+YEAR = 365 * DAY
+
+
+def site_at(node):
+    site = Site(node)
+    eventually(lambda: "leavers" in site.manage("GET", "/v1/features")["features"], "all nodes have reported")
+    return site
+
+
+def elect(cluster, name):
+    assert cluster.elect(f"chain {name}").status in (200, 201)
+    eventually(lambda: cluster.status()["coordinator"] == name, f"{name} coordinates")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_node_a_year_ahead_of_two_others_disables_nobody_early(start, tmp_path, restarts):
+    cluster = Clocked.of_three(start, tmp_path)
+    site = site_at(cluster.members[0])
+    user = site.add_user(expires_at=after(30 * DAY))
+    token = site.control("expiring_token_add", label="short", expires_at=after(DAY))["token"]
+    elect(cluster, "s1" if restarts else "s3")
+    if restarts:
+        cluster.kill(2)
+    cluster.clocks[2].jump(YEAR)
+    wrong = cluster.back(2) if restarts else cluster.members[2]
+    await_health(wrong, 503, "a minute ahead")
+    for hours, coordinator in enumerate(["s3", "s1", "s3"]):
+        cluster.clocks[2].jump(YEAR + 2 * hours * HOUR)
+        elect(cluster, coordinator)
+        expire_another(site)
+        assert "disabled" not in site.at(wrong).request("GET", path_of(user), token=token).json
+    assert site.at(wrong).request("GET", "/v1/status", token=token).status == 200
+    cluster.kill(2)
+    eventually(lambda: cluster.status()["coordinator"] in ("s1", "s2"), "another node coordinates")
+    cluster.await_ready()
+    expire_another(site)
+    await_equal_tables(cluster)
+
+
+@pytest.fixture
+def pair(start, tmp_path):
+    cluster = Clocked(start, tmp_path)
+    cluster.found()
+    cluster.join()
+    cluster.await_ready()
+    elect(cluster, "s1")
+    return cluster
+
+
+def test_a_coordinator_a_year_ahead_of_its_only_peer_disables_nobody_early_even_after_the_hour(pair):
+    site = site_at(pair.members[0])
+    user = site.add_user(expires_at=after(30 * DAY))
+    pair.clocks[0].jump(YEAR)
+    await_delay(site, "the clock jumped")
+    pair.clocks[0].jump(YEAR + 2 * HOUR)
+    await_delay(site, "not by the other nodes' clocks")
+    expire_another(site)
+    assert not is_disabled(site, user)
+
+
+@pytest.mark.long
+def test_a_node_that_starts_a_year_ahead_of_its_only_peer_disables_nobody_early_even_without_that_peer(pair):
+    site = site_at(pair.members[0])
+    user = site.add_user(expires_at=after(30 * DAY))
+    pair.members[0].stop()
+    pair.clocks[0].jump(YEAR)
+    site = site.at(pair.back(0))
+    await_delay(site, "the clock jumped")
+    pair.clocks[0].jump(YEAR + 2 * HOUR)
+    await_delay(site, "not by the other nodes' clocks")
+    pair.kill(1)
+    site.server.wait_log("s2 has not responded", seconds=60)  # The peer's last response is outdated by then.
+    expire_another(site)
+    site.server.stop()
+    site = site.at(pair.back(0))
+    await_delay(site, "the clock jumped")
+    pair.clocks[0].jump(0)
+    expire_another(site)
+    assert not is_disabled(site, user) and not delay_of(site)
+
+
+@pytest.mark.long
+def test_a_follower_a_year_ahead_has_no_effect_and_a_cluster_catches_up_after_a_night(pair):
+    site = site_at(pair.members[0])
+    user = site.add_user(expires_at=after(5 * HOUR))
+    for ahead in YEAR, YEAR + 2 * HOUR:
+        pair.clocks[1].jump(ahead)
+        expire_another(site)
+    assert not is_disabled(site, user)
+    for number in 1, 0:
+        pair.kill(number)
+        pair.clocks[number].jump(12 * HOUR)
+    site = site.at(pair.back(0))
+    pair.back(1)
+    pair.await_ready()
+    await_disabled(site, user)
+    await_equal_tables(pair)
+
+
+@pytest.mark.long
+def test_dates_are_refused_until_the_last_node_of_0_3_0_is_upgraded(start, home, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
+        cluster = Cluster.of_three(start, tmp_path)
+    old = Site(cluster.members[1])
+    user, new = old.add_user(), old.at(upgrade(cluster, 0))
+    for site in old, new:
+        for words in (["user", "add", "ann", "--server", url(site.server)], ["user", "modify", user.login, "--server", url(site.server)],
+                      ["admin", "token", "add", "short", "--data", site.server.directory]):
+            done = herald_run(home, *words, "--expires", "12h", HERALD_TOKEN=site.admin)
+            assert done.returncode != 0 and "upgrad" in done.stderr and done.stdout == "", done
+        assert site.request("PATCH", path_of(user), {"expires_at": after(DAY)}, token=site.admin).status >= 400
+        assert site.request("POST", "/v1/identities", {"login": "ann", "expires_at": after(DAY)}, token=site.admin).status >= 400
+    assert "short" not in str(old.control("token_list"))
+    assert herald_run(home, "user", "show", "ann", "--server", url(old.server)).returncode == REFUSED
+    new.change_user(new.add_user(expires_at=None, disabled=True), disabled=False)
+    await_equal_tables(cluster)
+    upgrade(cluster, 1)
+    expire_another(site_at(upgrade(cluster, 2)))
+    await_equal_tables(cluster)
+
+
+@pytest.mark.long
+def test_a_merge_keeps_the_earlier_date_and_the_expiry_of_a_token(start, tmp_path):
+    early, late = after(DAY), after(2 * DAY)
+    with network(3) as machines:
+        cluster = Surviving.founded(start, tmp_path, machines)
+        site = site_at(cluster.members[1])
+        users = [site.add_user(), site.add_user()]
+        await_equal_tables(cluster)
+        cluster.cut_off(0)
+        alone = site_at(cluster.goes_on(0))
+        for user, here, there in zip(users, (early, late), (late, early)):
+            alone.change_user(user, expires_at=here)
+            site.change_user(user, expires_at=there)
+        users.append(alone.add_user(expires_at=early))
+        token = alone.control("expiring_token_add", label=new_name(), expires_at=late)
+        cluster.come_together()
+        await_equal_tables(cluster)
+        assert [site.manage("GET", path_of(user))["expires_at"] for user in users] == [early] * 3
+        assert [each["expires_at"] for each in site.control("token_list")["tokens"] if each["id"] == token["id"]] == [late]
+        assert [change["uuid"] for change in control(alone.server, command="cluster_conflicts")["changes"]] == [users[1].uuid]
