@@ -23,6 +23,7 @@
 #include "store/signin/due_logouts_sql.h"
 #include "store/signin/logouts_sql.h"
 #include "store/signin/push_sql.h"
+#include "store/signin/retired_secrets_sql.h"
 #include "store/signin/sessions_sql.h"
 #include "store/signin/signin_sql.h"
 #include "store/signin/signups_sql.h"
@@ -72,6 +73,7 @@ enum {
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
+    RETIRED_SECRET_STATEMENTS(X)                                                                             \
     LOGOUT_STATEMENTS(X)                                                                                     \
     DUE_LOGOUT_STATEMENTS(X)                                                                                 \
     UNIX_STATEMENTS(X)                                                                                       \

@@ -74,16 +74,10 @@
 #define SITE_PASSWORDS_MIGRATION                                                                             \
     "CREATE INDEX credentials_app ON credentials (data) WHERE " CREDENTIAL_IS_FOR_APP ";"
 
-// `retired` is a database revision, and `secret` is a digest. A row outlives its application.
-#define RETIRED_SECRETS_MIGRATION                                                                            \
-    "CREATE TABLE retired_secrets (retired INTEGER PRIMARY KEY, app TEXT NOT NULL COLLATE NOCASE, "          \
-    "secret BLOB NOT NULL, UNIQUE (app, secret)) STRICT;"
-
 #define SIGNIN_DIGEST_QUERIES                                                                                \
     "SELECT * FROM apps ORDER BY created", "SELECT * FROM keys ORDER BY created, kind",                      \
         "SELECT * FROM credentials ORDER BY number", "SELECT * FROM token_scopes ORDER BY token",            \
-        "SELECT * FROM former_logins ORDER BY freed", "SELECT * FROM used_ids ORDER BY id",                  \
-        "SELECT * FROM retired_secrets ORDER BY retired"
+        "SELECT * FROM former_logins ORDER BY freed", "SELECT * FROM used_ids ORDER BY id"
 
 #define APP_ROW                                                                                              \
     "uuid, name, secret, secret_version, created, version, created_ms, modified_ms, settings FROM apps "
@@ -119,11 +113,6 @@
     X(APP_SECRET, false,                                                                                     \
       "UPDATE apps SET version = ?2, secret_version = ?2, modified_ms = ?3, secret = ?4 WHERE created = ?1") \
     X(APP_DELETE, false, "DELETE FROM apps WHERE created = ?1")                                              \
-    X(RETIRED_SECRET, true, "SELECT app FROM retired_secrets WHERE app = ?1 AND secret = ?2")                \
-    X(RETIRED_SECRET_ADD, false, "INSERT OR REPLACE INTO retired_secrets VALUES (?1, ?2, ?3)")               \
-    X(RETIRED_SECRETS_TRIM, false,                                                                           \
-      "DELETE FROM retired_secrets WHERE retired <= "                                                        \
-      "(SELECT retired FROM retired_secrets ORDER BY retired DESC LIMIT 1 OFFSET ?1)")                       \
     X(UNVERIFIED, true,                                                                                      \
       "SELECT count(*), count(email_fold) FROM (SELECT email_fold, verified, disabled FROM accounts "        \
       "LIMIT ?1) WHERE NOT verified AND NOT disabled")                                                       \

@@ -223,7 +223,7 @@ export function passkeys(state) {
 export function appPasswords(state) {
   const { herald } = state.page;
   const create = async () => {
-    /** @type {{name: string, display_name: string}[]} */
+    /** @type {{name?: string, display_name: string}[]} */
     const sites = (await herald.loadApps()).filter((app) => app.app_passwords);
     // A user's bind does not name its host, so a password for any of these applications works for all of them.
     if (state.unixApps.length) sites.push({ name: state.unixApps[0].name, display_name: t("All Linux machines") });

@@ -50,7 +50,8 @@ def test_the_problem_names_each_application_and_host_and_returns_after_a_restart
 
 def test_guessed_secrets_and_other_ldap_clients_raise_no_problem(start):
     directory = Directory(server := start(**OPTIONS))
-    (dn, old), (deleted, _), wiki = add_hosts(directory, "servers"), add_hosts(directory, "lab"), directory.add_app("wiki", everyone=True)
+    (dn, old), (deleted, _) = add_hosts(directory, "servers"), add_hosts(directory, "lab")
+    wiki = directory.add_app("wiki", everyone=True)
     for command, name in ("secret", "servers"), ("secret", "wiki"), ("delete", "lab"):
         directory.app_command(command, name=name)
     for credentials in (dn, "a guess"), (dn, old[:-1]), (deleted, "a guess"), (f"cn=unknown,ou=apps,{BASE}", old), wiki:
