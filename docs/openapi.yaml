@@ -7550,6 +7550,7 @@ components:
         groups: {type: array, items: {type: string}}
         password: {type: boolean, description: "Whether the file has a password for the user."}
         disabled: {type: boolean, description: Present if the file marks the user as disabled.}
+        expires_at: {type: string, format: date-time, description: Present if the file has a date.}
     PasswordHash:
       type: string
       description: >-

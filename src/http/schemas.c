@@ -181,6 +181,7 @@ const char *const core_schemas[] = {
     "        groups: {type: array, items: {type: string}}",
     "        password: {type: boolean, description: \"Whether the file has a password for the user.\"}",
     "        disabled: {type: boolean, description: Present if the file marks the user as disabled.}",
+    "        expires_at: {type: string, format: date-time, description: Present if the file has a date.}",
     "    PasswordHash:",
     "      type: string",
     "      description: >-",

@@ -54,6 +54,7 @@ static const struct {
     [COLUMN_GROUPS] = {"groups",
                        "groups, group, group names, groups_obj, cohort, class, memberOf, Gruppen, Gruppe, "
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
+    [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at"},
     [COLUMN_ADMIN] = {"admin", "admin"},
     [COLUMN_BOT] = {"bot", "bot"},
     [COLUMN_UUID] = {"uuid", "uuid"},
@@ -249,13 +250,16 @@ static bool is_numbered(const char *heading, const char *name) {
 }
 
 // Finds all columns of a kind that can repeat, such as groups, in file order.
-static void find_all(enum column column, const struct headings *all, struct column_places *columns) {
+static void find_all(enum column column, const struct columns_choice *args, const struct headings *all,
+                     struct column_places *columns) {
     const char *list = known[column].names;
     struct name names[32];
     size_t count = 0;
     while (count < sizeof names / sizeof *names && next_name(&list, &names[count])) count++;
     for (size_t i = 0; i < all->count; i++) {
         const struct name *forms = all->forms[i];
+        // As a status, any date in a chosen column such as "Disabled on" would disable the user at once.
+        if (args->given[COLUMN_EXPIRES] && has_form(forms, fold(args->names[COLUMN_EXPIRES]).text)) continue;
         bool is =
             column != COLUMN_GROUPS && account_status_column(forms[forms[2].text[0] ? 2 : 0].text) == column;
         for (size_t k = 0; k < count && !is; k++)
@@ -453,7 +457,7 @@ static int find_columns(const struct columns_choice *args, const struct headings
     for (enum column i = 0; i < COLUMN_COUNT; i++) {
         size_t *at = &columns->at[i];
         if (!args->given[i] && says_more(i))
-            find_all(i, all, columns);
+            find_all(i, args, all, columns);
         else if (!args->given[i] && (i == COLUMN_EMAIL || i == COLUMN_VERIFIED))
             *at = find_one(known[i].names, all);
         else if (args->given[i] ? find_chosen(i, args, all, at, err)
@@ -563,13 +567,13 @@ int columns_tell(const struct column_places *columns, const struct str *names, s
 
 static void help_row(struct buf *out, const char *key, const char *names) {
     size_t start = out->len, len;
-    buf_printf(out, "  %-14s", key);
+    buf_printf(out, "  %-18s", key);
     for (const char *name = names; *name; name += len + strspn(name + len, " ")) {
         len = strcspn(name, ",");
         len += name[len] == ',';
         if (out->len - start + 1 + len > HELP_WIDTH) {
             start = out->len + 1;
-            buf_printf(out, "\n%16s", "");
+            buf_printf(out, "\n%20s", "");
         }
         buf_printf(out, " %.*s", (int)len, name);
     }

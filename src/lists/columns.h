@@ -23,11 +23,12 @@ enum column {
     COLUMN_DISABLED, // a file may have several of these, and any of them can disable the user
     COLUMN_ENABLED,
     COLUMN_DELETED,
-    COLUMN_STATUS, // a word such as "active" or "suspended"
-    COLUMN_GROUPS, // a file may have several of these
-    COLUMN_ADMIN,  // used only in Herald's exports or with --columns, so that no admin is created by accident
-    COLUMN_BOT,    // used under the same conditions
-    COLUMN_UUID,   // this and the following columns let an exported user be recreated exactly
+    COLUMN_STATUS,  // a word such as "active" or "suspended"
+    COLUMN_GROUPS,  // a file may have several of these
+    COLUMN_EXPIRES, // has only one heading, because a column "expires" may be about a membership or a card
+    COLUMN_ADMIN, // used only in Herald's exports or with --columns, so that no admin is created by accident
+    COLUMN_BOT,   // used under the same conditions
+    COLUMN_UUID,  // this and the following columns let an exported user be recreated exactly
     COLUMN_CREATED,
     COLUMN_MODIFIED,
     COLUMN_FROM,
@@ -103,7 +104,8 @@ struct columns_choice {
 int columns_choose(const char *text, struct columns_choice *args, struct err *err);
 bool columns_chosen(const struct columns_choice *args); // true if any column was chosen
 // Returns a bit for each chosen column that exports usually omit in some JSON objects or LDIF entries: the
-// clear-text password, the groups, "disabled" and "deleted". A missing "enabled" or status could mean either.
+// clear-text password, the groups, the expiry date, "disabled" and "deleted".
+// A missing "enabled" or status could mean either.
 unsigned columns_sparse(const struct columns_choice *args);
 bool columns_is_named(struct str heading, struct str name);
 

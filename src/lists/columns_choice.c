@@ -10,14 +10,9 @@ static enum column column_of(struct str text) {
 }
 
 static int unknown_column(struct err *err) {
-    struct buf keys = {0};
-    for (size_t i = 0; i < COLUMN_COUNT; i++)
-        buf_printf(&keys, "%s%s", i > 0 ? ", " : "", columns_key((enum column)i));
-    err_set(err, ERR_INVALID,
-            "needs FIELD=COLUMN pairs, such as login=Email,name='Full name'; the fields are: %.*s",
-            (int)keys.len, keys.data);
-    buf_free(&keys);
-    return -1;
+    return err_set(err, ERR_INVALID,
+                   "needs FIELD=COLUMN pairs, such as login=Email,name='Full name'; herald user import "
+                   "--help lists the fields");
 }
 
 bool columns_chosen(const struct columns_choice *args) {
@@ -30,7 +25,7 @@ unsigned columns_sparse(const struct columns_choice *args) {
     unsigned set = 0;
     for (enum column i = 0; i < COLUMN_COUNT; i++) {
         bool sparse = i == COLUMN_DISABLED || i == COLUMN_DELETED || i == COLUMN_GROUPS ||
-                      (i == COLUMN_PASSWORD && args->clear);
+                      i == COLUMN_EXPIRES || (i == COLUMN_PASSWORD && args->clear);
         if (sparse && args->names[i].len > 0) set |= 1u << i;
     }
     return set;

@@ -45,8 +45,9 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
     struct str password = value_member_text(value_read(parser, buf_str(&record->body), &err), "password");
     bool confirms = password_field_may_be_digest(password);
     parser_forget(parser);
-    size_t len =
-        (size_t)snprintf(out, LINE_COLUMNS_SIZE, "login=login%s", confirms ? ",clear_password=password" : "");
+    size_t len = (size_t)snprintf(out, LINE_COLUMNS_SIZE, "login=login%s%s",
+                                  confirms ? ",clear_password=password" : "",
+                                  record->expires_ms != 0 ? ",account_expires_at=expires_at" : "");
     for (enum column i = COLUMN_ADMIN; i < COLUMN_COUNT; i++) {
         const char *key = columns_key(i);
         char field[32];
@@ -91,6 +92,7 @@ int line_check(const struct list_record *record, enum importer importer, struct 
         return err_set(err, ERR_INVALID, "login: %s", why.text);
     if (login_is_anonymous(&login))
         return err_set(err, ERR_INVALID, "login: \"anonymous\" is reserved; choose another login");
+    if (record->expires_ms != 0 && line_is_admin(record)) return err_set(err, ERR_INVALID, LINE_ADMIN_EXPIRY);
     if (check_name(buf_str(&record->name), err) != 0) return -1;
     if (record->email.len > 0 && email_parse(buf_str(&record->email), &email, err) != 0) return -1;
     return importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);

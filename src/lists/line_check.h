@@ -11,6 +11,8 @@ enum importer { IMPORTER_ANONYMOUS, IMPORTER_TOKEN, IMPORTER_ADMIN };
 // Checks the login, name, e-mail address and group names. Only admins import groups, so the groups of an anonymous import
 // are not checked. Returns -1 with the cause in `err`.
 int line_check(const struct list_record *record, enum importer importer, struct err *err);
+#define LINE_ADMIN_EXPIRY                                                                                    \
+    "an admin's account cannot expire; remove the date from this line, or remove the admin role first"
 
 bool line_uuid(const struct list_record *record, struct uuid *uuid); // Returns false if it has no valid UUID.
 #define LINE_OTHER_UUID_REMEDY                                                                               \
@@ -31,7 +33,7 @@ bool line_is_moved(const struct list_record *record); // The account comes from 
 // body had that field.
 bool line_drop_verification(struct list_record *record);
 
-#define LINE_COLUMNS_SIZE 192
+#define LINE_COLUMNS_SIZE 224
 // Writes the value of --columns with which another import reads every field of the record's body. It discards the
 // parser's values.
 void line_columns(const struct list_record *record, struct parser *parser, char out[LINE_COLUMNS_SIZE]);

@@ -36,9 +36,26 @@ static bool renames(const struct list_record *record, const struct line_account 
     return record->name.len > 0 && !is_name(buf_str(&record->name), account->name);
 }
 
-static bool enables(const struct list_record *record, const struct line_account *account,
-                    const struct line_options *options) {
-    return account->disabled && !record->disabled && (record->told || options->enable_listed);
+static bool has_left(const struct line_account *account) {
+    return account->disabled || account->expired;
+}
+
+static bool asks_to_enable(const struct list_record *record, const struct line_options *options) {
+    return !record->disabled && (record->told || options->enable_listed);
+}
+
+// Enabling would clear the past date, so a list that still has the user would undo the expiry.
+static bool lacks_new_date(const struct list_record *record, const struct line_account *account) {
+    return account->expired && !record->has_expiry;
+}
+
+static bool has_other_expiry(const struct list_record *record, const struct line_account *account) {
+    return record->has_expiry && record->expires_ms != account->expires_ms;
+}
+
+static bool extends(const struct list_record *record, const struct line_account *account) {
+    return record->has_expiry && account->expires_ms != 0 &&
+           (record->expires_ms == 0 || record->expires_ms > account->expires_ms);
 }
 
 // An admin may have enabled a guest.
@@ -58,13 +75,12 @@ static enum owner find_owner(const struct list_record *record, const struct line
                    ? OWNER_OTHER
                    : OWNER_SAME;
     if (!renames(record, account)) return OWNER_SAME;
-    // A disabled account usually belongs to a user who has left.
-    bool gains_access = account->lacks_group || enables(record, account, options);
-    if (gains_access && (account->disabled || has_other_address(record, account))) return OWNER_OTHER;
+    bool gains_access = account->lacks_group || (has_left(account) && asks_to_enable(record, options));
+    if (gains_access && (has_left(account) || has_other_address(record, account))) return OWNER_OTHER;
     if (account->name.len == 0) return OWNER_SAME;
     // The same address proves nothing, because many sites derive the address from the login.
     // If a disabled account only got the new name now, the next import would find nothing suspicious in enabling it.
-    return gains_access || account->disabled ? OWNER_UNCLEAR : OWNER_SAME;
+    return gains_access || has_left(account) || extends(record, account) ? OWNER_UNCLEAR : OWNER_SAME;
 }
 
 static struct line_plan refuse_owner(const struct list_record *record, const struct line_account *account,
@@ -76,16 +92,18 @@ static struct line_plan refuse_owner(const struct list_record *record, const str
     if (owner == OWNER_OTHER)
         return refuse(LINE_OTHER_OWNER, "the account seems to belong to another person; use another login, "
                                         "delete the account, or reassign it");
-    if (account->disabled && record->disabled) // No option makes this line enable the account.
+    if (has_left(account) && record->disabled) // No option makes this line enable the account.
         return refuse(LINE_UNCLEAR_OWNER,
                       "a new name for a disabled account could mean another person; " IF_SAME_PERSON
                       "for another person, use another login");
-    if (account->disabled)
+    if (has_left(account))
         return refuse(LINE_UNCLEAR_OWNER,
                       "a new name for a disabled account could mean another person; " IF_SAME_PERSON
                       "for another person, import with the options to reassign and to enable accounts");
-    return refuse(LINE_UNCLEAR_OWNER, "a new name with a new group could mean another person; " IF_SAME_PERSON
-                                      "for another person, disable the account first, and then reassign it");
+    return refuse(
+        LINE_UNCLEAR_OWNER,
+        "a new name with a new group or a later expiry date could mean another person; " IF_SAME_PERSON
+        "for another person, disable the account first, and then reassign it");
 }
 
 // Finds the fields that differ. An empty cell keeps the stored value, unless that value is a part of a full name that the
@@ -104,7 +122,9 @@ static void compare(const struct list_record *record, const struct line_account 
     if (options->names_only) return;
     if (record->email.len > 0 && !str_equal(buf_str(&record->email), account->email))
         plan->sets |= CHANGE_SETS_EMAIL;
-    if (account->disabled ? enables(record, account, options) : disables(record))
+    plan->sets_expiry = has_other_expiry(record, account);
+    if (account->disabled ? asks_to_enable(record, options) && !lacks_new_date(record, account)
+                          : disables(record))
         plan->sets |= CHANGE_SETS_DISABLED;
 }
 
@@ -120,6 +140,10 @@ static struct line_plan plan_new(const struct list_record *record, const struct 
         return refuse(LINE_FORBIDDEN,
                       "an admin token cannot create an admin; import as an admin user (--user), or import "
                       "admins as ordinary users (--columns admin=) and run herald admin add");
+    if (options->importer == IMPORTER_ANONYMOUS && record->expires_ms != 0)
+        return refuse(
+            LINE_FORBIDDEN,
+            "only an admin can import an expiry date; use an admin token, or --data DIR on the server");
     if (options->importer == IMPORTER_ANONYMOUS &&
         (record->disabled || record->verified || line_is_admin(record) || line_has_hash(record)))
         return refuse(
@@ -142,13 +166,17 @@ static struct line_plan complete(const struct list_record *record, const struct 
     bool sets_status = plan.sets & CHANGE_SETS_DISABLED, sets_address = plan.sets & CHANGE_SETS_EMAIL;
     bool has_address = record->email.len > 0 && str_equal(buf_str(&record->email), account->email);
     struct uuid listed;
-    plan.action = plan.sets ? LINE_UPDATE : LINE_KEEP;
+    plan.action = plan.sets || plan.sets_expiry ? LINE_UPDATE : LINE_KEEP;
     plan.frees_address = sets_address && account->verified && !plan.stays_verified;
     plan.enables = sets_status && account->disabled;
     plan.joins = account->lacks_group;
     plan.unverified =
         sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
-    plan.stays_disabled = !sets_status && account->disabled && !record->disabled;
+    plan.stays_expired =
+        record->expired ? account->disabled : !record->disabled && lacks_new_date(record, account);
+    plan.kept_expiry = !plan.sets_expiry && has_other_expiry(record, account);
+    plan.extends = plan.sets_expiry && extends(record, account);
+    plan.stays_disabled = !sets_status && account->disabled && !record->disabled && !plan.stays_expired;
     plan.stays_enabled = !sets_status && !account->disabled && disables(record);
     plan.other_uuid = line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
     return plan;
@@ -177,6 +205,7 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     if (owner == OWNER_OTHER && options->reassign && !account->admin)
         return plan_new(record, account, address_taken, options);
     if (owner != OWNER_SAME) return refuse_owner(record, account, owner);
+    if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
 
     struct line_plan plan = {.stays_verified =
                                  account->verified && is_address(buf_str(&record->email), account->email)};
@@ -191,7 +220,7 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     if (!forbidden) return complete(record, account, plan);
     // User attributes alone are no reason for a refusal. An attempt to verify is, even if the address is taken, because
     // the command can only find that out by trying.
-    if ((plan.sets == 0 || plan.sets == CHANGE_SETS_ATTRIBUTES) && !plan.shares_address)
+    if ((plan.sets == 0 || plan.sets == CHANGE_SETS_ATTRIBUTES) && !plan.sets_expiry && !plan.shares_address)
         return complete(record, account, (struct line_plan){.kept_attributes = plan.sets != 0});
     return refuse(LINE_FORBIDDEN,
                   anonymous
@@ -214,6 +243,11 @@ bool line_plan_creates(const struct line_plan *plan) {
 }
 
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record) {
+    if (plan->stays_expired)
+        return "has expired and stays disabled; an import enables the account only with a future date in the "
+               "column account_expires_at";
+    if (record->expired && !plan->stays_enabled)
+        return "has an expiry date in the past, so the import disables the account";
     if (!record->guest) return NULL;
     return line_plan_creates(plan)
                ? "is a guest and is created disabled, because an enabled user can read every open room"

@@ -22,7 +22,9 @@ struct line_account {
     struct uuid uuid;
     struct str name, email, attributes[USER_ATTRIBUTE_COUNT];
     bool verified, disabled, admin, bot;
-    bool lacks_group; // The line lists a group that the account is not in.
+    int64_t expires_ms; // 0 for never
+    bool expired;       // That time has passed. The server may not have disabled the account yet.
+    bool lacks_group;   // The line lists a group that the account is not in.
 };
 
 // After every action but LINE_REFUSE, the account joins the groups of the line.
@@ -54,6 +56,7 @@ struct line_plan {
 
     unsigned sets; // the CHANGE_SETS_ flags of the account's fields that get the line's values
     char attributes[USER_LIST_SIZE]; // a list of the user attributes to set; an empty value removes one
+    bool sets_expiry;                // The account gets the line's expiry date, or loses its own.
     bool verifies;                   // The line's address becomes verified.
     bool stays_verified; // The account has already verified that address, perhaps in another letter case.
     bool frees_address;  // The account gives up a verified address, or an address that its successor needs.
@@ -64,6 +67,9 @@ struct line_plan {
     bool shares_address;  // The cause of `unverified` is that another account has verified the address.
     bool stays_disabled;  // The file does not mark the user as disabled.
     bool stays_enabled;   // The file marks the user as disabled.
+    bool stays_expired;   // Like `stays_disabled`, but no option enables the account without a new date.
+    bool kept_expiry;     // The line has another expiry date, and `update` is not set.
+    bool extends;         // The account expires later than before, or never.
     bool kept_attributes; // See LIST_ATTRIBUTES_KEPT.
     bool other_uuid;      // The line has a UUID, and the account keeps a different one.
 };

@@ -43,6 +43,7 @@ struct list_source {
     bool makes_passwords;         // --passwords is set, so "changeme" counts as no password
     bool verifies;                // Addresses count as verified unless their line says otherwise.
     bool skips_chain;             // The caller does not use `chain`, which costs a digest for each line.
+    int64_t now_ms;               // A user whose expiry date has passed by this time counts as disabled.
     struct columns_choice chosen; // the parsed form of `columns`
     // If set, list_open rejects a file whose users already exist on the server with logins taken from a
     // different column.
@@ -57,6 +58,7 @@ struct list_doubt {
 struct list {
     enum list_format format;
     const struct columns_choice *chosen;
+    int64_t now_ms;
     bool makes_passwords, verifies, skips_chain;
     bool converted;          // The file was converted to CSV, and each record counts as one line.
     bool fell_back;          // A login from a fallback column has been reported in `words`.
@@ -113,7 +115,10 @@ struct list_record {
     bool verified;                 // the e-mail address is verified
     bool named;                    // the record has a column or field for the name
     bool disabled, told;           // the user is disabled; the record states a status
-    bool guest; // `disabled` is set only because the user is a guest, and applies only to a new account.
+    bool guest;      // `disabled` is set only because the user is a guest, and applies only to a new account.
+    bool expired;    // `disabled` is set only because `expires_ms` has passed.
+    bool has_expiry; // The record has an expiry date, or "never".
+    int64_t expires_ms;       // 0 unless the record has a date
     bool skipped_bot;         // The cause of LIST_DELETED is LIST_BOT_SKIPPED. Only `login` is set.
     bool has_password;        // the record has a password or a hash
     bool email_dropped;       // The exported address is invalid. The caller reports LIST_EMAIL_DROPPED.
@@ -145,6 +150,9 @@ bool list_record_drop_attributes(struct list_record *record);
     "admin user"
 #define LIST_EMAIL_DROPPED                                                                                   \
     "the e-mail address is invalid and is left out; set a valid one with herald user modify LOGIN --email"
+#define LIST_EXPIRY_UNSUPPORTED                                                                              \
+    "the expiry date cannot be stored, because a server runs an older Herald; upgrade every node, or "       \
+    "ignore the dates with --columns account_expires_at="
 #define LIST_BOT_SKIPPED "is a bot in the file and is skipped"
 #define LIST_LOCKED      "the password hash is locked, so the user is imported as disabled"
 #define LIST_DIGEST                                                                                          \

@@ -168,7 +168,8 @@ static int take_member(enum column column, const struct members *members, size_t
     enum value_kind kind = value ? value_kind(value) : VALUE_TEXT;
     struct str text = value ? value_text(value) : members->texts[at];
     if (kind == VALUE_NULL) return 0;
-    if (column >= COLUMN_EMAIL && column < COLUMN_UUID) { // these accept strings, numbers and booleans
+    if (column >= COLUMN_EMAIL && column < COLUMN_UUID && column != COLUMN_EXPIRES) {
+        // These columns accept strings, numbers and booleans.
         if (kind == VALUE_BOOL) text = value_is_true(value) ? STR("1") : STR("0");
         if (kind == VALUE_ARRAY || kind == VALUE_OBJECT) {
             if (column == COLUMN_EMAIL) return 0;

@@ -7,6 +7,7 @@
 #include "base/uuid.h"
 #include "lists/account_status.h"
 #include "lists/cells.h"
+#include "lists/expiry_cell.h"
 #include "lists/password_field.h"
 #include "lists/row_doubts.h"
 #include "wire/email.h"
@@ -34,6 +35,8 @@ void record_clear(struct list_record *record) {
         record->has_password = record->email_dropped = record->attribute_dropped = false;
     record->declared_unverified = record->locked = record->digest = record->drops_uuid = false;
     record->drops_sub = record->declared_verified = record->guest = record->skipped_bot = false;
+    record->expired = record->has_expiry = false;
+    record->expires_ms = 0;
     record->plain = record->attribute_bytes = 0;
     record->attributes[0] = '\0';
 }
@@ -77,6 +80,7 @@ const char *record_thing(enum column column) {
         [COLUMN_DELETED] = "deleted",
         [COLUMN_STATUS] = "status",
         [COLUMN_GROUPS] = "groups",
+        [COLUMN_EXPIRES] = "expiry date",
         [COLUMN_ADMIN] = "admin",
         [COLUMN_BOT] = "bot",
         [COLUMN_UUID] = "uuid",
@@ -384,10 +388,13 @@ static int write_past(struct buf *body, const struct texts *texts) {
 static int write_more(struct list_record *record, const struct texts *texts) {
     struct str email = texts->of[COLUMN_EMAIL];
     struct buf *body = &record->body;
+    char date[EXPIRY_TEXT_SIZE];
     record->plain = body->len;
     return (email.len > 0 && add_member(body, "email", email)) ||
            (record->verified && buf_append_text(body, ",\"email_verified\":true")) ||
            (record->disabled && buf_append_text(body, ",\"disabled\":true")) ||
+           (record->expires_ms != 0 &&
+            add_member(body, "expires_at", str_of(expiry_format(record->expires_ms, date)))) ||
            (account_status_truth(texts->of[COLUMN_ADMIN]) == 1 && buf_append_text(body, ",\"admin\":true")) ||
            (account_status_truth(texts->of[COLUMN_BOT]) == 1 && buf_append_text(body, ",\"bot\":true"));
 }
@@ -518,13 +525,17 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
     }
     if (texts->role == SLACK_BOT) return skip_bot(reader, texts->of[COLUMN_LOGIN], record, err);
     if (drop_duplicate_groups(reader, &record->groups, err)) return LIST_WRONG;
+    record->has_expiry = texts->of[COLUMN_EXPIRES].len > 0;
+    if (record->has_expiry && expiry_cell_parse(texts->of[COLUMN_EXPIRES], &record->expires_ms, err))
+        return LIST_WRONG;
     record->locked = texts->locked;
     record->digest = texts->digest;
     record->drops_uuid = texts->drops_uuid;
     record->drops_sub = texts->drops_sub;
     bool blocked = standing == ACCOUNT_STATUS_DISABLED || texts->locked;
-    record->guest = texts->role == SLACK_GUEST && !blocked;
-    record->disabled = blocked || record->guest;
+    record->expired = expiry_has_passed(record->expires_ms, reader->now_ms) && !blocked;
+    record->guest = texts->role == SLACK_GUEST && !blocked && !record->expired;
+    record->disabled = blocked || record->expired || record->guest;
     record->told = texts->of[COLUMN_DISABLED].len > 0 || texts->of[COLUMN_ENABLED].len > 0 ||
                    (texts->of[COLUMN_STATUS].len > 0 && !reader->columns.loose);
     if (texts->login_is_email && !memchr(texts->of[COLUMN_LOGIN].ptr, '@', texts->of[COLUMN_LOGIN].len))

@@ -1,6 +1,7 @@
 // Formats a user as a CSV row. See row.h.
 #include "lists/row.h"
 
+#include "base/expiry_date.h"
 #include "lists/csv.h"
 #include "lists/record.h"
 
@@ -9,24 +10,17 @@
 
 #define ATTRIBUTE_COLUMN(field, ...) #field,
 #define ATTRIBUTE_WORD(field, ...)   ", " #field
+#define EXPIRY_COLUMN                "account_expires_at"
 
-static const char *const all[ROW_COLUMNS_MOST] = {"login",
-                                                  "name",
-                                                  "uuid",
-                                                  "created_at",
-                                                  "modified_at",
-                                                  "created_from",
-                                                  "password_hash",
-                                                  "last_active",
-                                                  "has_password",
-                                                  "second_factors",
-                                                  "email",
-                                                  "email_verified",
-                                                  "disabled",
-                                                  "admin",
-                                                  "groups",
-                                                  "bot",
-                                                  USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
+static const char *const all[ROW_COLUMNS_MOST] = {"login",         "name",
+                                                  "uuid",          "created_at",
+                                                  "modified_at",   "created_from",
+                                                  "password_hash", "last_active",
+                                                  "has_password",  "second_factors",
+                                                  "email",         "email_verified",
+                                                  "disabled",      "admin",
+                                                  "groups",        "bot",
+                                                  EXPIRY_COLUMN,   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
 #define USUAL     6  // the number of default columns
 #define READ_ONLY 7  // the first column that an import cannot set
 #define OPTIONAL  10 // the first optional column
@@ -34,10 +28,16 @@ static const char *const all[ROW_COLUMNS_MOST] = {"login",
     (1u << (ROW_COLUMNS_MOST - USER_ATTRIBUTE_COUNT + USER_first_name) |                                     \
      1u << (ROW_COLUMNS_MOST - USER_ATTRIBUTE_COUNT + USER_last_name))
 
+// The account comes from the API or from a line of row_write_json.
+static const struct value *field_of(const struct value *identity, const char *column) {
+    const struct value *value = value_member(identity, column);
+    return !value && strcmp(column, EXPIRY_COLUMN) == 0 ? value_member(identity, "expires_at") : value;
+}
+
 unsigned row_filled(const struct value *identity) {
     unsigned set = 0;
     for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++) {
-        const struct value *value = value_member(identity, all[i]);
+        const struct value *value = field_of(identity, all[i]);
         if (value_is_true(value) || value_text(value).len > 0 || value_count(value) > 0) set |= 1u << i;
     }
     return set;
@@ -82,12 +82,11 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
         struct str name = {at, strcspn(at, ", ")};
         const char *column = find(name);
         if (!column || columns->count == ROW_COLUMNS_MOST)
-            return err_set(
-                err, ERR_INVALID,
-                "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
-                "created_from, email, email_verified, disabled, admin, groups, bot" USER_ATTRIBUTES(
-                    ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
-                (int)name.len, name.ptr);
+            return err_set(err, ERR_INVALID,
+                           "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
+                           "created_from, email, email_verified, disabled, admin, groups, bot, " EXPIRY_COLUMN
+                               USER_ATTRIBUTES(ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
+                           (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
         for (size_t i = READ_ONLY; i < OPTIONAL; i++) columns->read_only |= column == all[i];
         at += name.len;
@@ -145,8 +144,11 @@ struct str row_last_active(const struct value *identity, char text[ROW_LAST_ACTI
 }
 
 static int write_cell(struct buf *out, const struct value *identity, const char *column, bool first) {
-    const struct value *value = value_member(identity, column);
-    char text[ROW_LAST_ACTIVE_SIZE];
+    const struct value *value = field_of(identity, column);
+    char text[ROW_LAST_ACTIVE_SIZE], date[EXPIRY_TEXT_SIZE];
+    int64_t expires_ms;
+    if (strcmp(column, EXPIRY_COLUMN) == 0 && clock_parse(value_text(value), &expires_ms))
+        return csv_write(out, str_of(expiry_format(expires_ms, date)), first);
     if (strcmp(column, "last_active") == 0) return write_text(out, row_last_active(identity, text), first);
     if (value_kind(value) == VALUE_ARRAY) return write_names(out, value, first);
     if (value_kind(value) == VALUE_BOOL)
@@ -159,6 +161,19 @@ int row_write(struct buf *out, const struct value *identity, const struct row_co
     for (size_t i = 0; i < columns->count && !status; i++)
         status = write_cell(out, identity, columns->names[i], i == 0);
     return status || buf_append_text(out, "\r\n") ? -1 : 0;
+}
+
+int row_write_json(struct buf *out, struct parser *parser, const struct value *identity) {
+    if (!value_member(identity, "expires_at")) return value_write(parser, identity, out);
+    struct value_walk walk = value_walk(identity);
+    const struct value *value;
+    for (const char *before = "{"; (value = value_next(&walk)); before = ",") {
+        struct str name = str_equal_text(walk.name, "expires_at") ? STR(EXPIRY_COLUMN) : walk.name;
+        if (buf_append_text(out, before) || value_write_text(out, name) || buf_append_text(out, ":") ||
+            value_write(parser, value, out))
+            return -1;
+    }
+    return buf_append_text(out, "}");
 }
 
 struct str row_plain(struct str field) {

@@ -7,7 +7,7 @@
 #include "wire/value.h"
 
 // The functions that append to a buffer return -1 if out of memory. A row includes its line ending.
-#define ROW_COLUMNS_MOST (16 + USER_ATTRIBUTE_COUNT)
+#define ROW_COLUMNS_MOST (17 + USER_ATTRIBUTE_COUNT)
 
 // The columns to write, in order.
 struct row_columns {
@@ -16,7 +16,7 @@ struct row_columns {
     bool read_only; // They include last_active, has_password or second_factors, which are never a default.
 };
 // These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups,
-// bot and the user attributes.
+// bot, account_expires_at and the user attributes.
 unsigned row_filled(const struct value *identity);        // the columns for which this account has a value
 unsigned row_included(const struct row_columns *columns); // the columns that the file has
 int row_names(unsigned set, struct buf *out); // appends "email, groups"; returns -1 if out of memory
@@ -35,5 +35,7 @@ struct str row_last_active(const struct value *identity, char text[ROW_LAST_ACTI
 int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
+// Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads.
+int row_write_json(struct buf *out, struct parser *parser, const struct value *identity);
 bool row_is_computed(struct str text);  // true if a spreadsheet would treat it as a formula
 struct str row_plain(struct str field); // removes the apostrophe that escapes a formula

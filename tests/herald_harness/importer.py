@@ -11,7 +11,8 @@ from .command import DONE, herald_run, url
 
 def flags_of(options: Iterable[str]) -> list[str]:
     """Returns the command's flags for the switches of POST /v1/import."""
-    return [{"verified": "--email-verified=yes", "preview": "--dry-run"}.get(one, "--" + one.replace("_", "-")) for one in options]
+    renamed = {"verified": "--email-verified=yes", "preview": "--dry-run"}
+    return [renamed.get(one, "--" + one.replace("_", "-")) for one in options]
 
 
 class Importer:

@@ -2,6 +2,7 @@
 // assumes that the login and the address are free, and decides again whenever a response shows otherwise.
 #include "cli/import/work.h"
 
+#include "base/expiry_date.h"
 #include "wire/change.h"
 
 #include <stdio.h>
@@ -18,7 +19,22 @@ static void make_plain(struct import *import, struct slot *slot) {
     slot->record.plain = 0;
 }
 
+// An account must not be created without its expiry date, and the preview of an older server would ignore the date.
+// Returns false after it has asked for the server's features, or has refused the record.
+static bool check_expiry_support(struct import *import, struct slot *slot) {
+    if (slot->record.expires_ms == 0 || !import->api.is_admin || import->expiry_dates == DATES_SUPPORTED)
+        return true;
+    if (import->expiry_dates == DATES_UNSUPPORTED) {
+        work_refuse(import, slot, LIST_EXPIRY_UNSUPPORTED);
+    } else {
+        import->expiry_dates = DATES_ASKING;
+        work_send(import, slot, STEP_FEATURES, 0);
+    }
+    return false;
+}
+
 void apply_plan_begin(struct import *import, struct slot *slot) {
+    if (!check_expiry_support(import, slot)) return;
     make_plain(import, slot);
     if (import->rules.names_only && slot->record.disabled) { // An enabled account would be worse than none.
         if (slot->record.guest)
@@ -62,6 +78,8 @@ static struct line_account read_account(struct import *import, const struct slot
                                    .admin = value_is_true(value_member(identity, "admin")),
                                    .bot = value_is_true(value_member(identity, "bot"))};
     (void)uuid_parse(value_member_text(identity, "uuid"), &account.uuid);
+    if (clock_parse(value_member_text(identity, "expires_at"), &account.expires_ms))
+        account.expired = expiry_has_passed(account.expires_ms, import->source.now_ms);
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
         account.attributes[each] = value_member_text(identity, user_attributes[each].field);
     for (size_t at = 0; at < groups->len && work_has_groups(import, slot);
@@ -94,7 +112,7 @@ static void refuse(struct import *import, struct slot *slot) {
                        (int)strcspn(plan->why, ";"), plan->why,
                        read_account(import, slot).disabled
                            ? ""
-                           : "disable the account first with herald user modify LOGIN --disabled yes, and ");
+                           : "disable the account first with herald user disable LOGIN, and ");
         work_say_rename(import, slot, "refused, because ", why);
         work_finish(import, slot, REFUSED);
     } else {
@@ -143,6 +161,10 @@ static void would_create(struct import *import, struct slot *slot) {
             (void)buf_printf(&attributes, "%s%s \"%.*s\"", attributes.len > 0 ? ", " : "",
                              user_attributes[each].label, (int)value.len, value.ptr);
     }
+    char date[EXPIRY_TEXT_SIZE];
+    if (slot->record.expires_ms != 0)
+        (void)buf_printf(&attributes, "%sexpires %s", attributes.len > 0 ? ", " : "",
+                         expiry_format(slot->record.expires_ms, date));
     work_tell(import, slot, "create  ", buf_str(&attributes));
     buf_free(&attributes);
     work_finish(import, slot, CREATED);

@@ -37,6 +37,7 @@ int work_open(struct import *import, struct err *err) {
                              .columns = args->columns,
                              .makes_passwords = args->passwords != NULL,
                              .verifies = args->email_verified && strcmp(args->email_verified, "true") == 0,
+                             .now_ms = clock_wall_ms(),
                              .accounts = {account_exists, &import->api},
                              .chosen = args->chosen};
     if (import->source.fd < 0 && list_format_of(path, args->format) == LIST_ANY)

@@ -146,6 +146,8 @@ void work_note(struct import *import, const struct slot *slot) {
     if (plan->unverified && !declined && !import->rules.names_only)
         noted_add(plan->shares_address ? &import->shared : &import->unverified, login, none);
     if (plan->other_uuid) noted_add(&import->other_uuid, login, none);
+    if (plan->kept_expiry) noted_add(&import->kept_expiry, login, none);
+    if (plan->extends) noted_add(&import->extended, login, none);
     if (plan->joins) noted_add(&import->joined, login, none);
     if (plan->stays_disabled) noted_add(&import->still_disabled, login, none);
     if (plan->stays_enabled && import->api.is_admin && !import->rules.update)
@@ -164,6 +166,9 @@ static void say_existing(struct import *import) {
               LINE_OTHER_UUID_REMEDY);
     noted_say(&import->joined, "these existing accounts get new groups and keep their passwords",
               "check that they belong to the people in the file");
+    noted_say(&import->kept_expiry, "these users have another expiry date in the file", "--update sets it");
+    noted_say(&import->extended, "the file postpones or removes the expiry of these accounts",
+              "check that the file is current");
     noted_say(&import->still_disabled, "these users are in the file but stay disabled",
               "--enable-listed enables them");
     noted_say(&import->still_enabled, "these users are disabled in the file but stay enabled",

@@ -3,6 +3,7 @@
 #include "cli/import/work.h"
 
 #include "base/clock.h"
+#include "cli/manage/server_features.h"
 #include "wire/known_settings.h"
 
 #include <stdio.h>
@@ -211,6 +212,18 @@ static void take_lookup(struct import *import, struct slot *slot) {
         take_account(import, slot);
 }
 
+// A server without the route has no optional features.
+static void take_features(struct import *import, struct slot *slot) {
+    struct err err;
+    if (slot->ask.status != 200 && slot->ask.status != 404) {
+        give_up(import, slot);
+        return;
+    }
+    const struct value *response = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    import->expiry_dates = server_features_lists(response, "leavers") ? DATES_SUPPORTED : DATES_UNSUPPORTED;
+    apply_plan_begin(import, slot);
+}
+
 // Returns true if the server rejected a field as unknown, which identifies an older server.
 static bool is_unknown_member(struct import *import, const struct slot *slot) {
     if (slot->ask.status != 422) return false;
@@ -282,6 +295,7 @@ static void take_answer(struct import *import, struct slot *slot) {
     case STEP_CREATE: take_creation(import, slot); break;
     case STEP_LOOK_UP: take_lookup(import, slot); break;
     case STEP_UPDATE: take_update(import, slot); break;
+    case STEP_FEATURES: take_features(import, slot); break;
     case STEP_PREVIEW_NEW:
     case STEP_PREVIEW_OWNER:
     case STEP_PREVIEW_GUARD: take_preview(import, slot); break;

@@ -2,6 +2,7 @@
 #include "cli/import/work.h"
 
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "wire/change.h"
 
 #include <stdio.h>
@@ -44,6 +45,11 @@ static int add(struct buf *out, const char *name, struct str text) {
            buf_append_text(out, "\":") || value_write_text(out, text);
 }
 
+static int add_expiry(struct buf *out, const char *name, const struct list_record *record) {
+    char date[EXPIRY_TEXT_SIZE];
+    return add(out, name, str_of(expiry_format(record->expires_ms, date)));
+}
+
 static int end_with_groups(const struct list_record *record, struct buf *out) {
     const struct buf *groups = &record->groups;
     int status = buf_append_text(out, ",\"groups\":[");
@@ -68,6 +74,10 @@ int work_write_update(struct slot *slot) {
     if (!status && plan->sets & CHANGE_SETS_DISABLED)
         status = buf_printf(out, "%s\"disabled\":%s", out->len > 0 ? "," : "{",
                             slot->record.disabled ? "true" : "false");
+    if (!status && plan->sets_expiry)
+        status = slot->record.expires_ms != 0
+                     ? add_expiry(out, "expires_at", &slot->record)
+                     : buf_printf(out, "%s\"expires_at\":null", out->len > 0 ? "," : "{");
     return status || buf_append_text(out, "}") ? -1 : 0;
 }
 
@@ -77,6 +87,8 @@ int work_write_guard(struct slot *slot, struct str address) {
     buf_truncate(out, 0);
     int status = add(out, "login", buf_str(&slot->record.login));
     if (!status && line_is_bot(&slot->record)) status = buf_append_text(out, ",\"bot\":true");
+    // Without its new date, the preview would not enable an expired account, and so would not check it.
+    if (!status && slot->plan.sets_expiry) status = add_expiry(out, "account_expires_at", &slot->record);
     if (!status && slot->plan.verifies)
         status = add(out, "email", address) || buf_append_text(out, ",\"email_verified\":true");
     return status ? -1 : end_with_groups(&slot->record, out);
@@ -173,6 +185,8 @@ void work_send(struct import *import, struct slot *slot, enum step step, unsigne
         fill_update(import, slot);
     else if (step == STEP_CHOOSE_FORMER || step == STEP_FIND_FORMER)
         fill(import, slot, "GET", "/v1/identities?login=", buf_str(&slot->change));
+    else if (step == STEP_FEATURES)
+        fill(import, slot, "GET", "/v1/features", STR(""));
     else if (step == STEP_RELEASE_LOGIN)
         fill(import, slot, "DELETE", "/v1/reserved-logins/", login);
     else

@@ -14,6 +14,7 @@ enum step {
     STEP_CREATE,
     STEP_LOOK_UP,
     STEP_UPDATE,
+    STEP_FEATURES, // Only the first record with an expiry date has this step.
     // Previews apply the checks that only the server can make, such as the minimum password length.
     STEP_PREVIEW_NEW,
     STEP_PREVIEW_OWNER,

@@ -65,6 +65,7 @@ struct import {
     struct line_forecast forecast;                      // empty without --dry-run
     struct noted joined, still_disabled, still_enabled; // existing accounts to report
     struct noted unverified, shared, new_username;      // See struct line_plan and line_changes_username.
+    struct noted kept_expiry, extended;                 // See struct line_plan.
     struct noted other_uuid;                            // existing accounts whose UUID differs from the file
     struct list_doubt new_uuid, new_sub; // new accounts that do not keep their entryUUID or sub
     struct list_doubt kept_attributes;   // lines to which LIST_ATTRIBUTES_KEPT applies
@@ -76,6 +77,7 @@ struct import {
     char pause[80]; // buffer for a progress note
     bool at_end, stopped, limited;
     bool no_attributes; // the server, or a node of its cluster, is too old to store user attributes
+    enum { DATES_UNKNOWN, DATES_ASKING, DATES_SUPPORTED, DATES_UNSUPPORTED } expiry_dates; // on the server
     bool resumed;       // this process resumes an interrupted import
     bool faulty;        // the rest of the file cannot be read
     uint64_t said;      // number of refused lines reported so far

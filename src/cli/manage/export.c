@@ -31,7 +31,7 @@ static int add_row(void *context, struct buf *out, const struct value *identity)
     export->progress.count++;
     progress_show(&export->progress, clock_monotonic_ms());
     if (!export->csv)
-        return value_write(export->api.parser, identity, out) || buf_append_text(out, "\n") ? -1 : 0;
+        return row_write_json(out, export->api.parser, identity) || buf_append_text(out, "\n") ? -1 : 0;
     export->filled |= row_filled(identity);
     return row_write(out, identity, &export->columns);
 }

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static bool is_listed(const struct value *response, const char *feature) {
+bool server_features_lists(const struct value *response, const char *feature) {
     struct value_walk features = value_walk(value_member(response, "features"));
     for (const struct value *one; (one = value_next(&features)) != NULL;)
         if (str_equal_text(value_text(one), feature)) return true;
@@ -18,7 +18,7 @@ static enum exits judge(struct api *api, const struct ask *ask, const char *feat
     if (ask->status == 200) {
         const struct value *response = api_value(api, ask);
         if (response == NULL) return EXIT_REFUSED;
-        if (is_listed(response, feature)) return EXIT_DONE;
+        if (server_features_lists(response, feature)) return EXIT_DONE;
         // A cluster lists no feature until every node is upgraded.
         struct value_walk features = value_walk(value_member(response, "features"));
         if (strcmp(feature, "files") == 0 && value_next(&features) != NULL) {
@@ -44,7 +44,7 @@ bool server_features_has(struct api *api, const char *feature) {
     struct ask ask;
     api_fill(api, &ask, "GET", "/v1/features", STR(""));
     bool listed = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200 &&
-                  is_listed(api_value(api, &ask), feature);
+                  server_features_lists(api_value(api, &ask), feature);
     ask_fini(&ask);
     return listed;
 }

@@ -8,3 +8,5 @@
 enum exits server_features_require(struct api *api, const char *feature, const char *what);
 // Returns whether the feature is listed, and prints nothing. A failed request counts as an empty list.
 bool server_features_has(struct api *api, const char *feature);
+// Returns whether a response of GET /v1/features, which may be NULL, lists the feature.
+bool server_features_lists(const struct value *response, const char *feature);

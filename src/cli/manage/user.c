@@ -111,7 +111,8 @@ static const struct cli_row subcommands[] = {
          "admin token recreates the same users. Password hashes are included only with --with-secrets.",
      .manual =
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
-         "email_verified, disabled, groups, first_name` and `last_name` if an account has a value for them. "
+         "email_verified, disabled, groups, account_expires_at, first_name` and `last_name` if an account "
+         "has a value for them. "
          "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "
          "import skips. "
          "The command reports what the file leaves out. The file appears only when it is complete."},

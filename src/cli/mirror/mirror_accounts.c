@@ -104,7 +104,7 @@ static void pair_drop(struct pair *pair) {
 static int pair_add(struct pair *pair, const struct value *identity, struct str line) {
     buf_truncate(&pair->row, 0);
     if (!line.ptr) {
-        if (value_write(pair->accounts->api->parser, identity, &pair->row) != 0) return -1;
+        if (row_write_json(&pair->row, pair->accounts->api->parser, identity) != 0) return -1;
         line = buf_str(&pair->row);
     }
     atomic_file_piece(&pair->lines, line);
@@ -219,7 +219,7 @@ static enum exits fetch(const struct accounts *accounts, struct account_change *
         outcome = ask.end == ASK_DISTRUSTED ? refusal_say(api, &ask) : EXIT_UNREACHABLE;
     } else if (ask.status == 200) {
         const struct value *identity = value_read(api->parser, buf_str(&ask.answer), &err);
-        if (!identity || value_write(api->parser, identity, &change->line) != 0) {
+        if (!identity || row_write_json(&change->line, api->parser, identity) != 0) {
             say("%s: cannot parse the response; is it a Herald server?", api->urls[ask.server]);
             outcome = EXIT_REFUSED;
         }

@@ -287,6 +287,7 @@ static void note_plan(struct import *import) {
     if (plan->shares_address)
         note(import, "shares its e-mail address with another user, so the address is not verified");
     if (plan->kept_attributes) note(import, LIST_ATTRIBUTES_KEPT);
+    if (plan->kept_expiry) note(import, "has another expiry date in the file; only an update sets it");
     if (plan->other_uuid)
         note(
             import,
@@ -472,6 +473,10 @@ static bool take_person(struct call *call) {
     import->reassignment = (struct import_reassignment){0};
     if (line_check(&import->record, import->options.rules.importer, &err) != 0) {
         refuse(import, str_of(err.text));
+        return false;
+    }
+    if (import->record.expires_ms != 0 && !import_stores_expiry(call)) {
+        refuse(import, STR(LIST_EXPIRY_UNSUPPORTED));
         return false;
     }
     if (import->record.email_dropped) note(import, LIST_EMAIL_DROPPED);

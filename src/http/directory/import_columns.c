@@ -1,6 +1,8 @@
 // Describes the columns of an uploaded file. See import_columns.h.
 #include "http/directory/import_columns.h"
 
+#include "base/clock.h"
+
 #include <string.h>
 
 bool import_may_be_data(const struct list *reader) {
@@ -40,7 +42,13 @@ int import_put_record(struct buf *out, const struct list_record *record) {
              value_write_text(out, buf_str(&record->email)) | buf_append_text(out, ",\"groups\":[");
     for (const char *before = ""; groups.len > 0; before = ",")
         rc |= buf_append_text(out, before) | value_write_text(out, next_text(&groups));
-    return rc | buf_printf(out, "],\"password\":%s%s}", record->has_password ? "true" : "false",
+    rc |= buf_append_text(out, "]");
+    if (record->expires_ms != 0) {
+        char time[CLOCK_RFC3339_SIZE];
+        clock_rfc3339(record->expires_ms, time);
+        rc |= buf_printf(out, ",\"expires_at\":\"%s\"", time);
+    }
+    return rc | buf_printf(out, ",\"password\":%s%s}", record->has_password ? "true" : "false",
                            record->disabled ? ",\"disabled\":true" : "");
 }
 

@@ -1,6 +1,8 @@
 // Connects POST /v1/import with the import rules. See import_update.h.
 #include "http/directory/import_update.h"
 
+#include "base/expiry_date.h"
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/signin/local_token.h"
@@ -30,6 +32,11 @@ bool import_read_options(struct call *call, struct import_options *options) {
     return true;
 }
 
+bool import_stores_expiry(const struct call *call) {
+    struct proposer *proposer = call->worker->proposer;
+    return !proposer_knows_level(proposer) || proposer_level(proposer) >= BATCH_LEAVERS;
+}
+
 struct list_source import_source(const char *file, const char *encoding, struct str text) {
     enum list_format format = list_format_of(file, LIST_ANY);
     return (struct list_source){.name = file,
@@ -38,6 +45,7 @@ struct list_source import_source(const char *file, const char *encoding, struct 
                                 .format = format == LIST_ANY ? LIST_CSV : format,
                                 .encoding = encoding[0] ? encoding : NULL,
                                 .skips_chain = true,
+                                .now_ms = clock_wall_ms(),
                                 .chosen.moves = true};
 }
 
@@ -115,6 +123,8 @@ struct line_account import_account(struct store *store, const struct list_record
                                  .disabled = account->disabled,
                                  .admin = account->admin,
                                  .bot = account->bot,
+                                 .expires_ms = account->expires_ms,
+                                 .expired = expiry_has_passed(account->expires_ms, clock_wall_ms()),
                                  .lacks_group = lacks_group(store, record, account)};
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
         facts.attributes[each] = user_list_get(str_of(account->attributes), each);
@@ -135,6 +145,10 @@ void import_plan_to_change(const struct line_plan *plan, const struct account *a
     if (plan->sets & CHANGE_SETS_EMAIL) {
         update.email = change->email;
         update.verified = plan->verifies || plan->stays_verified;
+    }
+    if (plan->sets_expiry) {
+        update.extension.sets_expiry = true;
+        update.extension.expires_ms = change->extension.expires_ms;
     }
     *change = update;
     secret_wipe(&update, sizeof update);
@@ -159,6 +173,11 @@ int import_describe(const struct change *change, const struct account *account, 
     if (change->sets & CHANGE_SETS_EMAIL)
         status |= buf_printf(out, "%sthe e-mail address becomes %s (%s)", separator(out), change->email.text,
                              change->verified ? "verified" : "not verified");
+    char before[EXPIRY_TEXT_SIZE], after[EXPIRY_TEXT_SIZE];
+    if (change->extension.sets_expiry)
+        status |= buf_printf(out, "%sthe expiry date changes from %s to %s", separator(out),
+                             expiry_format(account->expires_ms, before),
+                             expiry_format(change->extension.expires_ms, after));
     if (change->sets & CHANGE_SETS_DISABLED)
         status |=
             buf_printf(out, "%sthe account is %s", separator(out), change->disabled ? "disabled" : "enabled");

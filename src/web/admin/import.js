@@ -5,6 +5,7 @@ import { handOut } from "./handout.js";
 import { Refused } from "../herald.js";
 import { people, sheet } from "../list.js";
 import { checkbox } from "../panel.js";
+import { expiryCell } from "./user_export.js";
 
 // The server's upload limit, in bytes.
 const MOST = 1024 * 1024;
@@ -18,6 +19,7 @@ const COLUMNS = {
   email: "E-mail",
   groups: "Groups",
   disabled: "Disabled",
+  account_expires_at: "Expiry date",
   uuid: "Unique ID (UUID)",
   "": "Ignore",
 };
@@ -37,7 +39,7 @@ const OPTIONS = [
   [
     "update",
     "Update existing users",
-    "Sets their names, e-mail and status, and moves them between the groups in the file. Passwords are kept.",
+    "Sets their names, e-mail, status and expiry date, and moves them between the groups in the file. Passwords are kept.",
   ],
   [
     "replace_groups",
@@ -186,8 +188,12 @@ export const open = (root, page) => {
     return make("label", {}, name(title), select);
   };
 
-  /** @param {Read["first"][0]} one @param {boolean} parts Whether the table has columns for the first and last name. */
-  const row = (one, parts) =>
+  /**
+   * @param {Read["first"][0]} one
+   * @param {boolean} parts Whether the table has columns for the first and last name.
+   * @param {boolean} dates Whether it has a column for the expiry date.
+   */
+  const row = (one, parts, dates) =>
     make(
       "tr",
       {},
@@ -199,6 +205,7 @@ export const open = (root, page) => {
         one.groups.join(", "),
         one.password ? "••••••••" : "none",
         one.disabled ? "Disabled" : "Enabled",
+        ...(dates ? [expiryCell(one.expires_at)] : []),
       ].map((text) => make("td", {}, name(text))),
     );
 
@@ -261,6 +268,7 @@ export const open = (root, page) => {
     );
     const all = seen.made + seen.updated + seen.present + seen.refused;
     const parts = seen.first.some((one) => one.first_name || one.last_name);
+    const dates = seen.first.some((one) => one.expires_at);
     const table = make(
       "div",
       { className: "sheet rows scroll", tabIndex: 0, role: "region", "aria-label": "Preview" },
@@ -278,9 +286,10 @@ export const open = (root, page) => {
             "Groups",
             "Password",
             "Status",
+            ...(dates ? ["Expiry date"] : []),
           ].map((text) => make("th", {}, text)),
         ),
-        ...seen.first.map((one) => row(one, parts)),
+        ...seen.first.map((one) => row(one, parts, dates)),
       ),
       seen.first.length < all && make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`),
     );

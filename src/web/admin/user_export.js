@@ -16,6 +16,9 @@ function cell(names) {
   return /^[^;]*[,|][^;]*$/.test(text) ? `${text};` : text;
 }
 
+// Formats an expiry time like src/lists/row.c. The end of a day in UTC is written as that date.
+export const expiryCell = (time = "") => time.replace(".000Z", "Z").replace("T23:59:59Z", "");
+
 // The download starts only after all pages have loaded.
 /** @param {import("./user_query.js").UserQuery} query */
 export async function exportUsers(query) {
@@ -33,6 +36,7 @@ export async function exportUsers(query) {
     columns.first_name = (user) => user.first_name;
     columns.last_name = (user) => user.last_name;
   }
+  if (users.some((user) => user.expires_at)) columns.account_expires_at = (user) => expiryCell(user.expires_at);
   // The import of an older node does not know these columns.
   if (query.hasActivity) {
     columns.last_active = (user) => user.last_active ?? (user.not_active_since ? `not since ${user.not_active_since}` : "never");

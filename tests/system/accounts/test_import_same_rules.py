@@ -14,7 +14,8 @@ NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
 KINDS = ["visitor", "admin", "bot", "disabled", "a", "b", "c", "d"]
 OPTIONS = {"update": 0.5, "replace_groups": 0.2, "enable_listed": 0.3, "reassign": 0.4, "allow_self_registered": 0.3,
            "verified": 0.7}
-COLUMNS = {"name": 0.8, "email": 0.8, "groups": 0.8, "disabled": 0.3, "email_verified": 0.3, "password": 0.3, "status": 0.3}
+COLUMNS = {"name": 0.8, "email": 0.8, "groups": 0.8, "disabled": 0.3, "email_verified": 0.3, "password": 0.3, "status": 0.3,
+           "account_expires_at": 0.5}
 
 
 class Site:
@@ -62,7 +63,8 @@ class Site:
     def accounts(self):
         page = self.ask("GET", "/v1/identities?groups=true&has_password=true&limit=1000")
         assert page["next"] is None
-        fields = "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password"
+        fields = ("name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password",
+                  "expires_at")
         return {one["login"]: [*map(one.get, fields), sorted(one.get("groups", []))] for one in page["identities"]}
 
     def groups(self):
@@ -78,6 +80,8 @@ def random_line(random, login, school, accounts):
             "email": random.choices([f"{random.choice('pqrsP')}@s{school}.example", "", "invalid"], [16, 3, 1])[0],
             "groups": ";".join(f"{group}{school}" for group in random.sample("wxyzXY", random.randrange(3))),
             "disabled": random.choice(["", "", "no", "yes"]), "email_verified": random.choice(["", "no", "yes"]),
+            "account_expires_at": random.choices(["", "never", "2020-07-31", "2998-07-31", "2999-07-31T12:00Z", "03/04/2999"],
+                                                 [20, 10, 15, 10, 10, 1])[0],
             "status": random.choice(["", "Member", "Member", "Single-Channel Guest", "Bot", "Deactivated"]),
             "password": random.choice(["", "", "", PASSWORD])}  # Later lines overtake a line whose password is hashed.
 

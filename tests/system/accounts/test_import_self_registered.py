@@ -41,7 +41,8 @@ class Site:
         """Imports with options in the command's spelling, and returns the refusals as "line N: why"."""
         if way == "command":
             done = self.command(text, *options)
-            lines = [line.removeprefix("herald: ") for line in done.stderr.splitlines() if line.startswith("herald: line ")]
+            lines = [line.removeprefix("herald: ") for line in done.stderr.splitlines()
+                     if line.startswith("herald: line ") and " disabled, and this import " not in line]
             assert done.returncode == (REFUSED if lines else DONE), done.stderr
             return lines
         names = {"--dry-run": "preview", "--update": "update", FLAG: "allow_self_registered", "--email-verified=yes": "verified",

@@ -30,8 +30,21 @@ def test_a_new_pupil_with_the_leavers_login_and_address_gets_a_new_account(impor
     importer.modify(login, disabled=True)
     importer.report(text, *YEARLY, "reassign")
     pupil = importer.user(login)
-    assert pupil["uuid"] != leaver["uuid"] and (pupil["email"], pupil["email_verified"], pupil["groups"]) == (address, True, [group])
+    assert pupil["uuid"] != leaver["uuid"]
+    assert (pupil["email"], pupil["email_verified"], pupil["groups"]) == (address, True, [group])
     assert not importer.signs_in(login, PASSWORD)
+
+
+def test_a_new_pupil_does_not_get_an_expired_or_expiring_account(importer):
+    expired = importer.add(name="Jon Lee", expires_at="2020-07-31", disabled=True)
+    expiring = importer.add(name="Jon Lee", expires_at="2998-07-31")
+    for login, date in (expired, ""), (expired, "2999-07-31"), (expiring, "2999-07-31"), (expiring, "never"):
+        leaver = importer.user(login)
+        for option in "update", "enable_listed":
+            assert "another person" in importer.report(f"login,name,account_expires_at\n{login},Jade Lee,{date}\n", option)
+        assert importer.user(login) == leaver
+    importer.report(f"login,name\n{expired},Jade Lee\n", "reassign", "enable_listed")
+    assert not {"disabled", "expires_at"} & importer.user(expired).keys() and importer.user(f"{expired}.former1")["disabled"]
 
 
 @pytest.mark.parametrize("mark", ["", "yes"])
@@ -87,7 +100,8 @@ def slack_file(name, logins):
     users = list(zip(logins, ["U01AB2CD3", "U02AB2CD3", "U03AB2CD3", "U04AB2CD3", "USLACKBOT"],
                      ["Member", "Single-Channel Guest", "Multi-Channel Guest", "Bot", "Member"], strict=True))
     if name.endswith(".csv"):
-        return "username,email,status,billing-active,has-2fa,has-sso,userid,fullname,displayname,expiration-timestamp\n" + "".join(
+        heading = "username,email,status,billing-active,has-2fa,has-sso,userid,fullname,displayname,expiration-timestamp\n"
+        return heading + "".join(
             f"{login},{login}@example.org,{status},1,0,0,{key},Ann Lee,ann,\n" for login, key, status in users)
     return json.dumps([{"id": key, "team_id": "T01AB2CD3", "name": login, "deleted": False, "real_name": "Ann Lee",
                         "profile": {"real_name": "Ann Lee", "status_text": "", "email": f"{login}@example.org"},

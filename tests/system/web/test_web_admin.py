@@ -1,6 +1,7 @@
 """The pages for who looks after the servers, in Chromium: import, servers, health."""
 
 import contextlib
+import csv
 import sqlite3
 
 import pytest
@@ -61,6 +62,36 @@ def test_the_user_file_of_authelia_is_previewed_and_imported_with_its_identifier
     window.press("Import 1 user")
     window.reads("1 user imported")
     assert ask(roll, "GET", f"/v1/identities?login={login}")["uuid"] == sub
+
+
+@pytest.mark.long
+def test_the_import_names_whom_it_enables_or_disables_and_the_export_has_the_dates(driver, start, tmp_path):
+    server = with_admin(start())
+    window, file, saved = signed_in(driver, server), tmp_path / "members.csv", tmp_path / "people.csv"
+    ask(server, "POST", "/v1/identities", {"login": "lea", "disabled": True})
+    file.write_text("login,status,Until\nlea,Member,\ngus,Guest,2999-07-31\nold,Member,2020-07-31\nkit,Bot,\n")
+    window.press("Users")
+    window.press("Import users")
+    window.type("[type=file]:not([hidden])", str(file))
+    window.reads("kit is a bot")
+    window.click("[name=update]")
+    window.reads("to enable again:")
+    assert "2999-07-31" not in window.text()
+    window.run("""const one = document.querySelectorAll('.picks select')[2];
+                  one.value = 'account_expires_at'; one.dispatchEvent(new Event('change'))""")
+    notes = "lea the account is enabled", "gus is a guest and is created disabled", "old has an expiry date in the past"
+    for text in "2999-07-31", *notes:
+        window.reads(text)
+    look(window, "import-status")
+    window.press("Import 2 users and update 1")
+    for text in "2 users imported, 1 user updated", *notes:
+        window.reads(text)
+    window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
+    window.press("View users")
+    window.press("Export")
+    eventually(lambda: saved.exists() and saved.stat().st_size > 0, "the file is saved")
+    dates = {row["login"]: row["account_expires_at"] for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines())}
+    assert [dates[login] for login in ("lea", "gus", "old")] == ["", "2999-07-31", "2020-07-31"]
 
 
 def test_the_import_asks_which_of_several_columns_is_the_username(window, tmp_path):

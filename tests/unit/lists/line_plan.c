@@ -28,6 +28,7 @@ enum {
     NEW_GROUP = 1 << 12,
     TAKEN = 1 << 13,
     NAMELESS = 1 << 14,
+    EXPIRED = 1 << 15,
 };
 
 #define HEADING "login,full name,email,disabled,email_verified,first_name,last_name\n"
@@ -59,6 +60,7 @@ static struct line_plan plan(const char *cells, unsigned facts) {
                                     .disabled = facts & DISABLED,
                                     .admin = facts & ADMIN,
                                     .bot = facts & BOT,
+                                    .expired = facts & EXPIRED,
                                     .lacks_group = facts & NEW_GROUP};
     struct line_options options = {.importer = facts & BY_TOKEN    ? IMPORTER_TOKEN
                                                : facts & ANONYMOUS ? IMPORTER_ANONYMOUS
@@ -144,6 +146,13 @@ static void a_disabled_account_is_not_renamed_even_if_the_line_has_its_address(v
     assert_int_equal(plan(JADE, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
 }
 
+static void an_account_has_expired_even_before_the_server_disables_it(void **state) {
+    (void)state;
+    assert_int_equal(plan(RENAMED, UPDATE | EXPIRED).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan(RENAMED, ENABLE | EXPIRED).refusal, LINE_OTHER_OWNER);
+    assert_true(plan(JON, ENABLE | EXPIRED).stays_expired);
+}
+
 static void another_unicode_form_of_a_name_is_the_same_person(void **state) {
     (void)state;
     assert_int_equal(plan("Jon\u00a0Lee,new@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
@@ -221,6 +230,7 @@ int main(void) {
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
         cmocka_unit_test(an_account_without_a_name_gets_one),
         cmocka_unit_test(a_disabled_account_is_not_renamed_even_if_the_line_has_its_address),
+        cmocka_unit_test(an_account_has_expired_even_before_the_server_disables_it),
         cmocka_unit_test(another_unicode_form_of_a_name_is_the_same_person),
         cmocka_unit_test(a_cell_overrides_the_option_to_verify),
         cmocka_unit_test(a_shared_address_stays_unverified_unless_the_file_insists),
