@@ -54,7 +54,8 @@ def test_only_admins_set_a_date_and_only_they_and_the_user_see_it(site):
             assert site.request("PATCH", path_of(user), {"expires_at": date}, **credentials).status == 403
     assert site.request("POST", "/v1/identities", {"login": new_name(), "expires_at": DATE}).status in (401, 403)
     for path in path_of(user), f"/v1/identities?login={user.login}":
-        assert site.manage("GET", path)["expires_at"] == site.request("GET", path, user=user.basic).json["expires_at"] == END_OF_DATE
+        assert site.manage("GET", path)["expires_at"] == END_OF_DATE
+        assert site.request("GET", path, user=user.basic).json["expires_at"] == END_OF_DATE
         assert "expires_at" not in site.request("GET", path, user=other.basic).json
     assert "expires_at" not in site.manage("PATCH", path_of(user), {"expires_at": None})
 
@@ -76,7 +77,8 @@ def test_the_api_refuses_unclear_dates_and_recognizes_a_repeated_request(site):
     user = site.add_user()
 
     def patch(date, key=None, **more):
-        return site.request("PATCH", path_of(user), {"expires_at": date} | more, token=site.admin, Idempotency_Key=key or new_name())
+        body = {"expires_at": date} | more
+        return site.request("PATCH", path_of(user), body, token=site.admin, Idempotency_Key=key or new_name())
     for response, cause in [(patch("03/04/2027"), "ambiguous"), (patch(""), "YYYY-MM-DD"), (patch("30d"), "YYYY-MM-DD"),
                             (patch("2020-01-01", disabled=False), "in the past")]:
         assert response.status == 422 and cause in response.json["detail"]
@@ -85,13 +87,16 @@ def test_the_api_refuses_unclear_dates_and_recognizes_a_repeated_request(site):
 
 
 def test_the_commands_set_show_and_explain_a_date(site, home, tmp_path):
-    for line, cause in [("user add ida --expires 03/04/2027", "ambiguous"), ("user modify ida --expires 2020-01-01", "in the past"),
-                        ("admin token add x --expires 6m", "minutes or months"), ("user add ida --expires 1d --expires 2d", "once"),
+    for line, cause in [("user add ida --expires 03/04/2027", "ambiguous"),
+                        ("user modify ida --expires 2020-01-01", "in the past"),
+                        ("admin token add x --expires 6m", "minutes or months"),
+                        ("user add ida --expires 1d --expires 2d", "once"),
                         ("user list --expires 1d", "--expires")]:
         assert cause in run(site, home, line, USAGE).stderr
     assert f"(expires {DATE})" in run(site, home, f"user add ida --expires {DATE}").stdout
     assert f"\nexpires   {DATE}\n" in run(site, home, "user show ida").stdout
-    assert f"expires {DATE}" in terminal_lines(home, "user", "list", "ida", HERALD_SERVERS=url(site.server), HERALD_TOKEN=site.admin)[1]
+    table = terminal_lines(home, "user", "list", "ida", HERALD_SERVERS=url(site.server), HERALD_TOKEN=site.admin)
+    assert f"expires {DATE}" in table[1]
     run(site, home, f"user export-data ida {tmp_path}/ida")
     assert f'"expires_at":"{DATE}T23:59:59Z"' in (tmp_path / "ida/data.jsonl").read_text()
     assert f"Expires at: {DATE}" in (tmp_path / "ida/account.txt").read_text()
@@ -200,7 +205,8 @@ def test_an_expired_token_is_refused_everywhere_and_so_is_what_it_issued(boot, c
 
 
 def test_the_control_socket_ignores_no_expiry(site):
-    for command, fields, cause in [("token_add", {"expires_at": DATE}, "needs this command"), ("expiring_token_add", {}, "needs expires_at"),
+    for command, fields, cause in [("token_add", {"expires_at": DATE}, "needs this command"),
+                                   ("expiring_token_add", {}, "needs expires_at"),
                                    ("expiring_token_add", {"expires_at": None}, "YYYY-MM-DD"),
                                    ("expiring_token_add", {"expires_at": "2020-01-01"}, "in the past"),
                                    ("expiring_token_add", {"expires_at": DATE, "scopes": []}, "scopes must be")]:

@@ -124,7 +124,8 @@ def test_dates_are_refused_until_the_last_node_of_0_3_0_is_upgraded(start, home,
     old = Site(cluster.members[1])
     user, new = old.add_user(), old.at(upgrade(cluster, 0))
     for site in old, new:
-        for words in (["user", "add", "ann", "--server", url(site.server)], ["user", "modify", user.login, "--server", url(site.server)],
+        for words in (["user", "add", "ann", "--server", url(site.server)],
+                      ["user", "modify", user.login, "--server", url(site.server)],
                       ["admin", "token", "add", "short", "--data", site.server.directory]):
             done = herald_run(home, *words, "--expires", "12h", HERALD_TOKEN=site.admin)
             assert done.returncode != 0 and "upgrad" in done.stderr and done.stdout == "", done
