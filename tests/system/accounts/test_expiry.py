@@ -34,9 +34,9 @@ def clock(tmp_path):
 @pytest.fixture
 def boot(start, clock, tmp_path):
     """Starts a server on the same data each time, with a clock that is `ahead` seconds ahead."""
-    def boot(ahead=0, **options):
+    def boot(ahead=0, *words, **options):
         clock.jump(ahead)
-        return start(data=tmp_path / "data", address=ADDRESS, env=clock.env, **options)
+        return start(*words, data=tmp_path / "data", address=ADDRESS, env=clock.env, **options)
     return boot
 
 
@@ -211,3 +211,15 @@ def test_the_control_socket_ignores_no_expiry(site):
                                    ("expiring_token_add", {"expires_at": "2020-01-01"}, "in the past"),
                                    ("expiring_token_add", {"expires_at": DATE, "scopes": []}, "scopes must be")]:
         assert cause in control(site.server, command=command, label="x", **fields)["error"]
+
+
+def test_an_expired_token_gets_only_the_blurred_public_metrics(boot, clock):
+    site = Site(boot(0, "--directory", "admin"), ADDRESS)
+    token = site.control("expiring_token_add", label="monitor", scopes=["metrics"], expires_at=after(HOUR))["token"]
+
+    def cache(**credentials):
+        return re.findall(r"(?m)^herald_cache.*", site.request("GET", "/metrics", **credentials).body.decode())
+    eventually(lambda: site.manage("GET", f"/v1/identities?login={site.add_user().login}") and cache(token=token) != cache(),
+               "the exact values differ from the public ones")
+    clock.jump(2 * HOUR)
+    assert cache(token=token) == cache()
