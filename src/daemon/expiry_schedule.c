@@ -55,13 +55,16 @@ static void watch_clock(struct expiry_schedule *schedule, int64_t now_ms) {
     schedule->jumped_ms = 0;
 }
 
-// A missing or damaged file is no evidence of a jump.
+// Without the file, as after a restore, the last change is the only evidence.
 static void load_time(struct expiry_schedule *schedule) {
     struct buf text = {0};
+    struct store_meta meta;
     int64_t saved_ms;
     if (atomic_file_read(schedule->path, false, &text, &(struct err){0}) == 0 &&
         clock_parse(buf_str(&text), &saved_ms))
         schedule->trusted_ms = schedule->saved_ms = saved_ms;
+    else if (store_meta(schedule->store, &meta, NULL) == 0)
+        schedule->trusted_ms = meta.at_ms;
     buf_free(&text);
 }
 

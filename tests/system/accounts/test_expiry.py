@@ -124,6 +124,14 @@ def test_an_account_that_expires_overnight_is_disabled_before_the_server_listens
         assert site.request("GET", "/v1/status", token=token).status == 401
 
 
+def test_a_restore_on_a_machine_with_a_wrong_clock_waits_too(site, boot, home, tmp_path):
+    user = site.add_user(expires_at=after(30 * DAY))
+    (tmp_path / "backup").write_bytes(site.request("GET", "/v1/backup", token=site.admin).body)
+    restore(home, tmp_path / "backup", tmp_path / "data")
+    restored = site.at(boot(365 * DAY))
+    assert "the clock jumped" in delay_of(restored) and not is_disabled(restored, user)
+
+
 def test_a_jump_of_the_clock_delays_expiry_for_an_hour_or_until_it_is_undone(boot, clock):
     site = Site(boot(), ADDRESS)
     user = site.add_user(expires_at=after(2 * DAY))

@@ -172,7 +172,7 @@ def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
         server.register()
         server.wait_log(msg="backup created")
         site = Provider(server)
-        assert invite(site, add_user(site)).status == 202
+        assert invite(site, add_user(site, expires_at="2097-07-31")).status == 202
         eventually((server.directory / "problems").exists, "the server has checked for problems")
     written = [name for tag, _ in items(parts("heraldd.8")["FILES"], r"\w+[.\w]*(, |$|  )") for name in tag.split(", ")]
     there = {path.name for path in server.directory.iterdir()} | {"damaged", "damaged_files"}  # Only damage creates these.
