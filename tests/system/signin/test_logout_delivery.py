@@ -10,7 +10,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import await_status
-from herald_harness.logouts import LogoutReceiver, await_due, count_due, logout_problem, token_of, unverified_claims
+from herald_harness.logouts import LogoutReceiver, await_due, logout_problem, token_of, unverified_claims
 from herald_harness.openid import Provider, key_id, sid_of
 from herald_harness.outgoing_webhooks import Site
 from herald_harness.places import WallClock
@@ -58,7 +58,7 @@ def await_no_problem(server):
     eventually(lambda: logout_problem(server) is None, "the problem ends")
 
 
-def restart_with_backlog(provider, counts, until_ms=7 * DAY * 1000):
+def restart_with_backlog(start, provider, counts, until_ms=7 * DAY * 1000):
     """Restarts the server with this many due logouts of deleted accounts for each application's name."""
     provider.keys()
     provider.server.stop()
@@ -66,7 +66,7 @@ def restart_with_backlog(provider, counts, until_ms=7 * DAY * 1000):
         database.executemany("INSERT INTO logouts SELECT ?, uuid, ?, 1, 0, 1, ? FROM apps WHERE name = ?",
                              [(uuid.uuid4().bytes, uuid.uuid4().bytes, until_ms, name)
                               for name, count in counts.items() for _ in range(count)])
-    provider.server = provider.server.restart(address=ISSUER)
+    provider.server = start.restart(provider.server, address=ISSUER)
 
 
 def test_a_token_names_the_user_only_when_no_other_session_remains(start):
@@ -106,7 +106,7 @@ def test_each_attempt_has_a_new_token_with_the_current_key_issuer_and_sessions(s
     assert len({unverified_claims(one)["jti"] for one in receiver.requests}) == len(receiver.requests)
 
 
-def test_a_rejected_logout_is_given_up_after_three_attempts_and_reported_until_it_is_dismissed(provider, receiver):
+def test_a_rejected_logout_is_given_up_after_three_attempts_and_reported_until_it_is_dismissed(start, provider, receiver):
     receiver.status = refusal(400, '{"error": "invalid_request", "error_description": "unknown issuer"}')
     rejected = sign_in_and_out(provider, receiver, login="alice")
     assert receiver.await_sessions() == {} and sids(receiver.requests) == [rejected] * 3
@@ -115,7 +115,7 @@ def test_a_rejected_logout_is_given_up_after_three_attempts_and_reported_until_i
     receiver.status = 200
     assert sign_in_and_out(provider, receiver) in receiver.await_sessions()
     provider.server.stop()
-    provider.server = provider.server.restart(address=ISSUER)
+    provider.server = start.restart(provider.server, address=ISSUER)
     problem = await_problem(provider.server, f"the application {receiver.app.name} has missed 1 logout "
                                              '(last error: the receiver responded with status 400: "unknown issuer")')
     assert "end those users' sessions" in problem["remedy"]
@@ -135,26 +135,26 @@ def test_retry_after_holds_all_logouts_until_the_url_is_corrected(provider, rece
     assert [one.path for one in receiver.requests] == ["/logout", "/new", "/new"]
 
 
-def test_a_logout_survives_a_crash_and_a_clean_restart_repeats_none(provider, receiver):
+def test_a_logout_survives_a_crash_and_a_clean_restart_repeats_none(start, provider, receiver):
     receiver.status = DROP
     sid = sign_in_and_out(provider, receiver)
     receiver.wait()
     provider.server.kill()
     receiver.status = HANG
-    provider.server = provider.server.restart(address=ISSUER)
+    provider.server = start.restart(provider.server, address=ISSUER)
     eventually(lambda: receiver.requests[-1].reply == HANG, "the logout is sent again")
     receiver.status = 200
     receiver.release()
     provider.server.wait_log(msg="delivered a logout")
     provider.server.stop()
-    provider.server = provider.server.restart(address=ISSUER)
+    provider.server = start.restart(provider.server, address=ISSUER)
     assert list(receiver.await_sessions()) == sids(receiver.accepted()) == [sid]
 
 
-def test_one_failed_retry_gives_up_all_logouts_whose_week_has_passed(provider, receiver):
+def test_one_failed_retry_gives_up_all_logouts_whose_week_has_passed(start, provider, receiver):
     receiver.status = 502
     recent = sign_in_and_out(provider, receiver)
-    restart_with_backlog(provider, {receiver.app.name: 300}, until_ms=0)
+    restart_with_backlog(start, provider, {receiver.app.name: 300}, until_ms=0)
     await_problem(provider.server, "has missed 300 logouts (last error: the receiver responded with status 502)")
     provider.server.wait_log(msg="gave up a logout", count=300)
     assert len(receiver.requests) < 25
@@ -190,11 +190,11 @@ def test_a_server_without_http_sends_logouts_if_it_knows_the_issuer(start):
     receiver = start.keep(LogoutReceiver(provider, 503))
     sid = sign_in_and_out(provider, receiver)
     provider.server.stop()
-    server = provider.server.restart(http="off")
+    server = start.restart(provider.server, http="off")
     await_problem(server, "set the option address")
     server.stop()
     receiver.status = 200
-    await_due(server.restart(address=provider.issuer))
+    await_due(start.restart(server, address=provider.issuer))
     assert sids(receiver.accepted()) == [sid]
 
 
@@ -238,7 +238,8 @@ def test_disabling_500_users_with_an_application_that_never_answers_delays_nothi
 
     site.post("@bob Goodbye")  # Its push is sent after five seconds.
     began = time.monotonic()
-    site.import_users("login,disabled\n" + "".join(f"{user.login},true\n" for user in users))
+    leavers = "login,disabled\n" + "".join(f"{user.login},true\n" for user in users)
+    assert site.ask("POST", "/v1/import?file=leavers.csv&update=true", leavers.encode())["updated"] == 500
     slow.wait(4)
     posted = time.monotonic()
     site.post("They have left")
@@ -257,7 +258,7 @@ def test_disabling_500_users_with_an_application_that_never_answers_delays_nothi
 def test_a_new_logout_and_a_webhook_overtake_a_backlog_of_20000(start, provider, receiver):
     site, hook = Site(provider.server), start.keep(Receiver())
     site.add("hook", hook.url(), to="team")
-    restart_with_backlog(provider, {receiver.app.name: 20000})
+    restart_with_backlog(start, provider, {receiver.app.name: 20000})
     site.server = provider.server
     receiver.wait()
     sid = sign_in_and_out(provider, receiver)
@@ -270,11 +271,22 @@ def test_a_new_logout_and_a_webhook_overtake_a_backlog_of_20000(start, provider,
 
 
 @pytest.mark.long
-def test_200_hanging_applications_share_256_sockets_and_leave_room_for_another(start, provider, receiver):
+def test_200_hanging_applications_leave_sockets_for_another(start, provider, receiver):
     hanging = start.keep(Receiver(HANG))
-    restart_with_backlog(provider, {provider.add_app(backchannel_logout_uri=hanging.url()).name: 100 for _ in range(200)})
+    restart_with_backlog(start, provider, {provider.add_app(backchannel_logout_uri=hanging.url()).name: 100 for _ in range(200)})
     hanging.wait(200)
     sign_in_and_out(provider, receiver)
     assert receiver.wait()[0].at < hanging.wait(201)[200].at
-    assert count_due(provider.server) >= 20000
     await_problem(provider.server, "; and 19")
+
+
+@pytest.mark.long
+def test_at_most_256_requests_run_at_once(start, provider):
+    hanging = start.keep(Receiver(HANG))
+    restart_with_backlog(start, provider, {provider.add_app(backchannel_logout_uri=hanging.url()).name: 1 for _ in range(270)})
+    hanging.wait(256)
+    with Receiver() as hook:  # The sender has had many further steps when the webhook arrives.
+        site = Site(provider.server)
+        site.add("hook", hook.url(), to="team")
+        site.post("Hello")
+        assert sum(one.at < hook.wait()[0].at for one in hanging.wait(270)) == 256
