@@ -68,7 +68,13 @@ void logout_queue_fini(struct logout_queue *queue) {
 }
 
 void logout_queue_refresh(struct logout_queue *queue, int64_t newest_ms) {
-    if (newest_ms > queue->newest_ms) queue->swept.at_ms = INT64_MAX;
+    bool has_new = newest_ms > queue->newest_ms;
+    if (has_new) queue->swept.at_ms = INT64_MAX;
+    // The application may be back, or may fail only for the older logouts, so the current pause becomes the first one.
+    if (has_new && queue->failures >= LOGOUT_FAILURES_DOWN) {
+        queue->probe_ms = queue->failed_ms + WEBHOOK_PAUSE_FIRST_MS;
+        queue->retry.pause_ms = WEBHOOK_PAUSE_FIRST_MS;
+    }
     queue->newest_ms = newest_ms;
     sweep_again(queue);
 }
@@ -157,6 +163,7 @@ static void note_failure(struct logout_queue *queue, struct queued_logout *logou
         queue->expired.at_ms = INT64_MAX;
     }
     (void)webhook_retry_judge(&queue->retry, 0, false);
+    queue->failed_ms = now_ms;
     queue->probe_ms = now_ms + queue->retry.pause_ms;
     if (logout->failures < FAILURES_COUNTED) logout->failures++;
     set_state(queue, logout, LOGOUT_FAILED);

@@ -9,6 +9,7 @@
 // a new one. A *probe* repeats one failed logout after the pauses of a webhook (webhook_retry.h), or at once if the
 // last probe succeeded. After LOGOUT_FAILURES_DOWN failures in a row the application counts as down, and the sweep
 // advances only by probes. An outage therefore costs one request for each pause, however many logouts wait.
+// A new logout starts the pauses again.
 #pragma once
 
 #include "notify/webhook_retry.h"
@@ -45,7 +46,7 @@ struct logout_queue { // Callers read only `in_state`.
     int64_t newest_ms;
     unsigned failures; // in a row, without those of probes
     struct webhook_retry retry;
-    uint64_t probe_ms, quiet_ms; // the time of the next probe; the end of a Retry-After
+    uint64_t failed_ms, probe_ms, quiet_ms; // the last failure; the next probe; the end of a Retry-After
 };
 
 void logout_queue_init(struct logout_queue *queue, const struct uuid *app);

@@ -139,6 +139,10 @@ static void a_user_whose_400_logouts_fail_delays_others_by_one_pause(void **stat
     add_logouts(&trial, 2, 1, 400);
     run_for(&trial, WEBHOOK_PAUSE_FIRST_MS);
     assert_int_equal(trial.delivered, 5);
+    run_for(&trial, HOUR_MS);
+    add_logouts(&trial, 3, 1, 1);
+    run_for(&trial, WEBHOOK_PAUSE_FIRST_MS);
+    assert_int_equal(trial.delivered, 6);
     end_trial(&trial);
 }
 

@@ -11,7 +11,7 @@
 static struct world {
     struct sender *sender;
     _Atomic uint64_t term, epoch;
-    atomic_bool confirmed;
+    atomic_bool confirmed, finished;
     struct proposal *barriers[BARRIERS_MAX];
     atomic_uint barrier_count, steps, resets;
     bool awaits_check; // It belongs to the sender's thread.
@@ -82,7 +82,7 @@ static void answer_barrier(unsigned number, enum outcome outcome) {
 
 static int is_used(void *context, struct store *store, struct err *err) {
     (void)context, (void)store, (void)err;
-    return 1;
+    return !world.finished;
 }
 
 // NOLINTNEXTLINE(readability-non-const-parameter): struct transport defines the type of the function.
@@ -207,6 +207,26 @@ static void a_new_epoch_needs_a_new_barrier(void **state) {
     assert_true(sends());
 }
 
+static void note_finished(void *context, bool done) {
+    (void)context;
+    world.finished = done;
+}
+
+static void submit_removal(struct mail *mail, void *sender) {
+    if (sender_submit(sender, &(struct change){.kind = CHANGE_LOGOUTS_FINISH}, note_finished, NULL) != 0)
+        abort();
+    report_arrival(mail, sender);
+}
+
+static void the_sender_becomes_dormant_when_its_own_change_removes_the_last_destination(void **state) {
+    (void)state;
+    become_active();
+    post_and_wait(submit_removal);
+    answer_barrier(1, OUTCOME_DONE);
+    assert_false(sends());
+    assert_int_equal(world.resets, 1);
+}
+
 #define WITH_SENDER(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void) {
@@ -216,6 +236,7 @@ int main(void) {
         WITH_SENDER(an_unconfirmed_coordinator_pauses_and_keeps_its_state),
         WITH_SENDER(a_deposed_coordinator_cancels_its_requests),
         WITH_SENDER(a_new_epoch_needs_a_new_barrier),
+        WITH_SENDER(the_sender_becomes_dormant_when_its_own_change_removes_the_last_destination),
     };
     return cmocka_run_group_tests_name("notify sender", tests, NULL, NULL);
 }
