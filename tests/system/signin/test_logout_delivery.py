@@ -50,7 +50,7 @@ def sids(requests):
 
 
 def await_problem(server, text):
-    eventually(lambda: text in (logout_problem(server) or {}).get("cause", ""), lambda: f"{logout_problem(server)} has {text}", 60)
+    eventually(lambda: text in (logout_problem(server) or {}).get("cause", ""), lambda: f"{logout_problem(server)}: {text}", 60)
     return logout_problem(server)
 
 
@@ -170,7 +170,7 @@ def test_the_problem_names_each_failing_application_until_its_cause_has_gone(sta
     untrusted = start.keep(LogoutReceiver(provider, tls=tmp_path))
     moved, deleted, recovers, rejects = (start.keep(LogoutReceiver(provider, reply)) for reply in (redirect, DROP, 500, 404))
     sid = sign_in_and_out(provider, untrusted, moved, deleted, recovers, rejects)
-    for one, error in [(untrusted, "'s certificate is not trusted"), (moved, " responded with status 307, and redirects are not")]:
+    for one, error in [(untrusted, "'s certificate is not trusted"), (moved, " responded with status 307, and redirects")]:
         provider.server.wait_log(f"app={one.app.name} .*{error}")
     await_problem(provider.server, "; and 1 more")
     provider.control("app_delete", name=deleted.app.name)
@@ -236,22 +236,27 @@ def test_disabling_500_users_with_an_application_that_never_answers_delays_nothi
     users = [provider.add_user() for _ in range(500)]
     sessions = {sign_in(provider, user, slow, other)[1] for user in users}
 
-    site.post("@bob Goodbye")  # Its push is sent after five seconds.
     began = time.monotonic()
-    leavers = "login,disabled\n" + "".join(f"{user.login},true\n" for user in users)
-    assert site.ask("POST", "/v1/import?file=leavers.csv&update=true", leavers.encode())["updated"] == 500
-    slow.wait(4)
-    posted = time.monotonic()
-    site.post("They have left")
-    logouts, webhook, push = other.wait(500)[-1].at, hook.wait(2)[-1].at, service.wait()[0].at
-    print(f"{reply}: 500 logouts {logouts - began:.3f} s, webhook {webhook - posted:.3f} s, push {push - began:.3f} s")
-    if reply == HANG:  # A fifth request follows as soon as the first has timed out.
-        assert slow.wait(5)[4].at > max(logouts, webhook, push)
+    for user in users:
+        provider.change_user(user, disabled=True)
+    disabled = time.monotonic()
+    site.post("@bob They have left")  # Its push is sent after five seconds.
+    delays = [one[-1].at - disabled for one in (other.wait(500), hook.wait(), service.wait())]
+    print("{}: disabling took {:.1f} s; then last logout {:.3f} s, webhook {:.3f} s, push {:.3f} s"
+          .format(reply, disabled - began, *delays))
+    if reply == HANG:
         await_due(site.server, 500)
+        assert len(slow.requests) < 25
+        # A new URL gets four requests at once, and a fifth when the first has timed out.
+        provider.change_app(slow.app, backchannel_logout_uri=slow.url("/new"))
+        slow.wait(4, "/new")
+        site.post("@bob One more leaves")
+        sessions.add(sign_in_and_out(provider, slow, other))
+        assert max(one[-1].at for one in (other.wait(501), hook.wait(2), service.wait(2))) < slow.wait(5, "/new")[4].at
     slow.status = 200
     slow.release()
     await_due(site.server)
-    assert set(sids(slow.accepted())) == set(sids(other.requests)) == sessions and len(other.requests) == 500
+    assert set(sids(slow.accepted())) == set(sids(other.requests)) == sessions and len(other.requests) == len(sessions)
 
 
 @pytest.mark.long
