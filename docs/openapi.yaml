@@ -9032,6 +9032,7 @@ components:
               label: {type: string}
               scopes: {type: array, items: {type: string}, description: Absent with full rights.}
               created_at: {type: string, format: date-time}
+              expires_at: {type: string, format: date-time, description: Absent if it never expires.}
         next: {type: [string, 'null']}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."

@@ -354,14 +354,6 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
     return outcome;
 }
 
-// Users who delete their own account get no facts, so a deletion is silent unless some access is known to remain.
-static void say_remaining_access(struct api *api, const struct buf *facts) {
-    struct leaver_report report = {0};
-    leaver_report_add(&report, leaver_facts_items(api, facts));
-    if (report.remains || api->args->command != CLI_delete) leaver_report_print(&report, STDERR_FILENO);
-    leaver_report_fini(&report);
-}
-
 // The API verifies only an address that the request names, so that it cannot verify one that has just changed.
 static enum exits find_email(struct api *api, char email[CHANGE_EMAIL_MAX + 1]) {
     const struct value *identity;
@@ -405,7 +397,7 @@ static enum exits modify(struct api *api, struct buf *body) {
     if (outcome == EXIT_DONE && args_listed(args, CLI_OPTION_expires) && !args->disabled &&
         value_is_true(value_member(api_value(api, &ask), "disabled")))
         say("the account stays disabled; enable it with herald user enable LOGIN");
-    if (outcome == EXIT_DONE && disables) say_remaining_access(api, &facts);
+    if (outcome == EXIT_DONE && disables) leaver_facts_say(api, &facts, LEAVER_ALWAYS);
     buf_free(&facts);
     ask_fini(&ask);
     return outcome;
@@ -469,7 +461,7 @@ enum exits account_delete(struct args *args) {
         struct buf facts = {0};
         outcome = change(&api, "DELETE", &body, &facts, &ask);
         if (outcome == EXIT_DONE) outcome = output_done(args, "deleted", args->words[0]);
-        if (outcome == EXIT_DONE) say_remaining_access(&api, &facts);
+        if (outcome == EXIT_DONE) leaver_facts_say(&api, &facts, LEAVER_IF_ACCESS_REMAINS);
         buf_free(&facts);
         ask_fini(&ask);
     }

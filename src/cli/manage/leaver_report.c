@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 static const char general_advice[] =
     "The server has not listed what remains, perhaps because it is older than this command. In general:\n"
@@ -126,4 +127,11 @@ void leaver_report_fini(struct leaver_report *report) {
         buf_free(&item->command);
         buf_free(&item->names);
     }
+}
+
+void leaver_facts_say(struct api *api, const struct buf *facts, enum leaver_when when) {
+    struct leaver_report report = {0};
+    leaver_report_add(&report, leaver_facts_items(api, facts));
+    if (report.remains || when == LEAVER_ALWAYS) leaver_report_print(&report, STDERR_FILENO);
+    leaver_report_fini(&report);
 }

@@ -18,6 +18,10 @@ void leaver_facts_fetch(struct api *api, const char *uuid, struct buf *facts);
 // Returns the array of items, which lives until the parser's next use, or NULL if the facts are missing.
 const struct value *leaver_facts_items(struct api *api, const struct buf *facts);
 
+enum leaver_when { LEAVER_ALWAYS, LEAVER_IF_ACCESS_REMAINS };
+// Prints the report about one user to standard error. Only LEAVER_ALWAYS replaces missing facts with general advice.
+void leaver_facts_say(struct api *api, const struct buf *facts, enum leaver_when when);
+
 // Adds the result of leaver_facts_items.
 void leaver_report_add(struct leaver_report *report, const struct value *items);
 void leaver_report_print(const struct leaver_report *report, int fd);

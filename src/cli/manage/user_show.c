@@ -2,6 +2,7 @@
 #include "cli/manage/user.h"
 
 #include "cli/manage/expires.h"
+#include "cli/manage/leaver_report.h"
 #include "cli/manage/server_features.h"
 #include "lists/row.h"
 #include "render/plain.h"
@@ -91,10 +92,19 @@ static int describe_unix(struct buf *line, const struct value *response) {
            plain_append_after(line, ", ", value_member_text(entry, "shell"));
 }
 
+// No application admits a disabled user, but "apps none" does not mean that all access has ended.
+static void say_remaining_access(struct api *api, const char *uuid) {
+    struct buf facts = {0};
+    leaver_facts_fetch(api, uuid, &facts);
+    leaver_facts_say(api, &facts, LEAVER_IF_ACCESS_REMAINS);
+    buf_free(&facts);
+}
+
 // Prints nothing unless the client has an admin's rights.
 static enum exits show_access(struct api *api, const struct value *user) {
     char uuid[UUID_TEXT_SIZE], path[128];
     (void)str_copy(value_member_text(user, "uuid"), uuid, sizeof uuid);
+    bool disabled = value_is_true(value_member(user, "disabled"));
     bool has_activity = server_features_has(api, FEATURE_HISTORY);
     const struct {
         const char *before, *after; // the path around the UUID
@@ -113,6 +123,7 @@ static enum exits show_access(struct api *api, const struct value *user) {
         if (response != NULL) outcome = output_value(api->args, api->parser, response, parts[i].describe);
         if (outcome != EXIT_DONE || (i == 0 && response == NULL)) return outcome;
     }
+    if (disabled) say_remaining_access(api, uuid);
     if (!has_activity)
         say("some details, such as second factors and the last activity, are missing; upgrade heraldd on "
             "every node");

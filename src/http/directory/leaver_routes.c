@@ -114,6 +114,7 @@ static bool put_token(const struct admin_token *token, void *context) {
     if (token->scopes != 0)
         json_put_words(&page->json, "scopes", token_scopes_format(token->scopes, " ", scopes));
     json_put_time(&page->json, "created_at", token->created_ms);
+    if (token->expires_ms != 0) json_put_time(&page->json, "expires_at", token->expires_ms);
     json_end_object(&page->json);
     page->last = token->created;
     return true;
@@ -185,6 +186,7 @@ static const char *const schemas[] = {
     "              label: {type: string}",
     "              scopes: {type: array, items: {type: string}, description: Absent with full rights.}",
     "              created_at: {type: string, format: date-time}",
+    "              expires_at: {type: string, format: date-time, description: Absent if it never expires.}",
     "        next: {type: [string, 'null']}",
     NULL,
 };

@@ -1,6 +1,7 @@
 // Finds the access that outlives an account. See remaining_access.h.
 #include "store/signin/remaining_access.h"
 
+#include "base/expiry_date.h"
 #include "store/directory/account_history.h"
 #include "store/directory/unix_entries.h"
 #include "store/messages/webhooks.h"
@@ -138,7 +139,7 @@ static bool visit_app(const struct app *app, void *context) {
 
 static bool visit_token(const struct admin_token *token, void *context) {
     struct search *search = context;
-    add(search, ACCESS_admin_tokens, token->label);
+    if (!expiry_has_passed(token->expires_ms, search->now_ms)) add(search, ACCESS_admin_tokens, token->label);
     return !search->failed;
 }
 

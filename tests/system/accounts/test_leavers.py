@@ -3,6 +3,8 @@
 import json
 
 import pytest
+from herald_harness import eventually
+from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.factors import ADDRESS, Site
@@ -53,7 +55,7 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     advice = done.stdout.removeprefix("disabled ivo\n")
     ended, remains = advice.split("Herald cannot end:\n")
     assert "graphs" in ended and "without a logout URL: wiki\n" in remains and remains.endswith(" sudo pkill -KILL -U 23456\n")
-    assert firm.run("user disable ivo").stdout == done.stdout
+    assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)
     for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice),
                                 ("modify ivo --disabled no", f"modified ivo: {ivo.uuid}\n", ""),
@@ -142,6 +144,23 @@ def test_the_command_stops_when_its_credentials_end(firm):
     done = firm.run(f"user disable {ivo.login} ann bob --user {ivo.login} --password={ivo.password}", status=REFUSED,
                     HERALD_SERVERS=url(firm.server))
     assert "Admin tokens:" in done.stdout and done.stderr.count("refused") == 1 and done.stderr.endswith("not disabled: ann bob\n")
+
+
+@pytest.mark.long
+def test_an_expired_token_is_not_named(firm):
+    ivo = firm.add_admin()
+    firm.run("admin token add brief --expires 5s")
+    firm.run("admin token add lasting --expires 30d")
+    eventually(lambda: "brief" not in firm.access(ivo)["admin_tokens"], "the token's expiry")
+    assert "lasting" in firm.access(ivo)["admin_tokens"]
+
+
+@pytest.mark.long
+@needs_etcd
+def test_join_tokens_outlive_the_admin_of_a_cluster(start, tmp_path, home):
+    firm = Firm(Cluster(start, tmp_path).found(), home)
+    ivo, _ = firm.add_admin(), firm.add_admin()
+    assert "Join tokens" in firm.run("user disable", ivo.login).stdout
 
 
 @pytest.mark.long
