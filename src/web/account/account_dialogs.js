@@ -42,7 +42,7 @@ export async function newPassword(page) {
     make(
       "p",
       "soft",
-      t("Changing your password signs you out on all other devices."),
+      t("Changing your password signs you out of this site on all other devices."),
       credentials.some(({ kind }) => kind === "app_password") && ` ${t("It also removes your app passwords.")}`,
     ),
     form(

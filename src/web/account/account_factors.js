@@ -73,7 +73,9 @@ async function setUpTotp({ page, path, refresh }) {
     label: t("Code from the app"),
     inputMode: "numeric",
     autocomplete: "one-time-code",
-    hint: t("Turning this on signs you out everywhere else. Programs that use your password will need an app password."),
+    hint: t(
+      "Turning this on signs you out of this site on all other devices. Programs that use your password will need an app password.",
+    ),
   };
   const dialog = box(
     t("Set up an authenticator app"),
@@ -296,7 +298,7 @@ export function changePasswordWithFactor(page, hasKeys) {
   const { herald } = page;
   const dialog = box(
     t("Change password"),
-    make("p", "soft", t("Changing your password signs you out on all devices, and removes your app passwords.")),
+    make("p", "soft", t("Changing your password signs you out of this site on all devices, and removes your app passwords.")),
     form(
       [
         { name: "password", label: t("New password"), type: "password", autocomplete: "new-password" },

@@ -66,8 +66,12 @@ export async function signedIn(herald, uuid) {
         "p",
         {},
         own
-          ? t("You are signed out on all other devices, and your sign-ins to applications are revoked.")
-          : t("The user is signed out on all devices, and their sign-ins to applications are revoked."),
+          ? t(
+              "You are signed out on all other devices, and your sign-ins to applications are revoked. Some applications keep their own sessions.",
+            )
+          : t(
+              "The user is signed out on all devices, and their sign-ins to applications are revoked. Some applications keep their own sessions.",
+            ),
       ),
       form(
         [],
