@@ -43,14 +43,14 @@ export function checkbox(label, hint, props = {}) {
 /**
  * Asks before an action that cannot simply be reversed. Resolves to false if the admin cancels.
  * @param {string} title @param {Content} consequence @param {string} action The label of the confirming button.
- * @returns {Promise<boolean>}
+ * @param {Content} details Shown below the consequence. @returns {Promise<boolean>}
  */
-export const confirmAction = (title, consequence, action, isDestructive = true) =>
+export const confirmAction = (title, consequence, action, isDestructive = true, ...details) =>
   new Promise((done) => {
     const [confirm, cancel] = [closer(action), focusedCloser(t("Cancel"))];
     confirm.className = isDestructive ? "main alarm" : "main";
     confirm.addEventListener("click", () => done(true));
-    box(title, make("p", {}, ...consequence), inRow(confirm, cancel)).onclose = () => done(false);
+    box(title, make("p", {}, ...consequence), ...details, inRow(confirm, cancel)).onclose = () => done(false);
   });
 
 // Protects a dialog whose content cannot be shown again: Escape does not close it, and leaving the page asks first.
@@ -142,7 +142,7 @@ export class Entry {
 
   /**
    * Deletes the record after the user types its name to confirm.
-   * @param {string} name @param {Node[]} words @param {() => void} done @param {Node[]} more Alternative actions, shown beside the button.
+   * @param {string} name @param {Content} words @param {() => void} done @param {Node[]} more Alternative actions, shown beside the button.
    */
   remove(name, words, done, ...more) {
     const dialog = box(

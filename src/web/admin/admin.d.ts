@@ -10,6 +10,22 @@ interface Person {
   last_active?: string | null;
   not_active_since?: string;
   second_factors?: string[];
+  expires_at?: string;
+}
+interface AccessItem {
+  kind: string;
+  remains: boolean;
+  title: string;
+  names: string[];
+  advice?: string;
+  command?: string;
+}
+interface AdminToken {
+  id: string;
+  label: string;
+  scopes?: string[];
+  created_at: string;
+  expires_at?: string;
 }
 interface Server {
   subscribers?: number;

@@ -1,4 +1,5 @@
 // The Applications admin page: registers OpenID Connect clients, LDAP clients and sites behind a reverse proxy.
+import { adminTokens } from "./admin_tokens.js";
 import { appForm, FIELD_NAMES, hasSecret, typeOf, TYPES } from "./app_form.js";
 import { disconnectAdvice, newSecretAdvice } from "./app_hosts.js";
 import { signingKeys } from "./app_keys.js";
@@ -152,6 +153,7 @@ export const open = (root, page) => {
     "Single sign-on with OpenID Connect, LDAP and forward authentication",
     [
       make("a", { href: "#webhooks" }, "Webhooks"),
+      button("Admin tokens…", () => adminTokens(herald)),
       button("Signing keys…", () => signingKeys(herald)),
       button("Add application", add, { className: "main" }),
     ],

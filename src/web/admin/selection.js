@@ -1,11 +1,13 @@
 // Selects users in a list, and applies an action to all of them.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, destructive, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
+import { chosenExpiry, EXPIRY_FIELD } from "./expiry.js";
 import { handOut } from "./handout.js";
 import { byLogin, people } from "../list.js";
+import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
 import { removalWarning } from "./room_options.js";
 import { perhaps } from "./server_status.js";
-import { DISABLE_WARNING } from "./user.js";
+import { utcDay } from "./user_overview.js";
 
 export class Selection {
   /** @type {Map<string, Person>} The selection outlasts a search, so that users can be collected one by one. */
@@ -171,8 +173,9 @@ export class Selection {
    * Runs an action in the dialog that confirmed it. Users for whom it fails stay selected.
    * @param {HTMLDialogElement} dialog @param {Person[]} users @param {string} result Completes "3 users ...".
    * @param {(user: Person) => Promise<unknown>} act
+   * @param {() => HTMLElement | false} [report] Returns what the admin must read afterwards, also after "Stop".
    */
-  async apply(dialog, users, result, act) {
+  async apply(dialog, users, result, act, report) {
     const bar = progressBar(),
       content = /** @type {HTMLElement} */ (dialog.firstElementChild),
       [heading] = content.children;
@@ -185,14 +188,16 @@ export class Selection {
     this.#users = new Map(Array.from(this.#users).filter(([, user]) => failed.has(user)));
     this.#draw();
     this.changed(result === "deleted" ? done.map(({ uuid }) => uuid) : []);
+    const details = report?.();
     if (failures.length && dialog.open) {
-      fill(content, heading, make("p", {}, summary), failureList(failures), inRow(closer("Close")));
+      fill(content, heading, make("p", {}, summary), failureList(failures), details, inRow(closer("Close")));
       content.querySelector("button")?.focus();
       return;
     }
     dialog.close();
     this.all.focus();
-    toast(summary);
+    if (details) box(summary, details, inRow(closer("Close")));
+    else toast(summary);
   }
 }
 
@@ -217,6 +222,7 @@ export class UserSelection extends Selection {
         ["Remove from group…", () => this.#membership(false)],
         ["New passwords…", () => handOutTo("New passwords", "passwords")],
         ["Invitation links…", () => handOutTo("Invitation links", "links")],
+        ["Set expiry…", () => this.#expiry()],
         ["Disable…", () => this.#status(true)],
         ["Enable…", () => this.#status(false)],
         ["Delete…", () => this.#delete()],
@@ -266,16 +272,50 @@ export class UserSelection extends Selection {
     return [users, users.length < this.chosen().length && make("p", "soft", "Your own account is left out.")];
   }
 
+  #expiry() {
+    const users = this.chosen().filter(({ admin }) => !admin);
+    const fields = form(
+      [EXPIRY_FIELD],
+      "Set expiry",
+      ({ expires_at: day }) => {
+        const patch = { expires_at: chosenExpiry(day) };
+        return this.apply(dialog, users, day ? `will expire on ${utcDay(day)}` : "will never expire", ({ uuid }) =>
+          this.page.herald.request("PATCH", `/v1/identities/${uuid}`, patch),
+        );
+      },
+      closer("Cancel"),
+    );
+    const dialog = box(
+      `Set the expiry of ${people(users.length)}`,
+      nameList(users),
+      users.length < this.chosen().length && make("p", "soft", "Admins cannot expire, and are left out."),
+      when(fields, () => users.length > 0),
+    );
+  }
+
+  /**
+   * Works like apply(), and then shows one summary of the access that remains.
+   * @param {HTMLDialogElement} dialog @param {Person[]} users @param {string} result @param {(user: Person) => Promise<unknown>} act
+   */
+  #removeAccess(dialog, users, result, act) {
+    /** @type {(AccessItem[] | null)[]} */
+    const lists = [];
+    const remove = async (/** @type {Person} */ user) => {
+      const access = await loadAccess(this.page.herald, user.uuid);
+      await act(user);
+      lists.push(access);
+    };
+    return this.apply(dialog, users, result, remove, () => accessSummary(lists, "after"));
+  }
+
   /** @param {boolean} disabled */
   #status(disabled) {
     const [users, note] = this.#others(),
       verb = disabled ? "Disable" : "Enable";
+    const change = (/** @type {Person} */ { uuid }) => this.page.herald.request("PATCH", `/v1/identities/${uuid}`, { disabled });
     const confirm = button(
       verb,
-      () =>
-        this.apply(dialog, users, disabled ? "disabled" : "enabled", ({ uuid }) =>
-          this.page.herald.request("PATCH", `/v1/identities/${uuid}`, { disabled }),
-        ),
+      () => (disabled ? this.#removeAccess(dialog, users, "disabled", change) : this.apply(dialog, users, "enabled", change)),
       { className: "main", disabled: !users.length },
     );
     const dialog = box(
@@ -283,6 +323,7 @@ export class UserSelection extends Selection {
       nameList(users),
       note,
       make("p", "soft", disabled ? DISABLE_WARNING : "They can sign in again."),
+      disabled && make("p", "soft", "Any access that Herald cannot end is listed afterwards."),
       inRow(confirm, focusedCloser("Cancel")),
     );
   }
@@ -295,7 +336,7 @@ export class UserSelection extends Selection {
         [{ name: "typed", label: `Type “${phrase}” to confirm` }],
         "Delete",
         () =>
-          this.apply(dialog, users, "deleted", ({ uuid }) =>
+          this.#removeAccess(dialog, users, "deleted", ({ uuid }) =>
             perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`)),
           ),
         closer("Cancel"),

@@ -7,6 +7,8 @@ import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
 import { confirmErasure } from "./erasure.js";
+import { expirySection } from "./expiry.js";
+import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
 import { confirmRemoval } from "./room_options.js";
 import { unixSection } from "./unix.js";
 import { userOverview } from "./user_overview.js";
@@ -56,8 +58,15 @@ export function once(title, words, secret) {
   );
 }
 
-export const DISABLE_WARNING =
-  "Disabled users are signed out everywhere, and their unused invitation and reset links stop working for good. Their accounts are kept.";
+/** @param {Herald} herald @param {Record<string, any>} user */
+const confirmDisabling = async (herald, { uuid, login }) =>
+  confirmAction(
+    `Disable ${login}?`,
+    [DISABLE_WARNING],
+    "Disable",
+    true,
+    accessSummary([await loadAccess(herald, uuid)], "before"),
+  );
 
 /** @param {Record<string, any>} user */
 const confirmAdmin = ({ login, name: real }) =>
@@ -217,7 +226,11 @@ export async function person({ herald, about }, uuid, groups, on) {
   const whole = panel(on.close);
   whole.addEventListener("refresh", overview.load);
   const record = () => /** @type {Person} */ (entry.now);
-  const draw = () => whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
+  const expiry = expirySection(entry, () => changed());
+  const draw = () => {
+    whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
+    expiry.draw();
+  };
   // Only the avatar is taken over, because the form must notice other changes of the record when it is saved.
   const picture = await avatarEditor(herald, record(), ({ avatar }) => {
     entry.now.avatar = avatar;
@@ -259,7 +272,9 @@ export async function person({ herald, about }, uuid, groups, on) {
         "soft",
         "Setting a password signs ",
         name(login),
-        self ? " out everywhere else." : " out everywhere. A reset link lets the user choose a password that you never see.",
+        self
+          ? " out of Herald on all other devices."
+          : " out of Herald. A reset link lets the user choose a password that you never see.",
       ),
       !self && !credentials.keys.hidden && make("p", "soft", "A new password also removes the user's SSH keys."),
       form(
@@ -336,14 +351,14 @@ export async function person({ herald, about }, uuid, groups, on) {
     "Cannot sign in; account data is kept",
     "disabled",
     !!entry.now.disabled,
-    async (wanted) =>
-      (!wanted || (await confirmAction(`Disable ${entry.now.login}?`, [DISABLE_WARNING], "Disable"))) &&
-      change({ disabled: wanted }),
+    async (wanted) => (!wanted || (await confirmDisabling(herald, entry.now))) && change({ disabled: wanted }),
   );
   // Admins cannot demote or disable themselves, which could leave the server without an admin.
   admin.input.disabled = disabled.input.disabled = self;
 
-  const remove = () => {
+  const remove = async () => {
+    const access = await loadAccess(herald, uuid);
+    if (document.querySelector("dialog[open]")) return; // A double click opens only one dialog.
     const { login, name: real } = entry.now;
     const mild = button(
       "Disable instead",
@@ -368,10 +383,11 @@ export async function person({ herald, about }, uuid, groups, on) {
           "p",
           {},
           name(real || login),
-          " will be signed out at once, and the username becomes available to others. This cannot be undone.",
+          " will be signed out of Herald at once, and the username becomes available to others. This cannot be undone.",
         ),
         make("p", {}, "The user's messages and files stay. To remove them too, erase the user."),
         make("p", "soft", "A disabled user cannot sign in, but the account is kept and can be enabled again."),
+        accessSummary([access], "before"),
       ],
       removed,
       erase,
@@ -404,6 +420,7 @@ export async function person({ herald, about }, uuid, groups, on) {
       disabled.whole,
       make("p", "soft small", "To make this user a moderator, open the room in ", make("a", { href: "#groups" }, "Groups"), "."),
     ),
+    expiry.whole,
     make(
       "fieldset",
       {},

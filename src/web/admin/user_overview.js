@@ -3,6 +3,7 @@ import { accountHistory } from "../account/account_history.js";
 import { fill, loadFailure, make, name } from "../dom.js";
 import { locale } from "../language.js";
 import { byName } from "../list.js";
+import { accessSummary, loadAccess } from "./remaining_access.js";
 import { recordsActivity } from "./user_query.js";
 
 // The server counts days in UTC. West of it, the local time zone would show the day before.
@@ -42,10 +43,11 @@ async function readFacts(herald, uuid, hasActivity, hasUnix) {
     fact("Password", user.has_password ? "Set" : make("b", {}, "No password")),
     hasActivity && fact("Second factors", secondFactors(user)),
     fact("Groups", ...names(user.groups ?? [])),
-    admitting && fact("Applications", ...names(admitting.apps.map(appTitle))),
+    admitting && fact("Applications", ...(user.disabled ? ["No new sign-ins"] : names(admitting.apps.map(appTitle)))),
     unix?.entries?.[0] && fact("Unix account", name(unix.entries[0].name)),
   ];
-  return make("dl", "user-facts names", ...facts.flat());
+  const remaining = user.disabled && accessSummary([await loadAccess(herald, uuid)], "after");
+  return make("div", {}, make("dl", "user-facts names", ...facts.flat()), remaining);
 }
 
 // Resolves to the loaded parts. `load` updates both, and shows a failure in their place.

@@ -2,12 +2,13 @@
 import { button, fill, form, box, closer, make, name } from "../dom.js";
 import { address, byName, list, search } from "../list.js";
 import { columns } from "../panel.js";
+import { chosenExpiry, EXPIRY_FIELD, hasExpired } from "./expiry.js";
 import { loadRecipient, welcome } from "./handout.js";
 import { UserSelection } from "./selection.js";
 import { NAME_PARTS, newPassword, person, refreshPerson, VERIFIED } from "./user.js";
 import { exportUsers } from "./user_export.js";
 import { FILTER_NAMES, NO_FILTERS, UserFilters } from "./user_filters.js";
-import { lastActive, secondFactors } from "./user_overview.js";
+import { lastActive, secondFactors, utcDay } from "./user_overview.js";
 import { PAGE_ROWS, recordsActivity, UserQuery } from "./user_query.js";
 import { avatarOf, called } from "../avatar.js";
 
@@ -35,6 +36,7 @@ export const marks = (one) =>
     one.bot && "bot",
     one.moderator && "moderator",
     one.disabled && "disabled",
+    one.expires_at && (hasExpired(one.expires_at) ? "expired" : `expires ${utcDay(one.expires_at)}`),
     one.muted && "muted",
     one.has_password === false && !one.bot && "no password",
   ]
@@ -60,9 +62,11 @@ function create(page, at, group, on) {
       { ...VERIFIED, checked: true },
       ...(group ? [{ name: "member", label: `Add to ${group.name}`, type: "checkbox", checked: true }] : []),
       { name: "admin", label: "Admin: can manage all users, settings and servers", type: "checkbox" },
+      EXPIRY_FIELD,
     ],
     "Create user",
-    async ({ member, verified, first_name: first, last_name: last, ...values }) => {
+    async ({ member, verified, first_name: first, last_name: last, expires_at: day, ...values }) => {
+      if (day && !expiry.disabled) values.expires_at = chosenExpiry(day);
       const { uuid } = await herald.request(
         "POST",
         "/v1/identities",
@@ -77,6 +81,11 @@ function create(page, at, group, on) {
     },
     closer("Cancel"),
   );
+  const [admin, expiry] = ["admin", EXPIRY_FIELD.name].map(
+    (field) => /** @type {HTMLInputElement} */ (fields.elements.namedItem(field)),
+  );
+  // Admins cannot expire.
+  admin.onchange = () => /** @type {HTMLElement} */ ((expiry.parentElement).hidden = expiry.disabled = admin.checked);
   fields.onchange = () => (key = newPassword());
   const dialog = box("Add user", make("p", "soft", "In the next step, you give the user a password or an invitation."), fields);
 }
