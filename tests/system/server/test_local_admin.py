@@ -92,6 +92,7 @@ def administer(shell, site):
             user import /mnt/users.csv --columns admin=admin; user import /mnt/users.csv --update
             user export /mnt/all.jsonl --with-secrets --settings
             user modify cleo --name Cleopatra --avatar /mnt/logo.png; user modify dora --disabled yes; user link cleo
+            user enable dora; user disable dora
             credential list cleo; credential remove ann {password["id"]}; credential reset cleo
             settings set motto hello; settings get motto; settings list; settings delete motto
             settings set herald.admin_second_factor on; settings delete herald.admin_second_factor
