@@ -85,7 +85,10 @@ function create(page, at, group, on) {
     (field) => /** @type {HTMLInputElement} */ (fields.elements.namedItem(field)),
   );
   // Admins cannot expire.
-  admin.onchange = () => /** @type {HTMLElement} */ ((expiry.parentElement).hidden = expiry.disabled = admin.checked);
+  admin.onchange = () => {
+    expiry.disabled = admin.checked;
+    expiry.parentElement?.toggleAttribute("hidden", admin.checked);
+  };
   fields.onchange = () => (key = newPassword());
   const dialog = box("Add user", make("p", "soft", "In the next step, you give the user a password or an invitation."), fields);
 }

@@ -26,7 +26,8 @@ class Firm(Site):
         return done
 
     def access(self, user):
-        return {item["kind"]: item["names"] for item in self.manage("GET", f"/v1/identities/{user.uuid}/remaining-access")["access"]}
+        items = self.manage("GET", f"/v1/identities/{user.uuid}/remaining-access")["access"]
+        return {item["kind"]: item["names"] for item in items}
 
     def disabled(self):
         return [user["login"] for user in self.manage("GET", "/v1/identities?limit=1000")["identities"] if user.get("disabled")]
@@ -43,7 +44,8 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     firm.add_app(name="wiki", groups=staff)
     firm.add_app(name="cloud", groups=staff, backchannel_logout_uri=UNUSED_URL)
     firm.add_app(name="payroll", groups=[firm.add_group()["name"]])
-    for name, kind in {"mail": {"directory": True}, "fleet": {"unix": True}, "graphs": {"forward": "https://graphs.example"}}.items():
+    for name, kind in {"mail": {"directory": True}, "fleet": {"unix": True},
+                       "graphs": {"forward": "https://graphs.example"}}.items():
         firm.control("app_add", body={"name": name, "groups": staff} | kind)
     firm.run("unix add ivo --id 23456")
     cookie, before = firm.sign_in(ivo), firm.access(ivo)
@@ -112,13 +114,15 @@ def test_only_admins_read_the_remaining_access_and_the_tokens(firm):
     cookie, admin_cookie = firm.sign_in(user), firm.sign_in(admin)
     access_token = firm.tokens(firm.add_app(stream=True), admin_cookie, scope="openid stream")["access_token"]
     for path in (f"/v1/identities/{user.uuid}/remaining-access", "/v1/admin-tokens"):
-        for status, credentials in ((401, {}), (403, {"Cookie": cookie}), (403, {"token": scoped}), (403, {"token": access_token}),
+        for status, credentials in ((401, {}), (403, {"Cookie": cookie}), (403, {"token": scoped}),
+                                    (403, {"token": access_token}),
                                     (200, {"Cookie": admin_cookie}), (200, {"token": firm.admin})):
             response = firm.request("GET", path, **credentials)
             assert response.status == status, (path, credentials)
         assert response.header("cache-control") == "no-store"
     first = firm.manage("GET", "/v1/admin-tokens?limit=1")
-    assert first["tokens"] + firm.manage("GET", f"/v1/admin-tokens?after={first['next']}")["tokens"] == firm.control("token_list")["tokens"]
+    rest = firm.manage("GET", f"/v1/admin-tokens?after={first['next']}")
+    assert first["tokens"] + rest["tokens"] == firm.control("token_list")["tokens"]
     own = f"--user {user.login} --password={user.password}"
     assert "only admins" in firm.run(f"user disable {user.login} {own}", status=REFUSED, HERALD_SERVERS=url(firm.server)).stderr
     assert firm.run(f"user delete {user.login} {own}", HERALD_SERVERS=url(firm.server)).stderr == ""
@@ -143,7 +147,8 @@ def test_the_command_stops_when_its_credentials_end(firm):
     ivo, _ = firm.add_admin(), firm.add_admin()
     done = firm.run(f"user disable {ivo.login} ann bob --user {ivo.login} --password={ivo.password}", status=REFUSED,
                     HERALD_SERVERS=url(firm.server))
-    assert "Admin tokens:" in done.stdout and done.stderr.count("refused") == 1 and done.stderr.endswith("not disabled: ann bob\n")
+    assert "Admin tokens:" in done.stdout and done.stderr.count("refused") == 1
+    assert done.stderr.endswith("not disabled: ann bob\n")
 
 
 @pytest.mark.long

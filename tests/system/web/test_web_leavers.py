@@ -96,7 +96,8 @@ def test_a_bulk_action_ends_with_one_summary(site, window):
 @pytest.mark.long
 def test_a_failure_to_load_the_list_does_not_prevent_the_disabling(site, window):
     show(window, f"people?open={site.add_user('una').uuid}")
-    window.run("const real = fetch; window.fetch = (url, ...more) => real(`${url}`.replace('remaining-access', 'absent'), ...more)")
+    window.run("const real = fetch;"
+               "window.fetch = (url, ...more) => real(`${url}`.replace('remaining-access', 'absent'), ...more)")
     tick(window, "Disabled")
     assert "could not be loaded" in summary(window, "dialog")
     window.press("Disable")
@@ -126,7 +127,8 @@ def test_only_a_complete_future_date_replaces_a_stored_time(site, window):
     window.reads("Saved.")
     window.type("aside [name=name]", "Eva Lind\n")
     window.wait("document.querySelector('.user-list').innerText.includes('Eva Lind')")
-    window.run("const field = document.querySelector(arguments[0]); field.focus(); field.oninvalid = () => (window.refused = true)", DATE)
+    window.run("const field = document.querySelector(arguments[0]); field.focus();"
+               "field.oninvalid = () => (window.refused = true)", DATE)
     window.keys("Backspace", "Enter")  # Backspace empties the month.
     window.wait("window.refused")
     window.keys("030497", "Enter")
