@@ -126,6 +126,7 @@ interface App {
   issuer: string;
   redirect_uris: string[];
   after_logout_uris: string[];
+  backchannel_logout_uri?: string;
   groups: string[];
   account: string | null;
   everyone: boolean;

@@ -46,6 +46,7 @@ const FLAGS = [
 export const FIELD_NAMES = {
   redirect_uris: "list of redirect URIs",
   after_logout_uris: "list of URIs after sign-out",
+  backchannel_logout_uri: "back-channel logout URL",
   forward: "origin of the site",
   allow_origin: "list of allowed origins",
   display_name: "display name",
@@ -103,6 +104,11 @@ function check(fields, requires, ofClaims) {
       !/^[a-z\d][\w.-]{0,63}$/i.test(fields.name) &&
       "The name must start with a letter or digit, and have at most 64 of the characters above. Spaces are not allowed.",
     redirect_uris: lacks("redirect_uris") ? "Enter at least one redirect URI." : uris(fields.redirect_uris),
+    backchannel_logout_uri:
+      fields.backchannel_logout_uri &&
+      (isSet(fields.redirect_uris)
+        ? uriMistake(fields.backchannel_logout_uri, fields.allow_http, `${SITE}/logout`)
+        : "Back-channel logout needs a redirect URI."),
     forward: lacks("forward")
       ? "Enter the origin of the site."
       : fields.forward && uriMistake(fields.forward, fields.allow_http, SITE),
@@ -143,6 +149,15 @@ const isSet = (value) => (Array.isArray(value) ? value.length > 0 : !!value);
 /** @param {AppControl} claims @returns {Record<string, [AppControl, AppType[]]>} */
 const makeControls = (claims) => ({
   redirect_uris: [uriList("redirect_uris", "Redirect URIs", "One on each line, exactly as the application shows them."), OPENID],
+  backchannel_logout_uri: [
+    textField(
+      "backchannel_logout_uri",
+      "Back-channel logout URL",
+      "Optional. Without it, users can stay signed in to the application after they sign out or are disabled.",
+      AS_URL,
+    ),
+    OPENID,
+  ],
   forward: [textField("forward", "Origin of the site", `Such as ${SITE}, without a path.`, AS_URL), ["forward"]],
   account: [textField("account", "Account", "The username of an existing account that is not an admin."), ["bot"]],
   display_name: [
@@ -251,7 +266,7 @@ export function appForm(about, groups, app, send, ...more) {
   const whole = form(
     [
       ...(app ? [] : [nameField, make("fieldset", {}, make("legend", {}, "Type"), ...types)]),
-      ...["redirect_uris", "forward", "account"].map(element),
+      ...["redirect_uris", "backchannel_logout_uri", "forward", "account"].map(element),
       admitted.whole,
       ...["display_name", "url"].map(element),
       ...sections.map((section) => section.whole),

@@ -451,3 +451,28 @@ def test_linux_hosts_get_a_secret_and_a_script(start):
         assert window.wait("window.copied") == control(server, command="app_sssd", name="servers")["result"]["configuration"]
         assert "OpenID Connect" not in window.run("return document.querySelector('.admin aside').innerText")
     assert not ask(server, "GET", "/v1/apps/servers")["directory"]
+
+
+@pytest.mark.long
+def test_a_logout_url_is_checked_saved_and_removed(window, server):
+    name, field, url = new_name("wiki"), "backchannel_logout_uri", "https://wiki.example.org/logout"
+    begin_adding(window, name)
+    tick(window, "Everyone with an account")
+    window.type(f"dialog [name={field}]", "http://wiki.example.org/logout")
+    submit(window)
+    window.reads("Back-channel logout needs a redirect URI.")
+    window.type("dialog [name=redirect_uris]", "https://wiki.example.org/cb")
+    for cause, correction in ("allow plain HTTP under", f"{url}#part"), ("fragment", url):
+        submit(window)
+        window.reads(cause)
+        window.wait(f"document.activeElement.matches('[name={field}][aria-invalid]')")
+        window.keys("Control+a", correction)
+    check_screen(window, "app-logout")
+    submit(window)
+    take_secret(window)
+    assert ask(server, "GET", f"/v1/apps/{name}")[field] == url
+    window.click(f"aside [name={field}]")
+    window.keys("Control+a", "Backspace")
+    window.click(SAVE)
+    window.reads("Saved.")
+    assert field not in ask(server, "GET", f"/v1/apps/{name}")
