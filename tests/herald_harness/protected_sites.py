@@ -28,6 +28,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from .clock import eventually, patience
+from .daemons import code_block
 from .openid import Provider
 from .proxies import HOST, Proxy, has_ipv6, replaced
 from .server import ROOT, reserve_port
@@ -35,7 +36,8 @@ from .veil import make_certificate
 
 PAGE = "admin/forward-auth.md"
 RULES_PAGE = "admin/proxy-rules.md"
-EXCEPTION, NETWORK = "Exceptions by path", "Restrict a site to a network"  # headings of RULES_PAGE
+# The headings of RULES_PAGE
+EXCEPTION, NETWORK, GROUP = "Exceptions by path", "Restrict a site to a network", "Restrict a path to a group"
 TRAEFIK = os.environ.get("TRAEFIK", "")
 HOSTS = {"tv": "tv.example.net", "My.Files-2_b": "files.example.org"}  # by application; browser.py maps them to loopback
 NAVIGATION = {"Sec-Fetch-Mode": "navigate", "Accept": "text/html"}
@@ -264,6 +266,9 @@ class ProtectedSites:
         blocks = [self._example(heading) for heading in examples]
         if self.proxy == "traefik":
             files = [texts[0], *blocks, MORE_PATHS["traefik"]]
+            if GROUP in examples:
+                rule = f"rule: Host(`{HOSTS['tv']}`)"
+                files[0] = replaced(files[0], {rule: f"{rule} {code_block(RULES_PAGE, 'text', '&&')}"})
             if NETWORK in examples:
                 files = [text.replace("middlewares: [", "middlewares: [local-network, ") for text in files]
             return files + texts[1:]

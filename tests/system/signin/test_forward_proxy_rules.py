@@ -3,12 +3,15 @@
 import re
 
 import pytest
-from herald_harness.protected_sites import EXCEPTION, NETWORK, PAGE, RULES_PAGE, Backend, ProtectedSites, every_proxy
+from herald_harness.protected_sites import (EXCEPTION, GROUP, NETWORK, PAGE, RULES_PAGE, Backend, ProtectedSites, every_proxy,
+                                            needs_traefik)
 from herald_harness.server import ROOT
 from herald_harness.site_browser import await_page, enter_password, new_window
 
-GROUP, PREFLIGHT = "Restrict a path to a group", "Requests from other origins"
+PREFLIGHT = "Requests from other origins"
 ALL = EXCEPTION, NETWORK, GROUP, PREFLIGHT
+ADMIN_PATHS = ("/admin", "/admin/users", "/ADMIN", "//admin", "/%61dmin", "/./admin", "/%2fadmin", "/admin;a", "/a/../admin",
+               "/a/..;/admin", "/admin/..%2fa", "/a%2f%2e%2e%2fadmin", "/api/../admin")
 
 
 def test_the_manual_has_no_untested_example():
@@ -49,11 +52,24 @@ def test_a_path_admits_only_one_group(sites, examples, start):
     assert ("remote-user", "ann") in parent.open(url).identity
     assert parent.request("POST", url, body=b"text").echo["method"] == "POST"
     assert child.open(f"{sites.tv}/films/admin").status == 200 and sites.visitor().request("GET", url).status == 401
-    for path in ("/admin", "/admin/users", "/ADMIN", "//admin", "/%61dmin", "/./admin", "/%2fadmin", "/admin;a", "/a/../admin",
-                 "/a/..;/admin", "/admin/..%2fa", "/a%2f%2e%2e%2fadmin", "/api/../admin", "/music/..%5cadmin"):
+    for path in *ADMIN_PATHS, "/music/..%5cadmin":
         assert child.request("GET", sites.tv + path).status in (400, 403, 404), path
     assert child.request("GET", url, {"Remote-Groups": "parents"}).status == 403
     assert len(sites.backend.paths) == 3
+
+
+@pytest.mark.long
+@needs_traefik
+@pytest.mark.parametrize("name", ["herald-site-tv", "websecure", "herald-check-tv"], ids=["service", "entry point", "middleware"])
+def test_a_wrong_name_in_the_group_rule_for_traefik_closes_the_path(name, start, tmp_path):
+    sites = ProtectedSites(start, tmp_path, "traefik")
+    sites.example_values = {name: "misspelled"}
+    sites.open(start(**sites.server_options), examples=[GROUP])
+    child = sites.visitor(sites.add_member())
+    assert child.open(f"{sites.tv}/").status == 200 and child.open(f"{sites.tv}/admin").status == 404
+    for path in ADMIN_PATHS:
+        assert child.request("GET", sites.tv + path).status in (400, 404), path
+    assert sites.backend.paths == ["/"]
 
 
 @pytest.mark.long
