@@ -1,4 +1,5 @@
 // The discovery document, from which applications learn the provider's endpoints and features.
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/oauth/endpoint.h"
 #include "http/oauth/oauth_routes.h"
@@ -51,6 +52,11 @@ static enum step_result step_send_metadata(struct call *call) {
     json_put_bool(&json, "request_parameter_supported", false);
     json_put_bool(&json, "request_uri_parameter_supported", false); // The default would be true.
     json_put_bool(&json, "authorization_response_iss_parameter_supported", true);
+    // Applications cache this document, so the announcement does not wait until an admin sets a logout URL.
+    if (proposer_level(call->worker->proposer) >= BATCH_LEAVERS) {
+        json_put_bool(&json, "backchannel_logout_supported", true);
+        json_put_bool(&json, "backchannel_logout_session_supported", true);
+    }
     return oauth_send_json(call, 200, &json);
 }
 
