@@ -127,7 +127,9 @@ bool oauth_hint_read(struct parser *parser, struct str signed_part, const char *
     if (oauth_id_token_split(signed_part, &header, &encoded) && encoded.len > 0 &&
         base64url_decode(encoded, &text) == 0)
         claims = value_read(parser, buf_str(&text), &err);
-    bool valid = claims != NULL && str_equal_text(value_member_text(claims, "iss"), issuer) &&
+    // The same key signs logout tokens. Only they have `events`, because claim rules cannot use that name.
+    bool valid = claims != NULL && value_member(claims, "events") == NULL &&
+                 str_equal_text(value_member_text(claims, "iss"), issuer) &&
                  uuid_parse(value_member_text(claims, "sub"), &hint->subject) &&
                  uuid_parse(value_member_text(claims, "sid"), &hint->session) &&
                  str_copy(value_member_text(claims, "aud"), hint->client_id, sizeof hint->client_id);

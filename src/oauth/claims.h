@@ -72,6 +72,6 @@ struct oauth_hint {
 };
 
 // Reads the signed part of an ID token whose signature has been verified. An expired token is accepted.
-// Returns false if it is malformed or comes from another issuer.
+// Returns false if it is malformed, comes from another issuer, or is a logout token.
 bool oauth_hint_read(struct parser *parser, struct str signed_part, const char *issuer,
                      struct oauth_hint *hint);

@@ -1,13 +1,20 @@
-"""Tests an application's URL for back-channel logout as a setting: the command, the API, and earlier releases."""
+"""Tests an application's URL for back-channel logout, its announcement in discovery, and that a logout token is no credential."""
+
+import subprocess
 
 import pytest
-from herald_harness import new_name
+from herald_harness import binary, control, eventually, new_name
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import upgrade
 from herald_harness.command import herald_run, url
-from herald_harness.openid import REDIRECT, Provider
+from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.logouts import LogoutReceiver, token_of
+from herald_harness.openid import REDIRECT, Provider, error_of, sid_of
+from herald_harness.replicas import await_equal_tables
 from herald_harness.server import Server
 
 FIELD = "backchannel_logout_uri"
-LOGOUT = "https://app.example/logout?key=hidden"  # Nobody signs in here, so nothing is ever sent.
+LOGOUT = "https://app.example/logout?key=hidden"  # Nobody signs in to these applications, so nothing is sent.
 
 
 @pytest.fixture(scope="module")
@@ -66,3 +73,59 @@ def test_the_api_refuses_a_url_that_cannot_receive_logouts(provider, chief):
     assert "--allow-http" in refusal(app, allow_http=False)
     for other in ({"directory": True}, {"forward": "https://tv.example"}):
         assert "only to OpenID Connect" in refusal(provider.add_app(redirect_uris=[], **other), backchannel_logout_uri=LOGOUT)
+
+
+def announced(provider):
+    document = provider.request("GET", "/.well-known/openid-configuration").json
+    return [document.get(f"backchannel_logout_{name}") for name in ("supported", "session_supported")]
+
+
+def test_discovery_announces_logouts_before_any_application_exists(start):
+    assert announced(Provider(start())) == [True, True]
+
+
+def test_a_logout_token_has_the_sid_of_every_id_token_but_cannot_replace_one(provider):
+    user = provider.add_user()
+    cookie, grants = provider.sign_in(user), f"/v1/identities/{user.uuid}/grants"
+    with LogoutReceiver(provider) as receiver:
+        app = receiver.app
+        tokens = provider.tokens(app, cookie, scope="openid offline_access")
+        assert sid_of(provider.refresh(app, tokens, scope="openid").json) == sid_of(tokens)
+        provider.manage("DELETE", f"{grants}/{provider.manage('GET', grants)['grants'][0]['id']}")
+        assert receiver.await_sessions() == {sid_of(tokens): user.uuid}
+        token = token_of(receiver.accepted()[0])
+    assert provider.returned(app, provider.authorize(app, cookie, id_token_hint=token)).get("error") == "invalid_request"
+    provider.visit("/oauth/logout", id_token_hint=token)
+    provider.pending(provider.visit("/oauth/logout", cookie, id_token_hint=token))
+    assert provider.is_signed_in(cookie) and not provider.accepts({"access_token": token})
+    assert provider.request("GET", grants, token=token).status == 401
+    assert provider.post("/oauth/introspect", app, token=token).json == {"active": False}
+    assert error_of(provider.refresh(app, {"refresh_token": token})) == error_of(provider.redeem(app, token)) == "invalid_grant"
+    provider.visit("/oauth/logout", id_token_hint=tokens["id_token"])
+    assert not provider.is_signed_in(cookie)
+
+
+@needs_etcd
+@pytest.mark.long
+def test_the_url_waits_until_no_node_runs_0_3_0_and_the_released_command_keeps_it(start, tmp_path, monkeypatch):
+    def set_url(node):
+        return control(node, command="app_modify", name=app.name, body={FIELD: LOGOUT})
+
+    current, released = binary(), earlier(LEVEL_18)
+    monkeypatch.setenv("HERALDD", str(released))
+    cluster = Cluster.of_three(lambda **options: start(address="https://id.example.org", **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    old = Provider(cluster.members[2])
+    app, new = old.add_app(), old.at(upgrade(cluster, 0))
+    assert "unknown" in set_url(old.server)["error"] and "newer Herald than 0.3.0" in set_url(new.server)["error"]
+    assert announced(new) == [None, None]
+    for number in 1, 2:
+        upgrade(cluster, number)
+    eventually(lambda: announced(new) == [True, True], "the node knows that all nodes are upgraded")
+    assert set_url(new.server)["ok"]
+    subprocess.run([earlier(LEVEL_18, "herald"), "app", "modify", app.name, "--stream", "--data", new.server.directory],
+                   check=True)
+    await_equal_tables(cluster)
+    saved = new.at(cluster.members[1]).control("app_show", name=app.name)
+    assert (saved["stream"], saved[FIELD]) == (True, LOGOUT)
