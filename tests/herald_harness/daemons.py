@@ -11,6 +11,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from .clock import patience
 from .proxies import program
 from .server import ROOT
@@ -45,6 +47,15 @@ def code_block(page: str, language: str, start: str = "") -> str:
     """Returns the only code block of a page of the manual that is in this language and begins with `start`."""
     (text,) = re.findall(rf"(?ms)^```{language}\n({re.escape(start)}.*?)^```$", (ROOT / "docs" / page).read_text())
     return str(text)
+
+
+def node_modules(name: str) -> str:
+    """Returns the folder with the packages of tests/house/NAME/package.json. Skips the test if npm is unavailable."""
+    fetched = subprocess.run([ROOT / "tests/house/npm-tree", name], capture_output=True, text=True, check=False)
+    if fetched.returncode == 1:
+        pytest.skip(f"the packages of {name} are unavailable: {fetched.stderr.strip()[-500:]}")
+    assert fetched.returncode == 0, fetched.stderr
+    return fetched.stdout.strip()
 
 
 @contextmanager

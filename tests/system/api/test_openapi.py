@@ -7,6 +7,7 @@ import subprocess
 import jsonschema
 import pytest
 import yaml
+from herald_harness.daemons import node_modules
 from herald_harness.http import ROOT, Answer, Http, check_answer, openapi, validate
 from herald_harness.sse import Reader
 
@@ -147,11 +148,7 @@ export const signIn = () => herald.POST("/v1/sessions", { body: { login: "ida", 
 
 @pytest.mark.long
 def test_a_generated_typescript_client_compiles_and_publishes_a_message(start, tmp_path):
-    fetched = subprocess.run([ROOT / "tests/house/client-generator/fetch"], capture_output=True, text=True, check=False)
-    if fetched.returncode == 1:
-        pytest.skip(f"no client generator: {fetched.stderr.strip()[-500:]}")
-    assert fetched.returncode == 0, fetched.stderr
-    (tmp_path / "node_modules").symlink_to(fetched.stdout.strip())
+    (tmp_path / "node_modules").symlink_to(node_modules("client-generator"))
 
     def node(*words):
         done = subprocess.run(["node", *words], cwd=tmp_path, capture_output=True, text=True, timeout=120, check=False)

@@ -121,7 +121,8 @@ def check_typescript(setup, project):
         herald.upload(new Uint8Array(1), { name: "zero" });
         // @ts-expect-error
         herald.publish(12);""")
-    run("node", f"{tool('client-generator/fetch')}/typescript/bin/tsc", "--strict", "--target", "es2022", "--module", "nodenext",
+    modules = tool("npm-tree", "client-generator")
+    run("node", f"{modules}/typescript/bin/tsc", "--strict", "--target", "es2022", "--module", "nodenext",
         "follow.ts", "typed-bot.ts", cwd=project)
     lines = start_program(setup, project, "node", "follow.js").stdout
     assert [lines.readline() for _ in range(2)] == ["ping\n", "pong\n"]

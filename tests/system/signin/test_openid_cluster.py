@@ -292,6 +292,7 @@ def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, 
             side.change_app(app, claims=[{"name": "groups", "value": ["user"]}])
         for side, app in zip((other, alone), restricted):
             side.change_app(app, display_name="Edited")
+        alone.change_app(restricted[2], backchannel_logout_uri="https://app.example/logout")
         added = alone.add_app(name="AddedAlone", account=user.login)
         winner, loser = other.add_app(name="Twin", account=user.login), alone.add_app(name="twin", account=user.login)
         alone.control("keys_rotate", body={"now": True})
@@ -304,6 +305,7 @@ def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, 
             merged = [node.control("app_show", name=app.name) for app in restricted]
             assert [(app.get("groups_from_rules"), "claims" in app, "display_name" in app) for app in merged] == [
                 (True, False, True), (True, True, False), (True, True, False)]
+            assert merged[2]["backchannel_logout_uri"] == "https://app.example/logout"
             assert node.client_token(loser).status == 401
             assert not node.accepts(leaked) and not node.accepts(dropped)
             key, = node.keys()
