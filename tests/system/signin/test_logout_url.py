@@ -49,7 +49,13 @@ def test_the_command_sets_keeps_shows_and_removes_the_url(provider, chief, home,
     assert provider.manage("GET", f"/v1/apps/{name}")[FIELD] == LOGOUT
     assert "backchannel" not in app("modify", "--unset", "backchannel-logout")
     assert FIELD not in provider.manage("GET", f"/v1/apps/{name}")
-    assert server.count_log("logout_origin=https://app.example") and not server.count_log("key=hidden")
+
+
+def test_the_audit_log_has_only_the_origin_of_the_url_beside_all_other_settings(provider):
+    app = provider.add_app(backchannel_logout_uri=LOGOUT, forward="https://all.example", allow_origin=["https://other.example"],
+                           app_passwords=True, claims=[{"name": "groups", "value": ["user"]}])
+    provider.server.wait_log(f"app={app.name} .* logout_origin=https://app.example claims=groups")
+    assert not provider.server.count_log("key=hidden")
 
 
 def test_the_api_refuses_a_url_that_cannot_receive_logouts(provider, chief):
@@ -107,7 +113,7 @@ def test_a_logout_token_has_the_sid_of_every_id_token_but_cannot_replace_one(pro
 
 @needs_etcd
 @pytest.mark.long
-def test_the_url_waits_until_no_node_runs_0_3_0_and_the_released_command_keeps_it(start, tmp_path, monkeypatch):
+def test_the_url_waits_until_no_node_runs_0_3_0_and_the_released_command_keeps_it(start, tmp_path, home, monkeypatch):
     def set_url(node):
         return control(node, command="app_modify", name=app.name, body={FIELD: LOGOUT})
 
@@ -117,8 +123,11 @@ def test_the_url_waits_until_no_node_runs_0_3_0_and_the_released_command_keeps_i
     cluster.await_ready()
     monkeypatch.setenv("HERALDD", str(current))
     old = Provider(cluster.members[2])
-    app, new = old.add_app(), old.at(upgrade(cluster, 0))
-    assert "unknown" in set_url(old.server)["error"] and "newer Herald than 0.3.0" in set_url(new.server)["error"]
+    app, chief, new = old.add_app(), old.add_admin(), old.at(upgrade(cluster, 0))
+    for way in ["--data", old.server.directory], ["--server", url(old.server), "--user", chief.login, "--secret", chief.password]:
+        done = herald_run(home, "app", "modify", app.name, "--backchannel-logout", LOGOUT, *way)
+        assert done.returncode == 1 and "older than this command" in done.stderr, done
+    assert "newer Herald than 0.3.0" in set_url(new.server)["error"]
     assert announced(new) == [None, None]
     for number in 1, 2:
         upgrade(cluster, number)
