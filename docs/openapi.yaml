@@ -6511,6 +6511,10 @@ paths:
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
           description: "The UUID of the user or group."
+        - name: details
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the fields `received_messages`, `received_files`, `room_names` and `room_names_omitted`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -6551,6 +6555,14 @@ paths:
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
           description: "The UUID of the user or group."
+        - name: conversations
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Also erase the other users' messages in the user's direct conversations, with their files, reactions and pins. It implies `details`, and needs the feature `leavers`."
+        - name: details
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the fields `received_messages`, `received_files`, `room_names` and `room_names_omitted`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -8783,6 +8795,20 @@ components:
           type: array
           items: {type: string}
           description: The accounts LOGIN.formerN, from which an import took this login. They stay.
+        received_messages: {type: integer, format: int64, description: Direct messages to the user.}
+        received_files: {type: integer, format: int64, description: The files of those messages.}
+        room_names:
+          type: array
+          maxItems: 100
+          description: The names that contain the user's current or an earlier login. They stay.
+          items:
+            type: object
+            required: [kind, name]
+            properties:
+              kind: {type: string, enum: [group, room, reserved]}
+              name: {type: string}
+              uuid: {$ref: '#/components/schemas/Uuid'}
+        room_names_omitted: {type: integer, format: int64, description: The number of further names.}
     NewSignup:
       type: object
       additionalProperties: false

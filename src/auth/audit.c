@@ -420,6 +420,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_DELETE: audit_account(AUDIT_account_deleted, change, answer, what); break;
     case CHANGE_USER_ERASE:
         what.uuid = &change->uuid;
+        if (change->extension.erases_conversations) add_detail(&what, L_STR("conversations", "yes"));
         audit(AUDIT_account_erased, &what);
         break;
     case CHANGE_GROUP_ADD: audit_group(AUDIT_group_made, change, answer, what); break;

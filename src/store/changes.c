@@ -50,15 +50,19 @@ static const void *logged_id(const struct change *change, const struct answer *a
     return change->uuid.bytes;
 }
 
+static unsigned logged_sets(const struct change *change, const struct answer *answer) {
+    if (change->kind == CHANGE_USER_ERASE) return change->extension.erases_conversations;
+    bool modifies = change->kind == CHANGE_MODIFY || change->kind == CHANGE_GROUP_MODIFY;
+    return modifies ? change->sets | answer->also_sets : 0;
+}
+
 int changes_note(struct store *store, const struct change *change, const struct answer *answer,
                  struct err *err) {
     unsigned contents = contents_of(change->kind);
     struct row row = row_begin(store, STATEMENT_LOG);
     row_put_natural(&row, answer->clock);
     row_put_number(&row, change->kind);
-    row_put_number(&row, change->kind == CHANGE_MODIFY || change->kind == CHANGE_GROUP_MODIFY
-                             ? (int64_t)(change->sets | answer->also_sets)
-                             : 0);
+    row_put_number(&row, logged_sets(change, answer));
     if (contents & HOLDS_KEY)
         row_put_nothing(&row);
     else

@@ -119,7 +119,7 @@ int store_digest(struct store *store, struct secret_digest *digest, struct err *
 struct logged {
     uint64_t clock;
     enum change_kind kind;
-    unsigned sets;    // MODIFY, GROUP_MODIFY: CHANGE_SETS_...
+    unsigned sets;    // MODIFY, GROUP_MODIFY: CHANGE_SETS_...; USER_ERASE: 1 if it erased conversations
     struct uuid uuid; // of an account or a token
     // change_is_of_group: which one, also when it is no more; MEMBER_...: the account. Whoever serves them decides who may
     // see them, and gives them neither `uuid` nor `key`: older mirrors know these.

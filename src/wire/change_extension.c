@@ -72,6 +72,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     code_flags(coder, extension);
     coder_require(coder, !extension->keeps_spent || change->kind == CHANGE_GRANT_REFRESH);
     coder_require(coder, !extension->retires_secret || change_can_retire_secret(change));
+    coder_require(coder, !extension->erases_conversations || change->kind == CHANGE_USER_ERASE);
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

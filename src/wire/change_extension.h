@@ -25,8 +25,11 @@
 //   expired   A MODIFY only disables the account, if its date is still `expires_ms` (store/directory/account_expiry.h).
 //   retires_secret  A change that ends a secret's use by Linux hosts keeps its digest (store/signin/apps.h). The storage
 //             thread sets it once every node has the level.
+//   erases_conversations  A USER_ERASE also erases both sides of direct conversations (store/directory/erasure.h).
 #define CHANGE_EXTENSIONS(X)                                                                                 \
-    X(recorded, 20) X(keeps_spent, 20) X(logs_out, 21) X(sets_expiry, 21) X(expired, 21) X(retires_secret, 21)
+    X(recorded, 20)                                                                                          \
+    X(keeps_spent, 20) X(logs_out, 21) X(sets_expiry, 21) X(expired, 21) X(retires_secret, 21)               \
+        X(erases_conversations, 21)
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out, which spares the sessions with offline_access.

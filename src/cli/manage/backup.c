@@ -275,7 +275,8 @@ static void report(const char *directory, const struct store_restored *restored)
     report_files(directory, restored);
     say("later changes and messages are lost, and messages that were deleted later are back");
     say("users who were erased later are back, and will be in this server's first backup too; search the old "
-        "server's log for event=account_erased, and run herald user erase UUID for each");
+        "server's log for event=account_erased, and run herald user erase UUID for each, with "
+        "--conversations if its line has conversations=yes");
     say("users who were disabled or deleted later can sign in again; disable or delete them again");
     if (restored->unix_entries > 0)
         say("later Unix accounts are lost; find their IDs with ls -ln /home on a host, and run herald unix "

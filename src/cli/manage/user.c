@@ -66,7 +66,7 @@ static const struct cli_row subcommands[] = {
              "admin's --user and --password. The user's messages and files stay; herald user erase removes "
              "them too."},
     {"erase", "LOGIN | UUID", 1, 1, "delete a user with all messages, reactions, files and names",
-     .run = user_erase_run, .options = "--yes",
+     .run = user_erase_run, .options = "--conversations --yes",
      .more =
          "The command shows what it will remove, and asks for a confirmation. Without a terminal, it erases "
          "only "

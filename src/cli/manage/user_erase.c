@@ -8,6 +8,8 @@
 
 #include <stdio.h>
 
+#define ERASURE_PATH "/v1/identities/%s/erasure"
+
 // The two arguments for %.*s.
 #define FIELD(object, name) (int)value_member_text(object, name).len, value_member_text(object, name).ptr
 
@@ -19,7 +21,51 @@ static enum exits find_uuid(struct api *api, const char *user, char uuid[UUID_TE
     return outcome;
 }
 
-static void show_extent(const struct value *extent) {
+static bool erases_conversations(const struct api *api) {
+    return args_listed(api->args, CLI_OPTION_conversations) != NULL;
+}
+
+// A suggested command must erase as much as this command.
+static const char *same_option(const struct api *api) {
+    return erases_conversations(api) ? " --conversations" : "";
+}
+
+// Release 0.3.0 refuses the parameter.
+static enum exits get_extent(struct api *api, const char *uuid, const struct value **extent) {
+    char path[128];
+    (void)snprintf(path, sizeof path, ERASURE_PATH "?details=true", uuid);
+    enum exits outcome = exchange_try(api, path, "", extent);
+    if (outcome != EXIT_DONE || *extent != NULL) return outcome;
+    (void)snprintf(path, sizeof path, ERASURE_PATH, uuid);
+    return exchange_get(api, path, "", extent);
+}
+
+static void show_room_names(const struct value *extent) {
+    const struct value *names = value_member(extent, "room_names");
+    if (value_count(names) == 0) return;
+    say("these room names contain the login and remain; they cannot be listed again after the erasure:");
+    struct value_walk walk = value_walk(names);
+    for (const struct value *name; (name = value_next(&walk)) != NULL;)
+        say("- %.*s name: %.*s", FIELD(name, "kind"), FIELD(name, "name"));
+    if (!str_equal_text(value_member_text(extent, "room_names_omitted"), "0"))
+        say("- and %.*s more", FIELD(extent, "room_names_omitted"));
+    say("rename or delete them in the web UI, under Groups or Groups > User rooms; then release each "
+        "user room's former name there, under Reserved names");
+}
+
+static void show_details(const struct api *api, const struct value *extent) {
+    if (value_member(extent, "received_messages") == NULL) {
+        say("upgrade heraldd to count or erase the direct messages that the user received, and to list the "
+            "room names that contain the login");
+        return;
+    }
+    say("%s: direct messages from other users %.*s, their files %.*s",
+        erases_conversations(api) ? "also to erase" : "to keep, unless you add --conversations",
+        FIELD(extent, "received_messages"), FIELD(extent, "received_files"));
+    show_room_names(extent);
+}
+
+static void show_extent(const struct api *api, const struct value *extent) {
     bool has_login = value_member_text(extent, "login").len > 0;
     bool has_name = value_member_text(extent, "name").len > 0;
     say("%s %.*s%s%.*s%s, UUID %.*s",
@@ -32,6 +78,7 @@ static void show_extent(const struct value *extent) {
     say("to erase: room and direct messages %.*s, public messages %.*s, reactions %.*s, files %.*s",
         FIELD(extent, "messages"), FIELD(extent, "public_messages"), FIELD(extent, "reactions"),
         FIELD(extent, "files"));
+    show_details(api, extent);
     struct value_walk predecessors = value_walk(value_member(extent, "predecessors"));
     for (const struct value *login; (login = value_next(&predecessors)) != NULL;)
         say("warning: this login belonged to another user before, whose account is now %.*s; if you mean "
@@ -40,7 +87,11 @@ static void show_extent(const struct value *extent) {
             (int)value_text(login).len, value_text(login).ptr);
 }
 
-static void show_remains(const struct value *erased) {
+static void show_remains(const struct api *api, const struct value *erased) {
+    if (!erases_conversations(api))
+        say("any direct messages that other users sent to this user remain, with their files; to erase them, "
+            "run: herald user erase %.*s --conversations",
+            FIELD(erased, "uuid"));
     say("the user's data can remain in backups, a cluster's saved databases, logs, other users' messages and "
         "quotations, room names and topics, applications, federated servers and webhook receivers");
     say("if the user had a Unix account, its name, ID and home stay reserved, and Linux hosts keep the "
@@ -50,8 +101,8 @@ static void show_remains(const struct value *erased) {
             "user's: %.*s",
             FIELD(erased, "public_messages_left"));
     say("restoring a backup or a merge after a cluster split can bring data back; then run: herald user "
-        "erase %.*s",
-        FIELD(erased, "uuid"));
+        "erase %.*s%s",
+        FIELD(erased, "uuid"), same_option(api));
 }
 
 // With --yes, nobody would read the warning about a predecessor in time.
@@ -59,8 +110,8 @@ static bool is_confirmed(const struct api *api, const struct value *extent) {
     bool is_ambiguous = value_count(value_member(extent, "predecessors")) > 0 &&
                         !uuid_parse(str_of(api->args->words[0]), &(struct uuid){0});
     if (is_ambiguous && !confirm_asks(api->args)) {
-        say("nothing was changed; to erase the login's current owner, run: herald user erase %.*s --yes",
-            FIELD(extent, "uuid"));
+        say("nothing was changed; to erase the login's current owner, run: herald user erase %.*s%s --yes",
+            FIELD(extent, "uuid"), same_option(api));
         return false;
     }
     if (api->args->yes || confirm_asks(api->args))
@@ -73,22 +124,25 @@ static bool is_confirmed(const struct api *api, const struct value *extent) {
 static enum exits erase(struct api *api) {
     const struct value *extent;
     char uuid[UUID_TEXT_SIZE], path[128];
-    enum exits outcome = server_features_require(api, "erasure", "erasing users");
+    enum exits outcome = erases_conversations(api)
+                             ? server_features_require(api, "leavers", "--conversations")
+                             : server_features_require(api, "erasure", "erasing users");
     if (outcome == EXIT_DONE) outcome = find_uuid(api, api->args->words[0], uuid);
+    if (outcome == EXIT_DONE) outcome = get_extent(api, uuid, &extent);
     if (outcome != EXIT_DONE) return outcome;
-    (void)snprintf(path, sizeof path, "/v1/identities/%s/erasure", uuid);
-    outcome = exchange_get(api, path, "", &extent);
-    if (outcome != EXIT_DONE) return outcome;
-    show_extent(extent);
+    show_extent(api, extent);
     if (!is_confirmed(api, extent)) return EXIT_REFUSED;
 
+    (void)snprintf(path, sizeof path, ERASURE_PATH "%s", uuid,
+                   erases_conversations(api) ? "?conversations=true" : "");
     outcome = exchange_write(api, "POST", path, "", NULL, &extent);
     if (outcome != EXIT_DONE) {
-        say("the erasure may be incomplete; to finish it, run: herald user erase %s", uuid);
+        say("the erasure may be incomplete; to finish it, run: herald user erase %s%s", uuid,
+            same_option(api));
         return outcome;
     }
     outcome = output_field(api->args, api->parser, extent, "erased ", "uuid");
-    show_remains(extent);
+    show_remains(api, extent);
     return outcome;
 }
 

@@ -306,6 +306,7 @@ static int advise_erasure(const struct merge *merge, const struct logged *logged
     if (found != 0) return found < 0 ? -1 : MERGE_NOTHING;
     *change = (struct change){
         .kind = CHANGE_USER_ERASE, .at_ms = logged->at_ms, .machine = true, .uuid = logged->uuid};
+    change->extension.erases_conversations = logged->sets != 0;
     return MERGE_PROPOSE;
 }
 

@@ -4,11 +4,13 @@
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
+#include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/messaging/features.h"
 #include "http/messaging/history_pool.h"
 #include "http/signin/credentials.h"
 #include "store/directory/erasure.h"
+#include "store/directory/named_rooms.h"
 #include "stream/public_erasure.h"
 #include "wire/json_writer.h"
 
@@ -17,6 +19,9 @@ struct erasure {
     struct erasure_extent extent;
     struct account account; // all zero if the account was deleted
     struct public_erasure public;
+    bool conversations, details; // The following fields are filled only with `details`.
+    struct erasure_received received;
+    struct named_rooms named;
 };
 
 // --- counting ------------------------------------------------------------------------------------------------
@@ -25,13 +30,21 @@ static int count_rows(struct history_job *job, struct store *store) {
     struct erasure *erasure = (struct erasure *)job;
     const struct uuid *user = &erasure->public.account;
     if (store_find_uuid(store, user, &erasure->account, NULL, &job->err) < 0) return -1;
+    if (erasure->details && (store_erasure_received(store, user, &erasure->received, &job->err) != 0 ||
+                             store_rooms_named_after(store, user, &erasure->named, &job->err) != 0))
+        return -1;
     return store_erasure_extent(store, user, &erasure->extent, &job->body, &job->err);
 }
 
 static enum step_result step_begin(struct call *call) {
-    if (!features_require_level(call, BATCH_MODERATION)) return STEP_OVER;
+    bool conversations, details;
+    if (!call_switch(call, "conversations", &conversations) || !call_switch(call, "details", &details) ||
+        !features_require_level(call, conversations ? BATCH_LEAVERS : BATCH_MODERATION))
+        return STEP_OVER;
     struct erasure *erasure = history_job_new(call, sizeof *erasure);
     if (erasure == NULL) return STEP_OVER;
+    erasure->conversations = conversations;
+    erasure->details = details || conversations;
     erasure->job.lane = HISTORY_SEARCHES;
     erasure->job.query = count_rows;
     erasure->public = (struct public_erasure){.account = call->target, .login = erasure->extent.login};
@@ -61,6 +74,28 @@ static enum step_result step_public_messages(struct call *call) {
     return more > 0 ? STEP_WAITING : step_done_if(more == 0);
 }
 
+// Totals are all that an admin learns about conversations. The names can be those of private rooms, so they are audited
+// like a search of all rooms.
+static void write_details(struct call *call, struct json_writer *json, const struct erasure *erasure) {
+    static const char *const kinds[] = {
+        [ROOM_NAME_OF_GROUP] = "group", [ROOM_NAME_OF_USER_ROOM] = "room", [ROOM_NAME_RESERVED] = "reserved"};
+    const struct named_rooms *named = &erasure->named;
+    if (named->count > 0)
+        call_audit(call, AUDIT_rooms_viewed, (struct audit){.details = {L_STR("room", "all")}});
+    json_put_int(json, "received_messages", erasure->received.messages);
+    json_put_int(json, "received_files", erasure->received.files);
+    json_begin_array(json, "room_names");
+    for (const struct named_room *room = named->rooms; room < named->rooms + named->count; room++) {
+        json_begin_object(json, NULL);
+        json_put_text(json, "kind", kinds[room->kind]);
+        json_put_text(json, "name", room->name);
+        if (room->kind != ROOM_NAME_RESERVED) json_put_uuid(json, "uuid", &room->uuid);
+        json_end_object(json);
+    }
+    json_end_array(json);
+    json_put_int(json, "room_names_omitted", named->omitted);
+}
+
 static enum step_result step_respond(struct call *call) {
     const struct erasure *erasure = call->kept;
     call->secret = true;
@@ -79,6 +114,7 @@ static enum step_result step_respond(struct call *call) {
     json_put_int(&json, "public_messages", erasure->public.own);
     json_put_int(&json, "public_messages_left", erasure->public.namesakes);
     json_put_words(&json, "predecessors", erasure->job.body.data);
+    if (erasure->details) write_details(call, &json, erasure);
     if (json_end(&json) != 0) call->conn->doomed = true;
     call_json(call, 200);
     return STEP_OVER;
@@ -113,7 +149,9 @@ static enum step_result step_check_outcome(struct call *call) {
 }
 
 static enum step_result step_prepare_erasure(struct call *call) {
+    const struct erasure *erasure = call->kept;
     call->edit->proposal = (struct proposal){.change = {.kind = CHANGE_USER_ERASE, .uuid = call->target}};
+    call->edit->proposal.change.extension.erases_conversations = erasure->conversations;
     return STEP_DONE;
 }
 
@@ -138,17 +176,27 @@ static const struct step steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, ERASURE, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .steps = steps, .operation = "previewErasure",
-     .tag = "identities", .summary = "Show what erasing a user would remove",
+     .query = "details", .tag = "identities", .summary = "Show what erasing a user would remove",
      .about =
          "Accepts the UUID of a deleted account, and refuses an admin's. It needs the feature `erasure`.",
      .gives = "200 Erasure,404,503"},
     {METHOD_POST, ERASURE, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = prepare_disabling, .steps = steps,
-     .operation = "eraseIdentity", .tag = "identities", .summary = "Erase a user",
+     .operation = "eraseIdentity", .query = "conversations details", .tag = "identities",
+     .summary = "Erase a user",
      .about =
          "Deletes the account with its messages, reactions and files, and blanks its `login` and `name` in "
          "the change feed and in stored responses. A session needs a sign-in within the last ten minutes. "
          "Repeat the request to finish an interrupted erasure; it needs no idempotency key.",
      .gives = "200 Erasure,404"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"conversations", "query", "{type: boolean, default: false}",
+     "Also erase the other users' messages in the user's direct conversations, with their files, "
+     "reactions and pins. It implies `details`, and needs the feature `leavers`."},
+    {"details", "query", "{type: boolean, default: false}",
+     "Add the fields `received_messages`, `received_files`, `room_names` and `room_names_omitted`."},
+    {0},
 };
 
 static const char *const schemas[] = {
@@ -174,6 +222,20 @@ static const char *const schemas[] = {
     "          type: array",
     "          items: {type: string}",
     "          description: The accounts LOGIN.formerN, from which an import took this login. They stay.",
+    "        received_messages: {type: integer, format: int64, description: Direct messages to the user.}",
+    "        received_files: {type: integer, format: int64, description: The files of those messages.}",
+    "        room_names:",
+    "          type: array",
+    "          maxItems: 100",
+    "          description: The names that contain the user's current or an earlier login. They stay.",
+    "          items:",
+    "            type: object",
+    "            required: [kind, name]",
+    "            properties:",
+    "              kind: {type: string, enum: [group, room, reserved]}",
+    "              name: {type: string}",
+    "              uuid: {$ref: '#/components/schemas/Uuid'}",
+    "        room_names_omitted: {type: integer, format: int64, description: The number of further names.}",
     NULL,
 };
 
@@ -185,4 +247,5 @@ static const struct openapi_example examples[] = {
     {0},
 };
 
-const struct api_section erasure_api = {routes, sizeof routes / sizeof routes[0], NULL, schemas, examples};
+const struct api_section erasure_api = {routes, sizeof routes / sizeof routes[0], parameters, schemas,
+                                        examples};

@@ -33,7 +33,8 @@ static_assert(MESSAGE_POSTED == 1 && MESSAGE_TOMBSTONE == 2 && CHANGE_KEYS_ADD =
 #define IS_OBSOLETE                                                                                          \
     "(s.room > 0 AND NOT EXISTS (SELECT 1 FROM main.groups WHERE created = s.room) "                         \
     "  AND NOT EXISTS (SELECT 1 FROM main.user_rooms WHERE id = s.room)) "                                   \
-    "OR EXISTS (SELECT 1 FROM main.rooms WHERE id = s.room AND id >= 0 AND cleared >= s.id) "                \
+    "OR EXISTS (SELECT 1 FROM main.rooms WHERE id = s.room AND cleared >= s.id "                             \
+    "  AND (id >= 0 OR (a, b) = (SELECT a, b FROM saved.rooms WHERE id = s.room))) "                         \
     "OR EXISTS (SELECT 1 FROM main.purges WHERE author = s.author AND until >= s.id "                        \
     "  AND (room IS NULL OR room = s.room)) "                                                                \
     "OR EXISTS (SELECT 1 FROM main.rooms WHERE id = s.room "                                                 \

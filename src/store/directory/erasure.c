@@ -28,6 +28,15 @@ int store_erasure_extent(struct store *store, const struct uuid *user, struct er
     return found;
 }
 
+int store_erasure_received(struct store *store, const struct uuid *user, struct erasure_received *received,
+                           struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_RECEIVED, user);
+    int found = row_next(&row, err);
+    if (found == 1) *received = (struct erasure_received){row_number(&row, 0), row_number(&row, 1)};
+    row_end(&row);
+    return found < 0 ? -1 : 0;
+}
+
 // Only the end of the account's connections passes into the answer, which must not carry the user's names.
 static enum outcome delete_account(struct store *store, const struct change *erasure, struct answer *answer,
                                    struct err *err) {
@@ -75,5 +84,9 @@ enum outcome apply_user_erase(struct store *store, const struct change *change, 
     enum outcome outcome = delete_account(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = purge_messages(store, change, err);
     if (outcome != OUTCOME_DONE) return outcome;
+    // The purge has advanced the message IDs to the time of the change, so the rooms are cleared up to that time.
+    if (change->extension.erases_conversations &&
+        retention_clear_conversations(store, &change->uuid, err) != 0)
+        return OUTCOME_FAILED;
     return blank_names(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -2,7 +2,8 @@
 //
 // The change USER_ERASE reads `uuid`, and needs an admin (`admin`, `person` or `machine`). It does all of this at once:
 //   1. It deletes the account, if that still exists. The deletion has its own revision and its usual event.
-//   2. It purges the user's messages with their files, like an ERASE of that author.
+//   2. It purges the user's messages with their files, like an ERASE of that author. With
+//      extension.erases_conversations, it also clears the user's direct rooms, like an ERASE of each room.
 //   3. It blanks the user's values in the change log and in stored responses. The events and the UUID stay.
 //      A response cannot have an empty login, so it gets the digits of the UUID.
 //   4. It removes the UUID and the address of a former admin from the histories of other accounts.
@@ -24,3 +25,12 @@ struct erasure_extent {
 // LOGIN.formerN, separated by spaces and terminated. The call reads all of the user's messages, so it can take long.
 int store_erasure_extent(struct store *store, const struct uuid *user, struct erasure_extent *extent,
                          struct buf *predecessors, struct err *err);
+
+// What other users have sent in the user's direct conversations.
+struct erasure_received {
+    int64_t messages, files;
+};
+
+// Returns 0 or -1. The call reads all messages of these conversations.
+int store_erasure_received(struct store *store, const struct uuid *user, struct erasure_received *received,
+                           struct err *err);

@@ -23,11 +23,26 @@
       "SELECT login, name FROM accounts WHERE uuid = ?1 UNION ALL SELECT * FROM "                            \
       "(SELECT ifnull(login, ''), name FROM changes WHERE " EVENT_IS_OF_ACCOUNT " "                          \
       "ORDER BY clock DESC LIMIT 1) "                                                                        \
-      "UNION ALL SELECT '', '' FROM usage WHERE uuid = ?1")                                                  \
+      "UNION ALL SELECT '', '' FROM usage WHERE uuid = ?1 "                                                  \
+      "UNION ALL SELECT '', '' FROM rooms WHERE a = ?1 OR b = ?1")                                           \
     X(ERASURE_COUNTS, true,                                                                                  \
       "SELECT (SELECT count(*) FROM " VISIBLE_MESSAGES "AND u.uuid = ?1), "                                  \
       "(SELECT count FROM reaction_totals JOIN accounts ON created = account WHERE uuid = ?1), "             \
       "(SELECT count FROM file_usage WHERE uploader = ?1), " PREDECESSOR_LOGINS)                             \
+    X(ERASURE_RECEIVED, true,                                                                                \
+      "SELECT count(*), sum((SELECT count(*) FROM files WHERE message = m.id)) FROM " VISIBLE_MESSAGES       \
+      "AND m.room IN (SELECT id FROM rooms WHERE a = ?1 OR b = ?1) AND u.uuid <> ?1")                        \
+    X(ERASURE_LOGINS, true,                                                                                  \
+      "SELECT login FROM (SELECT login, version AS clock FROM accounts WHERE uuid = ?1 UNION ALL "           \
+      "SELECT login, clock FROM changes WHERE " EVENT_IS_OF_ACCOUNT " AND login NOT NULL) "                  \
+      "GROUP BY login ORDER BY max(clock) DESC")                                                             \
+    /* The last column is an enum room_name_kind. */                                                         \
+    X(ERASURE_ROOM_NAMES, true,                                                                              \
+      "SELECT fold, name, uuid, 0 FROM groups UNION ALL "                                                    \
+      "SELECT fold, substr(name, 2), uuid, 1 FROM user_rooms UNION ALL "                                     \
+      "SELECT fold, substr(name, 2), NULL, 2 FROM room_names")                                               \
+    X(ERASURE_OF_CONVERSATIONS, false,                                                                       \
+      "UPDATE rooms SET cleared = ?2, lost = ?2, clearing = 1 WHERE a = ?1 OR b = ?1")                       \
     X(ERASURE_OF_EVENTS, false,                                                                              \
       "UPDATE changes SET login = NULL, "                                                                    \
       "name = iif(member IS NULL OR " EVENT_IS_OF_CREDENTIAL ", '', name) "                                  \

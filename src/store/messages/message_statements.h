@@ -195,6 +195,6 @@
       "EXISTS (SELECT 1 FROM rooms WHERE clearing) OR "                                                      \
       "EXISTS (SELECT 1 FROM rooms WHERE next_removal IS NOT NULL)")                                         \
     X(BULK_DELETIONS, true,                                                                                  \
-      "SELECT group_uuid, NULL, cleared FROM rooms WHERE cleared > ?1 AND cleared < ?2 UNION ALL "           \
-      "SELECT r.group_uuid, u.uuid, until FROM purges p JOIN usage u ON u.author = p.author "                \
+      "SELECT group_uuid, NULL, cleared FROM rooms WHERE id >= 0 AND cleared > ?1 AND cleared < ?2 "         \
+      "UNION ALL SELECT r.group_uuid, u.uuid, until FROM purges p JOIN usage u ON u.author = p.author "      \
       "LEFT JOIN rooms r ON r.id = p.room WHERE until > ?1 AND (p.room IS NULL OR r.cleared < ?2)")

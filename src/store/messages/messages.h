@@ -152,6 +152,7 @@ int store_rooms_lost(struct store *store, uint64_t after,
                      struct err *err);
 
 // Lists the bulk deletions that were applied after ID `after`, as the fields of ERASE changes that repeat them.
+// Erased conversations are left out, because their USER_ERASE repeats them.
 int store_bulk_deletions(struct store *store, uint64_t after,
                          bool (*each)(const struct message_change *erase, void *context), void *context,
                          struct err *err);

@@ -178,3 +178,5 @@ int retention_tick(struct store *store, uint32_t ms, struct err *err);
 apply_function apply_bulk_erase;
 // Hides the messages of a deleted group and starts removing them.
 int retention_delete_room(struct store *store, uint64_t group, struct err *err);
+// Hides all messages of a user's direct rooms, and starts removing them.
+int retention_clear_conversations(struct store *store, const struct uuid *user, struct err *err);

@@ -458,6 +458,13 @@ static int clear_room(struct store *store, int64_t room, uint64_t until, struct 
     return run_steps(store, try_clear, err);
 }
 
+// The rooms keep their rows, whose `cleared` stops a merge from importing older messages.
+int retention_clear_conversations(struct store *store, const struct uuid *user, struct err *err) {
+    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_OF_CONVERSATIONS, user);
+    row_put_natural(&row, history_next_id(store, NULL));
+    return row_run(&row, err) != 0 ? -1 : run_steps(store, try_clear, err);
+}
+
 // A user who has only reacted gets a row of `usage`, without which the purge would not be recorded for a merge.
 static int purge_reactions(struct store *store, const struct change *change, int64_t room, uint64_t until,
                            struct err *err) {

@@ -1,5 +1,6 @@
 // The dialogs that erase a user: what will be removed, and what an erasure cannot reach.
 import { box, closer, destructive, focusedCloser, form, inRow, make, name, when } from "../dom.js";
+import { checkbox } from "../panel.js";
 
 const COUNTS = {
   messages: "Room and direct messages",
@@ -8,10 +9,67 @@ const COUNTS = {
   files: "Files",
 };
 
-/** @param {{uuid: string, public_messages_left: number}} erased */
-function showRemains({ uuid, public_messages_left: left }) {
+const KINDS = { group: "Group", room: "User room", reserved: "Reserved name" };
+// A longer list of names would push the counts and warnings out of view.
+const EXPANDED_MAX = 5;
+
+/**
+ * A node of release 0.3.0 reports none of these fields.
+ * @typedef {object} Details
+ * @property {number} [received_messages]
+ * @property {number} [received_files]
+ * @property {{kind: keyof KINDS, name: string}[]} [room_names]
+ * @property {number} [room_names_omitted]
+ */
+
+/** @param {Details} details */
+const roomNames = ({ room_names: names = [], room_names_omitted: omitted = 0 }) =>
+  names.length > 0 &&
+  make(
+    "details",
+    { className: "names", open: names.length <= EXPANDED_MAX },
+    make("summary", {}, `Room names that keep the username: ${(names.length + omitted).toLocaleString()}`),
+    make(
+      "ul",
+      {},
+      ...names.map((one) => make("li", {}, `${KINDS[one.kind]}: `, make("b", {}, name(one.name)))),
+      omitted > 0 && make("li", {}, `Further names: ${omitted.toLocaleString()}`),
+    ),
+    make(
+      "p",
+      "soft small",
+      "Rename or delete them under Groups or Groups › User rooms. Then release each user room's former name there, under Reserved names.",
+    ),
+  );
+
+/** @param {Details} details @param {boolean} isSupported */
+function conversationsBox({ received_messages: messages, received_files: files = 0 }, isSupported) {
+  const hints = [
+    messages !== undefined && `Messages: ${messages.toLocaleString()}. Files: ${files.toLocaleString()}.`,
+    isSupported ? "Their senders lose them too." : "Upgrade every node to use this option.",
+  ];
+  return checkbox("Also erase the direct messages that this user received", hints.filter(Boolean).join(" "), {
+    name: "conversations",
+    disabled: !isSupported,
+  }).whole;
+}
+
+/** @param {string} uuid @param {boolean} conversations */
+const command = (uuid, conversations) =>
+  make(
+    "p",
+    { translate: false },
+    make("code", {}, `herald user erase ${uuid} `),
+    conversations && make("code", "cut-short", "--conversations"),
+  );
+
+/** @param {{uuid: string, public_messages_left: number}} erased @param {Details} details @param {boolean} conversations */
+function showRemains({ uuid, public_messages_left: left }, details, conversations) {
   box(
     "User erased",
+    !conversations && make("p", {}, "Any direct messages that other users sent to this user remain. To erase them, run:"),
+    !conversations && command(uuid, true),
+    roomNames(details),
     make(
       "p",
       {},
@@ -28,20 +86,30 @@ function showRemains({ uuid, public_messages_left: left }) {
       {},
       "Restoring a backup or a merge after a cluster split can bring data back. Keep this command to erase it again:",
     ),
-    make("p", {}, make("code", { translate: false }, `herald user erase ${uuid}`)),
+    command(uuid, conversations),
     inRow(focusedCloser("Close")),
   );
 }
 
-/** @param {Herald} herald @param {string} uuid @param {() => void} done */
+/** @param {SessionClient} herald @param {string} uuid @param {() => void} done */
 export async function confirmErasure(herald, uuid, done) {
   const path = `/v1/identities/${uuid}/erasure`;
-  const extent = await herald.request("GET", path);
-  const erase = async () => {
-    const erased = await herald.request("POST", path);
+  const [extent, isSupported] = await Promise.all([
+    herald
+      .request("GET", `${path}?details=true`)
+      .catch((why) => (why.status === 400 ? herald.request("GET", path) : Promise.reject(why))),
+    herald.supports("leavers"),
+  ]);
+  const fields = [
+    conversationsBox(extent, isSupported),
+    { name: "typed", label: `Type “${extent.login}” to confirm`, autofocus: true },
+  ];
+  /** @param {Record<string, any>} values */
+  const erase = async ({ conversations }) => {
+    const erased = await herald.request("POST", conversations ? `${path}?conversations=true` : path);
     dialog.close();
     done();
-    showRemains(erased);
+    showRemains(erased, extent, conversations);
   };
   const dialog = box(
     `Erase ${extent.login}?`,
@@ -58,9 +126,7 @@ export async function confirmErasure(herald, uuid, done) {
         "wrong",
         `This username belonged to another user before. If you mean that user, erase ${extent.predecessors.join(" or ")} instead.`,
       ),
-    when(
-      destructive(form([{ name: "typed", label: `Type “${extent.login}” to confirm` }], "Erase", erase, closer("Cancel"))),
-      (field) => field("typed") === extent.login,
-    ),
+    roomNames(extent),
+    when(destructive(form(fields, "Erase", erase, closer("Cancel"))), (field) => field("typed") === extent.login),
   );
 }

@@ -18,9 +18,12 @@ def driver():
 
 
 @pytest.mark.long
-def test_the_delete_dialog_offers_an_erasure_with_its_extent_and_its_limits(start, home, driver):
+@pytest.mark.parametrize("conversations", [False, True])
+def test_the_delete_dialog_offers_an_erasure_with_its_extent_and_its_limits(start, home, driver, conversations):
     school = SchoolWithLeaver(with_admin(start()), home)
     school.ask("POST", "/v1/identities", {"login": f"{LEAVER}.former1"})
+    room = f"ann-{LEAVER}-bob-402917"
+    school.ask("POST", "/v1/rooms", {"name": room, "private": True})
     window = signed_in(driver, school.server)
     show(window, f"people?open={school.uuid}")
 
@@ -29,18 +32,69 @@ def test_the_delete_dialog_offers_an_erasure_with_its_extent_and_its_limits(star
             window.reads(text)
         for width in 360, 1440:
             window.look(width)
-            look(window, f"erasure-{name}-{width}")
+            look(window, f"erasure-{name}-{conversations}-{width}")
         fits(window)
     window.click(".admin aside .alarm")
     shows("offer", "The user's messages and files stay")
     window.press("Erase…")
-    shows("extent", "Room and direct messages: 5", "Files: 2", f"erase {LEAVER}.former1 instead")
-    window.keys(LEAVER, "Enter")
-    shows("remains", "can remain in backups", f"herald user erase {school.uuid}")
+    shows("extent", "Room and direct messages: 5", "Files: 2", f"erase {LEAVER}.former1 instead",
+          "Messages: 1. Files: 0.", f"User room: {room}")
+    window.keys(LEAVER)
+    if conversations:
+        window.click("[name=conversations]")
+    window.keys("Enter")
+    shows("remains", "can remain in backups", f"herald user erase {school.uuid} --conversations", f"User room: {room}")
+    assert ("sent to this user remain" in window.text()) != conversations
     window.press("Close")
     window.wait("!document.querySelector('dialog, .admin aside') && !document.body.innerText.includes('Zelda')")
-    extent = school.ask("GET", f"/v1/identities/{school.uuid}/erasure")
+    extent = school.ask("GET", f"/v1/identities/{school.uuid}/erasure?details=true")
     assert (extent["account"], extent["name"], extent["messages"]) == (False, "", 0)
+    assert extent["received_messages"] == (0 if conversations else 1)
+
+    show(window, "rooms")
+    window.click(".admin .keys li:last-child a")
+    window.press("Rename…")
+    window.keys("care", "Enter")
+    window.wait("!document.querySelector('dialog')")
+    window.press("Reserved names…")
+    window.press("Release")
+    window.reads("No names are reserved.")
+    window.wait("!document.body.innerText.includes(a[0])", LEAVER)
+
+
+@pytest.mark.long
+def test_the_dialog_erases_without_the_option_if_an_older_node_responds(start, home, driver):
+    school = SchoolWithLeaver(with_admin(start()), home)
+    window = signed_in(driver, school.server)
+    show(window, f"people?open={school.uuid}")
+    window.click(".admin aside .alarm")
+    window.run("""const real = fetch;
+                  window.fetch = async (address, how) => address.includes("/v1/features")
+                      ? Response.json({ features: ["erasure"] }) : real(address.replace("erasure?", "erasure?unknown_"), how)""")
+    window.press("Erase…")
+    window.reads("Upgrade every node to use this option.")
+    assert window.run("return document.querySelector('[name=conversations]').disabled") and "Messages:" not in window.text()
+    window.keys(LEAVER, "Enter")
+    window.reads("sent to this user remain")
+
+
+@pytest.mark.long
+def test_an_open_page_drops_erased_conversations_and_their_unread_counts(start, driver):
+    team = Team(start())
+    team.post("ann", "bob", "never answered")
+    team.post("ann", "mara", "a question")
+    team.post("mara", "ann", "an unread answer")
+    page = Chat(driver.open("about:blank"), team).visit("ann", "bob")
+    page.shows("never answered")
+    page.wait("document.title.includes('(1)')")
+    team.ask("POST", f"/v1/identities/{team['mara'].uuid}/erasure?conversations=true")
+    page.counts()
+    page.wait("!document.title.includes('(1)') && !document.querySelector(a[0])", f".sidebar a[href$='{team.key('mara')}']")
+    team.ask("POST", f"/v1/identities/{team['bob'].uuid}/erasure")
+    page.reads("Deleted user")
+    page.shows("never answered")
+    team.ask("POST", f"/v1/identities/{team['bob'].uuid}/erasure?conversations=true")
+    page.shows()
 
 
 @pytest.mark.parametrize("imported", [False, pytest.param(True, marks=pytest.mark.long)])

@@ -6,6 +6,7 @@
 #include "cluster/merge/merge.h"
 #include "sides.h"
 #include "store/directory/directory.h"
+#include "store/directory/erasure.h"
 #include "store/messages/messages.h"
 
 #include <inttypes.h>
@@ -207,6 +208,50 @@ static void bulk_deletions_of_both_sides_apply(void **state) {
     assert_reads(ANN, TEAM, "bob-after ann-after ");
 }
 
+static void write_to(struct store *store, unsigned recipient, unsigned author) {
+    struct change change = message_change(CHANGE_MESSAGE, author, "direct");
+    change.message.room = (struct room_ref){.uuid = uuid_of(recipient), .direct = true};
+    apply(store, change);
+}
+
+static void erase_user(struct store *store, unsigned account, bool conversations) {
+    struct change change = change_of(CHANGE_USER_ERASE, account);
+    change.at_ms = (now_us += 1500) / 1000;
+    change.machine = true;
+    change.extension.erases_conversations = conversations;
+    apply(store, change);
+}
+
+static int64_t received_by(unsigned account) {
+    const struct uuid user = uuid_of(account);
+    struct erasure_received received;
+    assert_int_equal(store_erasure_received(cluster, &user, &received, NULL), 0);
+    return received.messages;
+}
+
+static bool refuse_deletion(const struct message_change *erase, void *context) {
+    (void)context;
+    fail_msg("a bulk deletion with scope %d was listed", (int)erase->scope);
+    return false;
+}
+
+static void conversations_that_either_side_erased_stay_erased(void **state) {
+    (void)state;
+    for (unsigned user = CAT; user <= EVE; user++) write_to(cluster, user, ANN);
+    split();
+    write_to(alone, DAN, ANN);
+    erase_user(cluster, DAN, true);
+    erase_user(alone, CAT, true);
+    erase_user(alone, EVE, false);
+    write_to(cluster, CAT, BOB);
+    // A direct room has no UUID, so its clearing would be listed as a purge of all messages without a known author.
+    assert_int_equal(store_bulk_deletions(alone, 0, refuse_deletion, NULL, NULL), 0);
+    merge();
+    assert_int_equal(received_by(CAT), 0);
+    assert_int_equal(received_by(DAN), 0);
+    assert_int_equal(received_by(EVE), 1);
+}
+
 static void members_read_only_what_they_could_read_on_the_side_that_accepted_it(void **state) {
     (void)state;
     split();
@@ -380,6 +425,7 @@ int main(void) {
         TEST(the_messages_of_both_sides_are_ordered_by_time),
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
         TEST(bulk_deletions_of_both_sides_apply),
+        TEST(conversations_that_either_side_erased_stay_erased),
         TEST(members_read_only_what_they_could_read_on_the_side_that_accepted_it),
         TEST(suspensions_on_either_side_hide_no_merged_message),
         TEST(messages_that_the_cluster_has_expired_do_not_come_back),

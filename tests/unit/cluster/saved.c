@@ -176,6 +176,19 @@ static void later_changes_of_the_cluster_do_not_keep_it(void **state) {
     }
 }
 
+static void a_conversation_that_the_cluster_has_erased_does_not_keep_it(void **state) {
+    const struct change erasure = {.kind = CHANGE_USER_ERASE,
+                                   .uuid = uuid_of(BOB),
+                                   .machine = true,
+                                   .extension.erases_conversations = true};
+    (void)state;
+    begin();
+    rejoin();
+    act(CLEAR); // No shared message remains, so the conversation cannot count as evicted.
+    assert_int_equal(apply_to(split.place.store, &erasure, &(struct answer){0}), OUTCOME_DONE);
+    assert_int_equal(finish(), 1);
+}
+
 static void any_change_of_its_own_keeps_it(void **state) {
     (void)state;
     for (enum action action = 0; action < ACTION_COUNT; action++) {
@@ -317,6 +330,7 @@ int main(int argc, char **argv) {
     };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_deleted_if_the_cluster_has_everything),
+        cmocka_unit_test(a_conversation_that_the_cluster_has_erased_does_not_keep_it),
         cmocka_unit_test(its_own_message_keeps_it_after_the_cluster_has_evicted_others),
         cmocka_unit_test(its_own_message_keeps_it_although_the_cluster_has_run_for_longer),
         cmocka_unit_test(divergence_damage_and_an_unknown_reason_keep_it),

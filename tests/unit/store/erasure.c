@@ -50,9 +50,48 @@ static void the_result_does_not_depend_on_when_the_change_log_is_trimmed(void **
     assert_memory_equal(&digests[0], &digests[1], sizeof digests[0]);
 }
 
+static void erase_with_conversations(struct store *store, unsigned account) {
+    struct change erasure = erasing_user(account);
+    erasure.extension.erases_conversations = true;
+    assert_int_equal(apply_to(store, &erasure, &(struct answer){0}), OUTCOME_DONE);
+}
+
+static void conversations_are_hidden_at_once_and_removed_in_bounded_steps(void **state) {
+    struct store *store = store_of(state);
+    flood(store, ANN, direct_room(BOB), "received", 2500);
+    post(store, BOB, direct_room(CEM), "sent");
+    post(store, CEM, direct_room(BOB), "reply");
+    post(store, ANN, direct_room(CEM), "unrelated");
+    erase_with_conversations(store, BOB);
+    assert_history(store, ANN, direct_room(BOB), "");
+    assert_history(store, CEM, direct_room(BOB), "");
+    assert_in_range(history_of(store).rows, 1500, 2500);
+    tick(store, 1000);
+    assert_in_range(history_of(store).rows, 500, 1500);
+    tick(store, 1000);
+    assert_int_equal(history_of(store).rows, 1);
+    assert_history(store, CEM, direct_room(ANN), "unrelated ");
+}
+
+static void a_user_who_only_received_messages_is_found_after_the_change_log_is_trimmed(void **state) {
+    struct store *store = store_of(state);
+    const struct uuid bob = uuid_of(BOB);
+    struct erasure_extent extent;
+    struct buf predecessors = {0};
+    post(store, ANN, direct_room(BOB), "received");
+    done(store, change_of(CHANGE_DELETE, BOB));
+    store->changes_kept = 1;
+    done(store, disabling(DAN, true));
+    assert_int_equal(store_erasure_extent(store, &bob, &extent, &predecessors, NULL), 1);
+    assert_string_equal(extent.login, "");
+    buf_free(&predecessors);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(only_an_admin_erases_and_never_an_admin),
+        CHAT_TEST(conversations_are_hidden_at_once_and_removed_in_bounded_steps),
+        CHAT_TEST(a_user_who_only_received_messages_is_found_after_the_change_log_is_trimmed),
         cmocka_unit_test(the_result_does_not_depend_on_when_the_change_log_is_trimmed),
     };
     return cmocka_run_group_tests_name("erasure", tests, NULL, NULL);
