@@ -34,7 +34,7 @@ def downloaded(window, folder, name):
 
 def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(window, server, tmp_path):
     teacher, pupil, group = new_name("keller"), new_name("s"), new_name("7b")
-    load(server, f"login,name,password,email\n{teacher},Eva Keler,chalk and board,{teacher}@school.example\n")
+    load(server, f"login,name,password,email,groups\n{teacher},Eva Keler,chalk and board,{teacher}@school.example,{group}\n")
     ask(server, "PUT", "/v1/settings/herald.name", b"Harbour School")
     file = tmp_path / "class.csv"
     file.write_text(f"login,name,email,groups\n{teacher},Eva Keller,{teacher}@school.example,{group}\n"
