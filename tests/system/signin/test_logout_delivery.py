@@ -140,15 +140,16 @@ def test_a_logout_survives_a_crash_and_a_clean_restart_repeats_none(start, provi
     sid = sign_in_and_out(provider, receiver)
     receiver.wait()
     provider.server.kill()
-    receiver.status = HANG
-    provider.server = start.restart(provider.server, address=ISSUER)
-    eventually(lambda: receiver.requests[-1].reply == HANG, "the logout is sent again")
     receiver.status = 200
-    receiver.release()
-    provider.server.wait_log(msg="delivered a logout")
-    provider.server.stop()
     provider.server = start.restart(provider.server, address=ISSUER)
-    assert list(receiver.await_sessions()) == sids(receiver.accepted()) == [sid]
+    assert list(receiver.await_sessions()) == [sid]
+
+    receiver.requests.clear()
+    restart_with_backlog(start, provider, {receiver.app.name: 10})
+    provider.server.wait_log(msg="delivered a logout", count=10)
+    provider.server.stop()  # The last of them usually still wait for their removal.
+    await_due(start.restart(provider.server, address=ISSUER))
+    assert len(receiver.requests) == 10
 
 
 def test_one_failed_retry_gives_up_all_logouts_whose_week_has_passed(start, provider, receiver):
