@@ -24,8 +24,6 @@ COMPRESS_ABOVE = 32 * 1024  # Databases and ring buffers are mostly zeros, so th
 GAINED = dict.fromkeys(["0.1.0", "f3cb9a8"], frozenset(
     "author changed disabled history id joined left_out max_age name notes past updated without_password".split()))
 GAINED["8e699fd5"] = frozenset(["given_name", "family_name"])  # The scope `profile` has these claims for every user.
-# The discovery document of OpenID Connect lists what a server supports. No release's openapi.yaml describes it.
-GAINED["8e699fd5"] |= {"backchannel_logout_supported", "backchannel_logout_session_supported"}
 
 
 def unpack(kept, place):

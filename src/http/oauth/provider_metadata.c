@@ -1,10 +1,10 @@
 // The discovery document, from which applications learn the provider's endpoints and features.
-#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/oauth/endpoint.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "oauth/scope.h"
+#include "store/signin/apps.h"
 
 #include <stdio.h>
 
@@ -37,7 +37,19 @@ static const struct {
       {"claims_supported", OAUTH_CLAIMS},
 };
 
+static bool find_logout_url(const struct app *app, void *context) {
+    bool *found = context;
+    *found = app->settings.backchannel_logout[0] != '\0';
+    return !*found;
+}
+
 static enum step_result step_send_metadata(struct call *call) {
+    bool sends_logouts = false;
+    struct err err;
+    if (store_apps(worker_store(call->worker), 0, APPS_MOST, find_logout_url, &sends_logouts, &err) < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
     char url[sizeof call->worker->settings.address + 32], scopes[OAUTH_SCOPE_TEXT_SIZE];
     struct json_writer json = oauth_begin_json(call);
     for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {
@@ -52,8 +64,7 @@ static enum step_result step_send_metadata(struct call *call) {
     json_put_bool(&json, "request_parameter_supported", false);
     json_put_bool(&json, "request_uri_parameter_supported", false); // The default would be true.
     json_put_bool(&json, "authorization_response_iss_parameter_supported", true);
-    // Applications cache this document, so the announcement does not wait until an admin sets a logout URL.
-    if (proposer_level(call->worker->proposer) >= BATCH_LEAVERS) {
+    if (sends_logouts) { // A released response gains fields only while their feature is in use.
         json_put_bool(&json, "backchannel_logout_supported", true);
         json_put_bool(&json, "backchannel_logout_session_supported", true);
     }

@@ -86,8 +86,12 @@ def announced(provider):
     return [document.get(f"backchannel_logout_{name}") for name in ("supported", "session_supported")]
 
 
-def test_discovery_announces_logouts_before_any_application_exists(start):
-    assert announced(Provider(start())) == [True, True]
+def test_discovery_announces_logouts_while_any_application_has_a_url(start):
+    provider = Provider(start())
+    _, app, _ = (provider.add_app() for _ in range(3))
+    assert announced(provider) == [None, None]
+    provider.change_app(app, backchannel_logout_uri=LOGOUT)
+    assert announced(provider) == [True, True]
 
 
 def test_a_logout_token_has_the_sid_of_every_id_token_but_cannot_replace_one(provider):
@@ -131,8 +135,8 @@ def test_the_url_waits_until_no_node_runs_0_3_0_and_the_released_command_keeps_i
     assert announced(new) == [None, None]
     for number in 1, 2:
         upgrade(cluster, number)
-    eventually(lambda: announced(new) == [True, True], "the node knows that all nodes are upgraded")
-    assert set_url(new.server)["ok"]
+    eventually(lambda: set_url(new.server)["ok"], "the node knows that all nodes are upgraded")
+    assert announced(new) == [True, True]
     subprocess.run([earlier(LEVEL_18, "herald"), "app", "modify", app.name, "--stream", "--data", new.server.directory],
                    check=True)
     await_equal_tables(cluster)

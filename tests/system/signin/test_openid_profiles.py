@@ -43,7 +43,6 @@ def test_discovery_describes_every_endpoint_and_feature(provider):
     document = response.json
     assert set(document.pop("claims_supported")) >= {"sub", "name", "preferred_username", "email", "email_verified", "groups"}
     assert document == {name: f"{provider.issuer}/oauth/{path}" for name, path in endpoints.items()} | {
-        "backchannel_logout_supported": True, "backchannel_logout_session_supported": True,
         "issuer": provider.issuer,
         "scopes_supported": ["openid", "profile", "email", "groups", "offline_access", "stream"],
         "response_types_supported": ["code"], "response_modes_supported": ["query", "fragment", "form_post"],
