@@ -20,6 +20,7 @@ from herald_harness.files import CHUNK, Files, bytes_on_disk, contents
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
 from herald_harness.forward import Site as ProtectedSite
 from herald_harness.lifetimes import DAY, Sessions
+from herald_harness.logouts import LogoutReceiver
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.moderation import GENERAL, READ_ONLY, Dispute
@@ -435,6 +436,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_signups(Site(cluster.members[2], ADDRESS))
     add_unix(Site(cluster.members[2], ADDRESS), user="scrypt")
     write_retired_secret(Site(cluster.members[2], ADDRESS))
+    write_logouts(Site(cluster.members[2], ADDRESS))
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201
@@ -682,6 +684,17 @@ def test_session_lifetimes_wait_for_the_last_node_of_0_2_0(start, tmp_path, monk
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 
+def write_logouts(site):
+    """One user stays signed in, one is disabled, and one expires."""
+    with LogoutReceiver(site) as receiver:
+        staying, leaver, guest = (site.add_user() for _ in range(3))
+        for user in staying, leaver, guest:
+            site.tokens(receiver.app, site.sign_in(user))
+        site.change_user(leaver, disabled=True)
+        site.change_user(guest, expires_at="2020-01-01")
+        eventually(lambda: set(receiver.await_sessions().values()) == {leaver.uuid, guest.uuid}, "both users are logged out")
+
+
 def write_retired_secret(site):
     site.control("app_secret", name=site.add_app(unix=True).name)
 
@@ -735,6 +748,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
         assert site.describe() == expected and site.phone.is_subscribed()
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
     write_retired_secret(upgraded)
+    write_logouts(upgraded)
     write_at(cluster, 0)
     assert "account_history" not in empty_tables(cluster.members[2])
     assert "retired_secrets" not in empty_tables(cluster.members[2])
