@@ -44,9 +44,9 @@ static void both_apostrophes_match_also_in_the_index_of_schema_17(void **state) 
     grow_old(place->store);
     const char *sql =
         "INSERT OR REPLACE INTO found (rowid, words) VALUES (1, 'sean o’brien '); PRAGMA user_version = 17";
-    undo_migrations_after_18(place->store);
     assert_int_equal(store_exec(place->store, sql, NULL), 0);
     assert_int_equal(count_found(place->store, "o'b"), 1);
+    undo_migrations_after_18(place->store);
     place_reopen(place);
     assert_int_equal(count_found(place->store, "o'b"), 2);
     assert_int_equal(count_found(place->store, "o’b"), 2);
