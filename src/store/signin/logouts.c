@@ -3,6 +3,8 @@
 
 #include "store/signin/signin_private.h"
 
+#include <string.h>
+
 #define EXPIRY_ROWS_MAX 1000 // One tick removes at most this many rows, so that other writes do not wait.
 
 static bool has_url(const struct app *app) {
@@ -155,6 +157,12 @@ int logouts_follow_group(struct store *store, const struct change *change, struc
     return more;
 }
 
+static bool admit_same_users(const struct app_settings *one, const struct app_settings *other) {
+    return ((one->flags ^ other->flags) & APP_EVERYONE) == 0 && uuid_equal(&one->account, &other->account) &&
+           one->group_count == other->group_count &&
+           memcmp(one->groups, other->groups, one->group_count * sizeof *one->groups) == 0;
+}
+
 int logouts_follow_app(struct store *store, const struct change *change, const struct app *before,
                        struct err *err) {
     struct app app;
@@ -163,6 +171,7 @@ int logouts_follow_app(struct store *store, const struct change *change, const s
     if (found == 0 || !has_url(&app))
         return has_url(before) ? store_run_with_id(store, STATEMENT_LOGOUTS_OF_APP_DROP, &before->uuid, err)
                                : 0;
+    if (has_url(before) && admit_same_users(&before->settings, &app.settings)) return 0;
     if (!has_url(before) && record_grants(store, change, STATEMENT_LOGOUTS_OF_APP_RECORD, err) != 0)
         return -1;
     return check_users_of_app(store, change, &app, err);

@@ -104,6 +104,8 @@ CAUSES = {
     "leaving the group": (lambda site, staff: staff.leave_group(), WIKI),
     "deleting the group": (lambda site, staff: site.manage("DELETE", f"/v1/groups/{staff.group['uuid']}"), WIKI),
     "admitting fewer groups": (lambda site, staff: site.change_app(staff.wiki, groups=[staff.others["name"]]), WIKI),
+    "no longer admitting everyone": (
+        lambda site, staff: site.change_app(staff.mail, everyone=False, groups=[staff.others["name"]]), ALL - WIKI),
 }
 
 
