@@ -132,17 +132,17 @@ find_sudo_group() {
         die "Herald has no Unix group ${option[sudo]} whose number this host accepts; choose --sudo from herald unix list"
 }
 
-# list_names users|groups ATTRIBUTE NAME,NAME: saves the names that Herald has, and those that pass this host's filters.
+# list_names users|groups ATTRIBUTE: saves the names that Herald has, and those that pass this host's filters.
 list_names() {
     search "$working_server" "$1" '(gidNumber=*)' "$2" >"$work/all-$1"
-    search "$working_server" "$1" "$number_filter" "$2" | comm -23 - <(tr , '\n' <<<"$3" | sort) >"$work/visible-$1"
+    search "$working_server" "$1" "$number_filter" "$2" | comm -23 - <(tr , '\n' <<<"$local_names" | sort) >"$work/visible-$1"
 }
 
 # Collects the facts for report(). It runs before any setting changes, because a search can fail.
 compare_accounts() {
     local home
-    list_names users uid "$local_names"
-    list_names groups cn "$local_names"
+    list_names users uid
+    list_names groups cn
     hidden_users=$(comm -23 "$work"/{all,visible}-users | paste -sd,)
     hidden_groups=$(comm -23 "$work"/{all,visible}-groups | comm -23 - "$work/all-users" | paste -sd,)
     # A private group lists no members, and has its user's name.

@@ -9,8 +9,7 @@
 #define JOINS_SCHEMA   19 // `room_joins`
 #define UNIX_SCHEMA    21 // `unix_entries`
 #define HISTORY_SCHEMA 23 // `account_history` and `last_active`
-#define EXPIRY_SCHEMA  24 // `accounts.expires_ms`
-#define LEAVERS_SCHEMA 24 // `logouts`
+#define LEAVERS_SCHEMA 24 // `logouts` and `accounts.expires_ms`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -88,16 +87,14 @@ static const char *const queries[] = {
 
 static const char last_use[] =
     RECORD("last_use") "'day', date(day * 86400, 'unixepoch')) FROM last_active WHERE account = " OWNER;
-// clang-format off
 static const char application_sessions[] =
     RECORD("application_session") "'name', name, 'noted_at', " TIME("at_ms") ", 'logout_pending', " FLAG("due") ") "
     "FROM logouts JOIN apps ON uuid = app WHERE account = ?1 ORDER BY at_ms";
-// clang-format on
 
 // ?1 is a UUID or NULL, and ?2 is a folded login.
-static const char find_user[] = "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
-                                "SELECT ?1 FROM changes WHERE " EVENT_IS_OF_ACCOUNT
-                                " AND login NOT NULL UNION ALL SELECT ?1 FROM " MESSAGES;
+static const char find_user[] =
+    "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
+    "SELECT ?1 FROM changes WHERE " EVENT_IS_OF_ACCOUNT " AND login NOT NULL UNION ALL SELECT ?1 FROM " MESSAGES;
 // clang-format on
 
 static void uuid_text(sqlite3_context *context, int count, sqlite3_value **values) {
@@ -274,7 +271,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     for (size_t i = 0; rc == 0 && i < sizeof queries / sizeof *queries; i++)
         rc = run_query(&reading, queries[i], err);
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, application_sessions, err);
-    if (rc == 0 && reading.schema >= EXPIRY_SCHEMA) rc = run_query(&reading, expiry_query, err);
+    if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, expiry_query, err);
     if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;
