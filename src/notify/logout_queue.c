@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define FAILURES_COUNTED                                                                                     \
-    3u // Probes prefer logouts with fewer failures. From this number on, they take turns.
+// Probes prefer logouts with fewer failures. From this number on, they take turns.
+#define FAILURES_COUNTED 3u
 
 // --- the logouts in memory -----------------------------------------------------------------------------------
 
@@ -60,6 +60,7 @@ static void trim(struct logout_queue *queue, enum logout_state state, unsigned k
 void logout_queue_init(struct logout_queue *queue, const struct uuid *app) {
     *queue =
         (struct logout_queue){.swept = {.app = *app, .at_ms = INT64_MAX}, .expired.app = *app, .sweeps = 1};
+    queue->toured = queue->swept;
 }
 
 void logout_queue_fini(struct logout_queue *queue) {
@@ -74,6 +75,7 @@ void logout_queue_refresh(struct logout_queue *queue, int64_t newest_ms) {
     if (has_new && queue->failures >= LOGOUT_FAILURES_DOWN) {
         queue->probe_ms = queue->failed_ms + WEBHOOK_PAUSE_FIRST_MS;
         queue->retry.pause_ms = WEBHOOK_PAUSE_FIRST_MS;
+        queue->tours = false;
     }
     queue->newest_ms = newest_ms;
     sweep_again(queue);
@@ -95,20 +97,38 @@ static bool has_come(uint64_t due_ms, uint64_t now_ms, uint64_t *again_ms) {
     return due_ms <= now_ms;
 }
 
+// Advances a position to the next logout that is not in memory, and adds it. At the end, rewinds it and returns 0.
+static int take_next(struct logout_queue *queue, struct store *store, struct logout_key *position,
+                     struct queued_logout **logout, struct err *err) {
+    int found;
+    while ((found = store_next_due_logout(store, position, err)) == 1) {
+        if (find(queue, position) != NULL) continue;
+        *logout = add(queue, position, err);
+        return *logout != NULL ? 1 : -1;
+    }
+    if (found == 0) position->at_ms = INT64_MAX;
+    return found;
+}
+
 static int sweep(struct logout_queue *queue, struct store *store, struct queued_logout **logout,
                  struct err *err) {
-    while (queue->sweeps > 0 && queue->count < LOGOUT_QUEUE_MAX) {
-        int found = store_next_due_logout(store, &queue->swept, false, err);
-        if (found < 0) return -1;
-        if (found == 0) {
-            queue->swept.at_ms = INT64_MAX;
-            queue->sweeps--;
-        } else if (find(queue, &queue->swept) == NULL) {
-            *logout = add(queue, &queue->swept, err);
-            return *logout != NULL ? 1 : -1;
-        }
+    for (; queue->sweeps > 0 && queue->count < LOGOUT_QUEUE_MAX; queue->sweeps--) {
+        int found = take_next(queue, store, &queue->swept, logout, err);
+        if (found != 0) return found;
     }
     return 0;
+}
+
+// Chooses the probe of an application that counts as down. It may fail only for one user with many sessions, so every
+// other probe moves the sweep on to the next user. The others tour all logouts, so that each gets an attempt.
+static int choose_probe(struct logout_queue *queue, struct store *store, struct queued_logout **logout,
+                        struct err *err) {
+    bool tours = queue->tours && queue->count < LOGOUT_QUEUE_MAX;
+    queue->tours = !queue->tours;
+    if (tours) return take_next(queue, store, &queue->toured, logout, err);
+    queue->swept.sid = (struct uuid){0};
+    sweep_again(queue);
+    return sweep(queue, store, logout, err);
 }
 
 // Chooses a rejected or a failed logout. Its row may have been deleted or replaced since its last attempt.
@@ -140,12 +160,7 @@ int logout_queue_next(struct logout_queue *queue, struct store *store, uint64_t 
     int found = repeat(queue, store, LOGOUT_REJECTED, now_ms, logout, again_ms, err);
     if (found == 0 && !down) found = sweep(queue, store, logout, err);
     if (found != 0 || queue->probe != NULL || !has_come(queue->probe_ms, now_ms, again_ms)) return found;
-    if (down) {
-        // The application may fail only for one user with many sessions, so the probe moves on to the next user.
-        queue->swept.sid = (struct uuid){0};
-        sweep_again(queue);
-        found = sweep(queue, store, logout, err);
-    }
+    if (down) found = choose_probe(queue, store, logout, err);
     if (found == 0) found = repeat(queue, store, LOGOUT_FAILED, now_ms, logout, again_ms, err);
     if (found == 1) queue->probe = *logout;
     return found;
@@ -160,7 +175,7 @@ static void note_failure(struct logout_queue *queue, struct queued_logout *logou
         queue->retry = (struct webhook_retry){0};
     } else if (!queue->expiring) {
         queue->expiring = true;
-        queue->expired.at_ms = INT64_MAX;
+        queue->expired.at_ms = INT64_MIN;
     }
     (void)webhook_retry_judge(&queue->retry, 0, false);
     queue->failed_ms = now_ms;
@@ -179,9 +194,14 @@ static void note_answer(struct logout_queue *queue, bool probed, uint64_t now_ms
     if (queue->probe_ms > now_ms + WEBHOOK_PAUSE_FIRST_MS) queue->probe_ms = now_ms + WEBHOOK_PAUSE_FIRST_MS;
 }
 
+// A proxy such as Traefik responds with 404 while it has no route to the application, and so does a mistyped URL.
+static bool is_rejection(unsigned status) {
+    return status / 100 == 4 && status != 404 && status != 408 && status != 429;
+}
+
 enum webhook_verdict logout_queue_settle(struct logout_queue *queue, struct queued_logout *logout,
                                          unsigned status, unsigned retry_after_ms, uint64_t now_ms) {
-    bool probed = queue->probe == logout, rejected = status / 100 == 4 && status != 408 && status != 429;
+    bool probed = queue->probe == logout, rejected = is_rejection(status);
     if (probed) queue->probe = NULL;
     if (status / 100 != 2 && !rejected) {
         if (retry_after_ms > 0 && now_ms + retry_after_ms > queue->quiet_ms)
@@ -199,7 +219,7 @@ enum webhook_verdict logout_queue_settle(struct logout_queue *queue, struct queu
 int logout_queue_expire(struct logout_queue *queue, struct store *store, struct logout_key *key,
                         struct err *err) {
     while (queue->expiring && queue->count < LOGOUT_QUEUE_MAX) {
-        int found = store_next_due_logout(store, &queue->expired, true, err);
+        int found = store_next_overdue_logout(store, &queue->expired, err);
         queue->expiring = found == 1;
         if (found != 1) return found;
         struct queued_logout *logout = find(queue, &queue->expired);

@@ -2,7 +2,7 @@
 // logouts that have had an attempt. It does no network I/O, and its times are monotonic.
 //
 //   the sweep ──► SENDING ── 2xx, or the third rejection ──► FINISHED ──► REMOVING ──► forgotten
-//                    ├────── 4xx except 408 and 429 ───────► REJECTED: sent again after 1 s and 2 s
+//                    ├────── 4xx except 404, 408 and 429 ──► REJECTED: sent again after 1 s and 2 s
 //                    └────── anything else ────────────────► FAILED: waits for a probe
 //
 // The *sweep* gives each logout its first attempt, the newest first, so neither a failing logout nor a backlog delays
@@ -42,7 +42,8 @@ struct logout_queue { // Callers read only `in_state`.
     unsigned count, in_state[LOGOUT_STATES];
     struct logout_key swept, expired; // the positions of the sweep, and of the search for overdue logouts
     unsigned sweeps;                  // the number of sweeps to finish, including the current one
-    bool expiring;
+    struct logout_key toured;         // the position of every other probe, which no new logout rewinds
+    bool expiring, tours;
     int64_t newest_ms;
     unsigned failures; // in a row, without those of probes
     struct webhook_retry retry;

@@ -4,7 +4,7 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "oauth/scope.h"
-#include "store/signin/apps.h"
+#include "store/signin/due_logouts.h"
 
 #include <stdio.h>
 
@@ -37,16 +37,10 @@ static const struct {
       {"claims_supported", OAUTH_CLAIMS},
 };
 
-static bool find_logout_url(const struct app *app, void *context) {
-    bool *found = context;
-    *found = app->settings.backchannel_logout[0] != '\0';
-    return !*found;
-}
-
 static enum step_result step_send_metadata(struct call *call) {
-    bool sends_logouts = false;
     struct err err;
-    if (store_apps(worker_store(call->worker), 0, APPS_MOST, find_logout_url, &sends_logouts, &err) < 0) {
+    int sends_logouts = store_has_logout_urls(worker_store(call->worker), &err);
+    if (sends_logouts < 0) {
         call_broken(call, &err);
         return STEP_OVER;
     }
@@ -64,7 +58,7 @@ static enum step_result step_send_metadata(struct call *call) {
     json_put_bool(&json, "request_parameter_supported", false);
     json_put_bool(&json, "request_uri_parameter_supported", false); // The default would be true.
     json_put_bool(&json, "authorization_response_iss_parameter_supported", true);
-    if (sends_logouts) { // A released response gains fields only while their feature is in use.
+    if (sends_logouts == 1) { // A released response gains fields only while their feature is in use.
         json_put_bool(&json, "backchannel_logout_supported", true);
         json_put_bool(&json, "backchannel_logout_session_supported", true);
     }

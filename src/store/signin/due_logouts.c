@@ -26,15 +26,9 @@ int store_next_logout_app(struct store *store, struct uuid *app, int64_t *newest
     return found;
 }
 
-int store_next_due_logout(struct store *store, struct logout_key *key, bool overdue, struct err *err) {
+static int next_key(struct store *store, enum statement which, struct logout_key *key, struct err *err) {
     const struct logout_key previous = *key;
-    struct store_meta meta;
-    if (overdue && store_meta(store, &meta, err) != 0) return -1;
-    struct row row = begin_with_key(store, STATEMENT_DUE_LOGOUT_NEXT, &previous);
-    if (overdue)
-        row_put_number(&row, meta.elapsed_ms);
-    else
-        row_put_nothing(&row);
+    struct row row = begin_with_key(store, which, &previous);
     int found = row_next(&row, err);
     if (found == 1) {
         key->at_ms = row_number(&row, 0);
@@ -44,11 +38,22 @@ int store_next_due_logout(struct store *store, struct logout_key *key, bool over
     return found;
 }
 
+int store_next_due_logout(struct store *store, struct logout_key *key, struct err *err) {
+    return next_key(store, STATEMENT_DUE_LOGOUT_NEXT, key, err);
+}
+
+int store_next_overdue_logout(struct store *store, struct logout_key *key, struct err *err) {
+    return next_key(store, STATEMENT_OVERDUE_LOGOUT_NEXT, key, err);
+}
+
 int store_logout_is_due(struct store *store, const struct logout_key *key, struct err *err) {
     struct row row = begin_with_key(store, STATEMENT_DUE_LOGOUT, key);
-    int found = row_next(&row, err);
-    row_end(&row);
-    return found;
+    return row_exists(&row, err);
+}
+
+int store_has_logout_urls(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_LOGOUT_URLS_ANY);
+    return row_exists(&row, err);
 }
 
 int store_logout_failures(struct store *store,

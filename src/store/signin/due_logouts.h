@@ -9,11 +9,14 @@
 #include "wire/logout_change.h"
 #include "wire/send_cursor.h"
 
+int store_has_logout_urls(struct store *store, struct err *err);
 // Advances *app, which starts as nil, to the next application with a due logout, and reads the time of its newest one.
 int store_next_logout_app(struct store *store, struct uuid *app, int64_t *newest_ms, struct err *err);
 // Advances *key to the application's next due logout, in descending order of time, account and `sid`. Start with the
-// time INT64_MAX. With `overdue`, it finds only logouts whose week has passed.
-int store_next_due_logout(struct store *store, struct logout_key *key, bool overdue, struct err *err);
+// time INT64_MAX.
+int store_next_due_logout(struct store *store, struct logout_key *key, struct err *err);
+// Does the same in ascending order from INT64_MIN, and stops at the first logout whose week has not passed.
+int store_next_overdue_logout(struct store *store, struct logout_key *key, struct err *err);
 int store_logout_is_due(struct store *store, const struct logout_key *key, struct err *err);
 
 // Lists the applications whose status has an error, by name. `waiting` is true if a logout is due. Returns 0 or -1.

@@ -169,7 +169,7 @@ def test_the_problem_names_each_failing_application_until_its_cause_has_gone(sta
     provider = Provider(start(env=clock.env | {"SSL_CERT_FILE": str(trusted.certificate)}))
     redirect = f"HTTP/1.1 307 Moved\r\nLocation: {trusted.url('/moved')}\r\nContent-Length: 0\r\n\r\n".encode()
     untrusted = start.keep(LogoutReceiver(provider, tls=tmp_path))
-    moved, deleted, recovers, rejects = (start.keep(LogoutReceiver(provider, reply)) for reply in (redirect, DROP, 500, 404))
+    moved, deleted, recovers, rejects = (start.keep(LogoutReceiver(provider, reply)) for reply in (redirect, DROP, 404, 400))
     sid = sign_in_and_out(provider, untrusted, moved, deleted, recovers, rejects)
     for one, error in [(untrusted, "'s certificate is not trusted"), (moved, " responded with status 307, and redirects")]:
         provider.server.wait_log(f"app={one.app.name} .*{error}")
@@ -288,11 +288,10 @@ def test_200_hanging_applications_leave_sockets_for_another(start, provider, rec
 
 @pytest.mark.long
 def test_at_most_256_requests_run_at_once(start, provider):
-    hanging = start.keep(Receiver(HANG))
+    hanging, hook, site = start.keep(Receiver(HANG)), start.keep(Receiver()), Site(provider.server)
+    site.add("hook", hook.url(), to="team")
     restart_with_backlog(start, provider, {provider.add_app(backchannel_logout_uri=hanging.url()).name: 1 for _ in range(270)})
+    site.server = provider.server
     hanging.wait(256)
-    with Receiver() as hook:  # The sender has had many further steps when the webhook arrives.
-        site = Site(provider.server)
-        site.add("hook", hook.url(), to="team")
-        site.post("Hello")
-        assert sum(one.at < hook.wait()[0].at for one in hanging.wait(270)) == 256
+    site.post("Hello")  # The sender has had many further steps when the webhook arrives.
+    assert sum(one.at < hook.wait()[0].at for one in hanging.wait(270)) == 256

@@ -92,6 +92,8 @@ def test_discovery_announces_logouts_while_any_application_has_a_url(start):
     assert announced(provider) == [None, None]
     provider.change_app(app, backchannel_logout_uri=LOGOUT)
     assert announced(provider) == [True, True]
+    provider.change_app(app, backchannel_logout_uri=None)
+    assert announced(provider) == [None, None]
 
 
 def test_a_logout_token_has_the_sid_of_every_id_token_but_cannot_replace_one(provider):

@@ -13,7 +13,7 @@ struct trial {
     struct store *store;
     struct logout_queue queue;
     uint64_t now_ms;
-    int64_t from, to;
+    int64_t from, to; // A `sid` that begins with a zero always gets 200.
     unsigned status, attempts, delivered, given_up;
 };
 
@@ -32,11 +32,11 @@ static void end_trial(struct trial *trial) {
 static void add_logouts(struct trial *trial, int at_ms, unsigned users, unsigned sessions) {
     char sql[400];
     int64_t newest_ms;
-    (void)snprintf(
-        sql, sizeof sql,
-        "WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT %u) INSERT INTO logouts "
-        "SELECT CAST(format('%%16d', i / %u) AS BLOB), x'01%030d', randomblob(16), 1, 0, %d, 1000 FROM n",
-        users * sessions, sessions, 0, at_ms);
+    (void)snprintf(sql, sizeof sql,
+                   "WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT %u) INSERT INTO logouts "
+                   "SELECT CAST(format('%%16d', i / %u) AS BLOB), x'01%030d', "
+                   "CAST(format('%%8d%%8d', i, %d) AS BLOB), 1, 0, %d, 1000 FROM n",
+                   users * sessions, sessions, 0, at_ms, at_ms);
     assert_int_equal(store_exec(trial->store, sql, NULL), 0);
     assert_int_equal(store_next_logout_app(trial->store, &(struct uuid){0}, &newest_ms, NULL), 1);
     logout_queue_refresh(&trial->queue, newest_ms);
@@ -60,7 +60,8 @@ static uint64_t send_due(struct trial *trial) {
         int found = logout_queue_next(&trial->queue, trial->store, trial->now_ms, &logout, &again_ms, NULL);
         assert_true(found >= 0 && trial->queue.count <= LOGOUT_QUEUE_MAX);
         if (found == 0) return again_ms;
-        bool fails = logout->key.at_ms >= trial->from && logout->key.at_ms <= trial->to;
+        bool fails = logout->key.at_ms >= trial->from && logout->key.at_ms <= trial->to &&
+                     logout->key.sid.bytes[0] != 0;
         enum webhook_verdict verdict =
             logout_queue_settle(&trial->queue, logout, fails ? trial->status : 200, 0, trial->now_ms);
         assert_true(++trial->attempts < 10000);
@@ -82,7 +83,7 @@ static void run_for(struct trial *trial, uint64_t duration_ms) {
 }
 
 static void an_outage_costs_one_attempt_for_each_pause_and_loses_nothing(void **state) {
-    static const unsigned statuses[] = {0, 302, 408, 429, 500, 503};
+    static const unsigned statuses[] = {0, 302, 404, 408, 429, 500, 503};
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         struct trial trial = begin_trial(state, statuses[i], 1, 1);
         add_logouts(&trial, 1, 100, 3);
@@ -98,7 +99,7 @@ static void an_outage_costs_one_attempt_for_each_pause_and_loses_nothing(void **
 }
 
 static void each_rejected_logout_has_three_attempts(void **state) {
-    static const unsigned statuses[] = {400, 401, 404, 410};
+    static const unsigned statuses[] = {400, 401, 405, 410};
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         struct trial trial = begin_trial(state, statuses[i], 2, 2);
         add_logouts(&trial, 1, 1, 1);
@@ -146,6 +147,17 @@ static void a_user_whose_400_logouts_fail_delays_others_by_one_pause(void **stat
     end_trial(&trial);
 }
 
+static void a_logout_behind_many_failing_ones_of_its_user_gets_its_attempt(void **state) {
+    struct trial trial = begin_trial(state, 500, 2, 2);
+    add_logouts(&trial, 2, 1, 100);
+    const char *sql = "UPDATE logouts SET sid = x'00000000000000000000000000000001' "
+                      "WHERE sid = (SELECT min(sid) FROM logouts)";
+    assert_int_equal(store_exec(trial.store, sql, NULL), 0);
+    run_for(&trial, 24 * HOUR_MS);
+    assert_int_equal(trial.delivered, 1);
+    end_trial(&trial);
+}
+
 static void a_failed_removal_repeats_no_delivery(void **state) {
     struct trial trial = begin_trial(state, 200, 0, 0);
     add_logouts(&trial, 1, 300, 1);
@@ -175,10 +187,14 @@ static void finding_the_next_logout_does_not_read_the_backlog(void **state) {
     struct trial trial = begin_trial(state, 200, 0, 0);
     struct logout_key key = {.app = app, .at_ms = INT64_MAX};
     add_logouts(&trial, 1, 500, 1);
-    for (int i = 0; i < 500; i++) assert_int_equal(store_next_due_logout(trial.store, &key, false, NULL), 1);
+    for (int i = 0; i < 500; i++) assert_int_equal(store_next_due_logout(trial.store, &key, NULL), 1);
+    key.at_ms = INT64_MIN;
+    assert_int_equal(store_next_overdue_logout(trial.store, &key, NULL), 0);
     sqlite3_stmt **statements = trial.store->statements;
     assert_in_range(sqlite3_stmt_status(statements[STATEMENT_DUE_LOGOUT_NEXT], SQLITE_STMTSTATUS_VM_STEP, 0),
                     1, 500 * 100);
+    assert_in_range(
+        sqlite3_stmt_status(statements[STATEMENT_OVERDUE_LOGOUT_NEXT], SQLITE_STMTSTATUS_VM_STEP, 0), 1, 100);
     assert_in_range(sqlite3_stmt_status(statements[STATEMENT_DUE_LOGOUT_APP], SQLITE_STMTSTATUS_VM_STEP, 0),
                     1, 100);
     end_trial(&trial);
@@ -190,6 +206,7 @@ int main(void) {
         STORY(each_rejected_logout_has_three_attempts),
         STORY(a_logout_that_always_fails_delays_no_older_or_newer_logout),
         STORY(a_user_whose_400_logouts_fail_delays_others_by_one_pause),
+        STORY(a_logout_behind_many_failing_ones_of_its_user_gets_its_attempt),
         STORY(a_failed_removal_repeats_no_delivery),
         STORY(a_row_that_is_marked_again_replaces_its_finished_or_failed_logout),
         STORY(finding_the_next_logout_does_not_read_the_backlog),
