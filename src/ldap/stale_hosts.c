@@ -35,18 +35,19 @@ static int compare_hosts(const void *left, const void *right) {
 static bool describe(char cause[LISTED_TEXT_SIZE], const struct stale_host *host,
                      const struct stale_host *previous) {
     size_t len = strlen(cause), space = LISTED_TEXT_SIZE - strlen(MORE) - len;
-    int needed =
-        previous != NULL && strcmp(previous->app, host->app) == 0
-            ? snprintf(cause + len, space, ", %s", host->address)
-            : snprintf(cause + len, space, "; the application %s %s: %s", host->app,
-                       host->app_is_gone ? "was deleted or lost --unix" : "has a new secret", host->address);
+    int needed = previous != NULL && strcmp(previous->app, host->app) == 0
+                     ? snprintf(cause + len, space, ", %s", host->address)
+                     : snprintf(cause + len, space, "; the application %s %s is used by %s", host->app,
+                                host->app_is_gone ? "was deleted or lost --unix, but"
+                                                  : "has a new secret, but the old one",
+                                host->address);
     if ((size_t)needed < space) return true;
     cause[len] = '\0';
     return false;
 }
 
 static void report(const struct stale_hosts *stale, uint64_t now_ms) {
-    char cause[LISTED_TEXT_SIZE] = "these hosts are refused, and rely on their cached users";
+    char cause[LISTED_TEXT_SIZE] = "refused hosts still admit their cached users";
     size_t named = 0;
     while (named < stale->count &&
            describe(cause, &stale->hosts[named], named > 0 ? &stale->hosts[named - 1] : NULL))

@@ -49,7 +49,7 @@ void logout_health_check(struct store *store, int64_t now_ms) {
     else if (survey.gave_up)
         problem_list_set(LISTED_LOGOUT, cause,
                          CHECK_APP
-                         "Herald does not repeat a missed logout, so search its log for \"gave up\" and end "
+                         "a missed logout is not repeated, so search Herald's log for \"gave up\" and end "
                          "those users' sessions in the application; to dismiss this, " SET_URL);
     else
         problem_list_set(LISTED_LOGOUT, cause, CHECK_APP "to correct the URL or to retry at once, " SET_URL);

@@ -24,12 +24,12 @@ static const struct wording {
                                     .advice = "Disable the user in each application."},
     [ACCESS_ldap_apps] = {"Sessions and API keys in LDAP applications",
                           .advice = "Disable the user in each application."},
-    [ACCESS_apps_with_logout] =
-        {"API keys in applications with a logout URL",
-         .advice = "Revoke the keys there. Herald sends a logout for each session that it knows, but cannot "
-                   "confirm the effect. A failed delivery is listed as a problem."},
+    [ACCESS_apps_with_logout] = {"API keys in applications with a logout URL",
+                                 .advice = "Revoke the keys there. Herald sends a logout for each session, "
+                                           "and lists a failure as a problem. It does not know sessions from "
+                                           "before a restore, or from long before the URL was set."},
     [ACCESS_linux_hosts] =
-        {"Logins on Linux hosts that cannot reach Herald",
+        {"Logins on Linux hosts, if a host cannot reach Herald",
          .advice = "Check that each host is connected. It then refuses the user after about a minute."},
     [ACCESS_processes] = {"Running shells and jobs",
                           "After a minute, remove the user's scheduled jobs on each Linux host, and run:",
@@ -45,7 +45,7 @@ static const struct wording {
                                             "only those that were last configured with the admin's account."},
     [ACCESS_app_secrets] = {"Secrets of applications",
                             .advice = "Replace those that the admin knows with herald app secret NAME."},
-    [ACCESS_signup_links] = {"Sign-up links from other admins, tokens or the server",
+    [ACCESS_signup_links] = {"Any sign-up links from other admins, tokens or the server",
                              .advice =
                                  "Check herald signup list, and delete the links that the admin knows."},
     [ACCESS_join_tokens] = {"Join tokens, which work for an hour",

@@ -400,7 +400,7 @@ def check_problem_of_an_idle_host(site, host, start):
     site.restart(start)
     # Nobody uses the host, so these are SSSD's own retries. They outlast the three minutes for which one refusal counts.
     site.server.wait_log(msg="LDAP bind refused", count=7, seconds=3 * CACHE_DEADLINE)
-    assert "servers has a new secret: 127.0.0.1" in host_problem(site.server)["cause"]
+    assert "servers has a new secret, but the old one is used by 127.0.0.1" in host_problem(site.server)["cause"]
     assert not site.server.count_log(RESOLVED) and host.admits("bob", key="bob")
     host.run("sh", "-c", NEW_SECRET.replace("FILE", "/dev/stdin"), input=secret)
     assert not cached(host, "bob", "dn") and site.ways_in("bob") == [] and site.has_sudo("alice")

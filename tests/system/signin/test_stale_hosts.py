@@ -34,8 +34,9 @@ def test_the_problem_names_each_application_and_host_and_returns_after_a_restart
         assert bind(server, *credentials, f"127.0.0.{number}") == REFUSED
     assert bind(server, dn, current, "127.0.0.9") == bind(server, dn, current, "127.0.0.2") == 0
     assert host_problem(server)["cause"].split("; the application ")[1:] == [
-        "Servers has a new secret: 127.0.0.2, 127.0.0.3", "kiosk was deleted or lost --unix: 127.0.0.5",
-        "lab was deleted or lost --unix: 127.0.0.4"]
+        "Servers has a new secret, but the old one is used by 127.0.0.2, 127.0.0.3",
+        "kiosk was deleted or lost --unix, but is used by 127.0.0.5",
+        "lab was deleted or lost --unix, but is used by 127.0.0.4"]
     status = herald_run(home, "status", "--data", server.directory).stdout
     assert "127.0.0.3" in status and NEW_SECRET in status and disconnect_command() in status
     code, public = ask(server, "GET", "/health/ready")
@@ -45,7 +46,7 @@ def test_the_problem_names_each_application_and_host_and_returns_after_a_restart
     server.kill()
     server = start.restart(server, **OPTIONS)
     assert bind(server, *deleted) == REFUSED
-    assert host_problem(server)["cause"].endswith("lab has a new secret: 127.0.0.2")
+    assert host_problem(server)["cause"].endswith("lab has a new secret, but the old one is used by 127.0.0.2")
 
 
 def test_guessed_secrets_and_other_ldap_clients_raise_no_problem(start):
@@ -93,6 +94,6 @@ def test_every_node_lists_a_host_that_only_one_node_refuses(start, tmp_path):
     old = add_hosts(directory, "servers")
     directory.app_command("secret", name="servers")
     eventually(lambda: bind(cluster.members[2], *old) == REFUSED, "the node has the new secret")
-    assert "servers has a new secret: 127.0.0.2" in host_problem(cluster.members[2])["cause"]
+    assert "servers has a new secret, but the old one is used by 127.0.0.2" in host_problem(cluster.members[2])["cause"]
     for node in cluster.members[:2]:
         assert eventually(lambda: host_problem(node), "the node lists the problem")["node"] == cluster.told(2)["name"]

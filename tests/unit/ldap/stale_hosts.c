@@ -28,10 +28,12 @@ static void a_host_is_listed_until_it_stops_trying(void **state) {
     note(&stale, "lab", 2, 0);
     note(&stale, "web", 1, 0);
     note(&stale, "web", 2, 1000);
-    assert_string_equal(cause_at(&stale, STALE_HOST_MS - 1),
-                        "the application lab has a new secret: 192.0.2.2; "
-                        "the application web has a new secret: 192.0.2.1, 192.0.2.2");
-    assert_string_equal(cause_at(&stale, STALE_HOST_MS), "the application web has a new secret: 192.0.2.2");
+    assert_string_equal(
+        cause_at(&stale, STALE_HOST_MS - 1),
+        "the application lab has a new secret, but the old one is used by 192.0.2.2; "
+        "the application web has a new secret, but the old one is used by 192.0.2.1, 192.0.2.2");
+    assert_string_equal(cause_at(&stale, STALE_HOST_MS),
+                        "the application web has a new secret, but the old one is used by 192.0.2.2");
     assert_string_equal(cause_at(&stale, STALE_HOST_MS + 1000), "");
     stale_hosts_fini(&stale);
 }
@@ -46,7 +48,7 @@ static void hosts_beyond_the_limit_keep_the_problem_listed(void **state) {
     assert_non_null(strstr(cause_at(&stale, STALE_HOST_MS), "further hosts"));
     note(&stale, "web", 200, STALE_HOST_MS);
     assert_string_equal(cause_at(&stale, STALE_HOST_MS + 1000),
-                        "the application web has a new secret: 192.0.2.200");
+                        "the application web has a new secret, but the old one is used by 192.0.2.200");
     stale_hosts_fini(&stale);
 }
 
