@@ -2,6 +2,7 @@
 #include "lists/line_plan.h"
 
 #include "base/glyph.h"
+#include "base/scan.h"
 #include "wire/change.h"
 
 #include <string.h>
@@ -20,13 +21,30 @@ static bool is_address(struct str text, struct str address) {
            strcmp(one.fold, other.fold) == 0;
 }
 
-// A file may have the same name with decomposed accents or no-break spaces, which must not suggest another person.
+// Writes a name without its case and whitespace. Case folding alone keeps the Turkish forms of I apart.
+static int write_letters(struct str name, struct buf *out) {
+    const uint32_t dot_above = 0x307;
+    struct buf compatible = {0}, folded = {0};
+    int status = normal_write(name, NORMAL_COMPATIBLE, &compatible) ||
+                 normal_write(buf_str(&compatible), NORMAL_FOLDED, &folded);
+    for (struct str rest = buf_str(&folded); rest.len > 0 && status == 0;) {
+        struct glyph glyph = glyph_next(rest);
+        char bytes[GLYPH_MAX_BYTES];
+        if (glyph.kind != GLYPH_SPACE && glyph.character != dot_above)
+            status = buf_append(out, bytes, glyph_encode(glyph_capital(glyph.character), bytes));
+        rest = str_skip(rest, glyph.len);
+    }
+    buf_free(&compatible);
+    buf_free(&folded);
+    return status;
+}
+
+// Another case, spacing or Unicode form of a name must not suggest another person.
 static bool is_name(struct str text, struct str name) {
     if (str_equal(text, name)) return true;
     struct buf one = {0}, other = {0};
-    bool same = text.len > 0 && name.len > 0 && normal_write(text, NORMAL_COMPATIBLE, &one) == 0 &&
-                normal_write(name, NORMAL_COMPATIBLE, &other) == 0 &&
-                str_equal(buf_str(&one), buf_str(&other));
+    bool same = text.len > 0 && name.len > 0 && write_letters(text, &one) == 0 &&
+                write_letters(name, &other) == 0 && str_equal(buf_str(&one), buf_str(&other));
     buf_free(&one);
     buf_free(&other);
     return same;
@@ -77,7 +95,7 @@ static enum owner find_owner(const struct list_record *record, const struct line
     if (!renames(record, account)) return OWNER_SAME;
     bool gains_access = account->lacks_group || (has_left(account) && asks_to_enable(record, options));
     if (gains_access && (has_left(account) || has_other_address(record, account))) return OWNER_OTHER;
-    if (account->name.len == 0) return OWNER_SAME;
+    if (account->name.len == 0 && !has_left(account)) return OWNER_SAME;
     // The same address proves nothing, because many sites derive the address from the login.
     // If a disabled account only got the new name now, the next import would find nothing suspicious in enabling it.
     return gains_access || has_left(account) || extends(record, account) ? OWNER_UNCLEAR : OWNER_SAME;
@@ -136,6 +154,7 @@ static void verify(const struct list_record *record, bool address_taken, struct 
 
 static struct line_plan plan_new(const struct list_record *record, const struct line_account *previous,
                                  bool address_taken, const struct line_options *options) {
+    if (record->foreign_bot) return (struct line_plan){.action = LINE_SKIP};
     if (options->importer == IMPORTER_TOKEN && line_is_admin(record))
         return refuse(LINE_FORBIDDEN,
                       "an admin token cannot create an admin; import as an admin user (--user), or import "
@@ -174,7 +193,7 @@ static struct line_plan complete(const struct list_record *record, const struct 
         sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
     plan.stays_expired =
         record->expired ? account->disabled : !record->disabled && lacks_new_date(record, account);
-    plan.kept_expiry = !plan.sets_expiry && has_other_expiry(record, account);
+    plan.kept_expiry = !plan.sets_expiry && !plan.kept_name && has_other_expiry(record, account);
     plan.extends = plan.sets_expiry && extends(record, account);
     plan.stays_disabled = !sets_status && account->disabled && !record->disabled && !plan.stays_expired;
     plan.stays_enabled = !sets_status && !account->disabled && disables(record);
@@ -204,12 +223,18 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     enum owner owner = anonymous ? OWNER_SAME : find_owner(record, account, options);
     if (owner == OWNER_OTHER && options->reassign && !account->admin)
         return plan_new(record, account, address_taken, options);
-    if (owner != OWNER_SAME) return refuse_owner(record, account, owner);
+    // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
+    bool only_disables = owner == OWNER_UNCLEAR && disables(record);
+    if (owner != OWNER_SAME && !only_disables) return refuse_owner(record, account, owner);
     if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
 
     struct line_plan plan = {.stays_verified =
                                  account->verified && is_address(buf_str(&record->email), account->email)};
     compare(record, account, options, &plan);
+    if (only_disables)
+        plan = (struct line_plan){.sets = plan.sets & CHANGE_SETS_DISABLED,
+                                  .sets_expiry = plan.sets_expiry && !extends(record, account),
+                                  .kept_name = true};
     // Applications link accounts by verified address. If the name changes and the password stays, the address could
     // belong to somebody other than the person who knows that password.
     if (!renames(record, account) && !plan.stays_verified && !options->names_only)
@@ -243,6 +268,9 @@ bool line_plan_creates(const struct line_plan *plan) {
 }
 
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record) {
+    if (plan->kept_name)
+        return "is disabled, but the account keeps its name and address, because the new name could mean "
+               "another person";
     if (plan->stays_expired)
         return "has expired and stays disabled; an import enables the account only with a future date in the "
                "column account_expires_at";

@@ -27,9 +27,10 @@ struct line_account {
     bool lacks_group;   // The line lists a group that the account is not in.
 };
 
-// After every action but LINE_REFUSE, the account joins the groups of the line.
+// After every action but LINE_REFUSE and LINE_SKIP, the account joins the groups of the line.
 enum line_action {
     LINE_REFUSE,
+    LINE_SKIP, // The caller reports LIST_BOT_SKIPPED.
     LINE_CREATE,
     LINE_KEEP,
     LINE_UPDATE,
@@ -68,6 +69,7 @@ struct line_plan {
     bool stays_disabled;  // The file does not mark the user as disabled.
     bool stays_enabled;   // The file marks the user as disabled.
     bool stays_expired;   // Like `stays_disabled`, but no option enables the account without a new date.
+    bool kept_name;       // The line disables the account, but could be about another person.
     bool kept_expiry;     // The line has another expiry date, and `update` is not set.
     bool extends;         // The account expires later than before, or never.
     bool kept_attributes; // See LIST_ATTRIBUTES_KEPT.

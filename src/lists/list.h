@@ -103,7 +103,6 @@ struct list {
     } groups;
     struct list_accounts accounts;
     struct seen seen;
-    struct seen bots;      // the logins of the bots that were left out
     struct parser *parser; // not owned
 };
 
@@ -119,7 +118,7 @@ struct list_record {
     bool expired;    // `disabled` is set only because `expires_ms` has passed.
     bool has_expiry; // The record has an expiry date, or "never".
     int64_t expires_ms;       // 0 unless the record has a date
-    bool skipped_bot;         // The cause of LIST_DELETED is LIST_BOT_SKIPPED. Only `login` is set.
+    bool foreign_bot;         // The user is another product's bot, and gets no new account.
     bool has_password;        // the record has a password or a hash
     bool email_dropped;       // The exported address is invalid. The caller reports LIST_EMAIL_DROPPED.
     bool attribute_dropped;   // A user attribute is invalid. The caller reports LIST_ATTRIBUTE_INVALID.
@@ -172,13 +171,12 @@ uint64_t list_position(const struct list *reader, uint64_t offset);
 
 enum list_result { LIST_RECORD, LIST_AGAIN, LIST_DELETED, LIST_END, LIST_WRONG, LIST_FAILED };
 // Reads the next record. LIST_AGAIN means an exact duplicate of an earlier record. LIST_DELETED means that
-// the user is deleted or a bot. LIST_WRONG means that this record is invalid, with the cause in `err`, but
+// the user is deleted. LIST_WRONG means that this record is invalid, with the cause in `err`, but
 // reading can continue. LIST_FAILED means that reading cannot continue.
 enum list_result list_next(struct list *reader, struct list_record *record, struct err *err);
 
 // Returns true if a record with this login has been read.
 bool list_has(const struct list *reader, struct str login);
-bool list_has_skipped_bot(const struct list *reader, struct str login);
 
 // heading.c: processes a CSV record while the header is still unknown. Returns 0 to continue with the next
 // record, also if this record was the header. Returns -1 and sets `err` on failure.

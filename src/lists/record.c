@@ -34,7 +34,7 @@ void record_clear(struct list_record *record) {
     record->setting = record->of_group = record->named = record->disabled = record->told =
         record->has_password = record->email_dropped = record->attribute_dropped = false;
     record->declared_unverified = record->locked = record->digest = record->drops_uuid = false;
-    record->drops_sub = record->declared_verified = record->guest = record->skipped_bot = false;
+    record->drops_sub = record->declared_verified = record->guest = record->foreign_bot = false;
     record->expired = record->has_expiry = false;
     record->expires_ms = 0;
     record->plain = record->attribute_bytes = 0;
@@ -427,21 +427,6 @@ bool list_has(const struct list *reader, struct str login) {
     return seen_has(&reader->seen, folded(login, &parsed));
 }
 
-bool list_has_skipped_bot(const struct list *reader, struct str login) {
-    struct login parsed;
-    return seen_has(&reader->bots, folded(login, &parsed));
-}
-
-static enum list_result skip_bot(struct list *reader, struct str login, struct list_record *record,
-                                 struct err *err) {
-    struct login parsed;
-    record->skipped_bot = true;
-    if (buf_append_str(&record->login, login) ||
-        seen_put(&reader->bots, folded(login, &parsed), reader->line) < 0)
-        return record_no_memory(err);
-    return LIST_DELETED;
-}
-
 // Rejects a login that appeared earlier in the file, because the intended record would be ambiguous.
 static enum list_result check_once(struct list *reader, const struct list_record *record, struct err *err) {
     struct login login;
@@ -523,7 +508,7 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
         record_note(&reader->deleted, reader->line);
         return LIST_DELETED;
     }
-    if (texts->role == SLACK_BOT) return skip_bot(reader, texts->of[COLUMN_LOGIN], record, err);
+    record->foreign_bot = texts->role == SLACK_BOT;
     if (drop_duplicate_groups(reader, &record->groups, err)) return LIST_WRONG;
     record->has_expiry = texts->of[COLUMN_EXPIRES].len > 0;
     if (record->has_expiry && expiry_cell_parse(texts->of[COLUMN_EXPIRES], &record->expires_ms, err))

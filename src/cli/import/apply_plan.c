@@ -48,8 +48,8 @@ void apply_plan_begin(struct import *import, struct slot *slot) {
     slot->step = import->api.args->dry_run ? STEP_LOOK_UP : STEP_CREATE;
     if (!slot->record.setting) {
         slot->plan = line_plan(&slot->record, NULL, slot->address_taken, &import->rules);
-        // An account that this importer may not create is only refused if it does not exist yet.
-        if (slot->plan.action == LINE_REFUSE) slot->step = STEP_LOOK_UP;
+        // An account that this importer may not create is only refused or skipped if it does not exist yet.
+        if (slot->plan.action != LINE_CREATE) slot->step = STEP_LOOK_UP;
         if (turns_wait_at_start(import, slot)) return;
     }
     work_send(import, slot, slot->step, 0);
@@ -222,6 +222,8 @@ void apply_plan(struct import *import, struct slot *slot, bool previewed) {
 
     if (plan->action == LINE_REFUSE)
         refuse(import, slot);
+    else if (plan->action == LINE_SKIP)
+        work_finish(import, slot, LEFT_OUT);
     else if (!previewed && needs_preview(import, plan, &account))
         preview(import, slot, freed ? STR("unused@dry-run.invalid") : address);
     else if (import->api.args->dry_run &&

@@ -146,6 +146,7 @@ enum exits import_run(struct args *args) {
         outcome = identify(&import->api);
         args->chosen.moves = import->api.is_admin;
         if (outcome == EXIT_DONE) outcome = import_file(import);
+        work_say_leavers(import);
         list_close(&import->reader);
         if (import->source.fd > STDIN_FILENO) close(import->source.fd);
         handout_close(&import->handout, args->passwords);

@@ -85,10 +85,7 @@ static void read_one(struct import *import) {
     import->unread += result == LIST_WRONG;
     if (slot->done) {
         slot->end = result == LIST_AGAIN ? PRESENT : result == LIST_DELETED ? LEFT_OUT : REFUSED;
-        if (result != LIST_DELETED)
-            work_say_lines(import, slot->line, import->reader.lines, err.text);
-        else if (slot->record.skipped_bot)
-            work_say_user(import, slot, LIST_BOT_SKIPPED);
+        if (result != LIST_DELETED) work_say_lines(import, slot->line, import->reader.lines, err.text);
         return;
     }
     if (slot->record.of_group) {
@@ -121,6 +118,7 @@ static void read_one(struct import *import) {
 static void advance(struct import *import) {
     while (import->first < import->next && work_slot(import, import->first)->done) {
         struct slot *slot = work_slot(import, import->first++);
+        if (slot->end == LEFT_OUT && slot->record.foreign_bot) work_say_user(import, slot, LIST_BOT_SKIPPED);
         if (slot->told.len > 0) (void)output_line(&slot->told, 0);
         if (work_created(slot)) handout_add(&import->handout, slot);
         import->mark.offset = slot->mark.offset;

@@ -53,6 +53,7 @@ static void say_former_login(struct import *import, const struct slot *slot) {
     progress_hide(&import->progress);
     say("line %" PRIu64 ": the old account %s disabled and renamed to %s", slot->line,
         import->api.args->dry_run ? "would be" : "is", former.name);
+    work_add_leaver(import, str_of(former.name));
 }
 
 static void finish_dry_run(struct import *import, struct slot *slot) {

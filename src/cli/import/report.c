@@ -127,6 +127,23 @@ static void add_doubt(struct list_doubt *doubt, uint64_t line) {
     if (doubt->count++ == 0 || line < doubt->line) doubt->line = line;
 }
 
+void work_add_leaver(struct import *import, struct str login) {
+    char word[LOGIN_MAX_BYTES + 1];
+    if (!import->api.args->dry_run && str_copy(login, word, sizeof word) &&
+        output_shell_word(&import->leavers, word) != 0)
+        (void)output_out_of_memory();
+}
+
+void work_say_leavers(struct import *import) {
+    struct buf *words = &import->leavers;
+    if (words->len > 0)
+        say("to see which access the disabled users still have, run: herald user disable%s%.*s",
+            memmem(words->data, words->len, " -", 2) || memmem(words->data, words->len, " '-", 3) ? " --"
+                                                                                                  : "",
+            (int)words->len, words->data);
+    buf_free(words);
+}
+
 void work_note(struct import *import, const struct slot *slot) {
     const struct list_record *record = &slot->record;
     const struct line_plan *plan = &slot->plan;
@@ -134,6 +151,10 @@ void work_note(struct import *import, const struct slot *slot) {
     struct login folded;
     if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_NAME)
         work_say_rename(import, slot, "the full name changes; the password is kept", "");
+    if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_DISABLED && !plan->enables)
+        work_add_leaver(import, login);
+    if (record->disabled && !record->guest && !record->expired && !plan->stays_enabled)
+        add_doubt(record->locked ? &import->locked : &import->disabled, slot->line);
     if (plan->enables)
         work_say_user(import, slot,
                       import->api.args->dry_run ? "is disabled, and this import would enable the account"
@@ -192,8 +213,7 @@ enum exits work_report(struct import *import) {
     say_doubt(&import->reader.blank_password,
               "the password starts or ends with whitespace, which is kept as part of the password");
     say_doubt(&import->reader.digest_password, LIST_DIGEST);
-    say_doubt(&import->reader.locked,
-              import->rules.names_only ? "the password hash is locked, so the user is skipped" : LIST_LOCKED);
+    say_doubt(&import->locked, LIST_LOCKED);
     if (import->no_attributes) say("%s", LIST_ATTRIBUTES_DROPPED);
     say_doubt(&import->reader.invalid_attribute, LIST_ATTRIBUTE_INVALID);
     say_doubt(&import->kept_attributes, LIST_ATTRIBUTES_KEPT);
@@ -202,10 +222,12 @@ enum exits work_report(struct import *import) {
     say_doubt(&import->reader.groups.unread,
               "this group entry lists its members, which cannot be read from a pipe; import from a file");
     say_doubt(&import->reader.deleted, "the user is marked as deleted in the file and is skipped");
-    say_doubt(&import->reader.disabled, import->rules.names_only
-                                            ? "the user is disabled in the file and is skipped, because this "
-                                              "server does not support disabled accounts"
-                                            : "the user is disabled in the file and is imported as disabled");
+    say_doubt(&import->disabled, "the user is disabled in the file and is imported as disabled");
+    if (import->rules.names_only) {
+        say_doubt(&import->reader.locked, "the password hash is locked, so the user is skipped");
+        say_doubt(&import->reader.disabled, "the user is disabled in the file and is skipped, because this "
+                                            "server does not support disabled accounts");
+    }
     if (import->no_groups || !import->api.is_admin)
         say_doubt(&import->reader.grouped,
                   import->no_groups

@@ -220,7 +220,8 @@ static void take_features(struct import *import, struct slot *slot) {
         return;
     }
     const struct value *response = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
-    import->expiry_dates = server_features_lists(response, "leavers") ? DATES_SUPPORTED : DATES_UNSUPPORTED;
+    import->expiry_dates =
+        server_features_lists(response, FEATURE_LEAVERS) ? DATES_SUPPORTED : DATES_UNSUPPORTED;
     apply_plan_begin(import, slot);
 }
 

@@ -207,8 +207,9 @@ enum exits update_groups(struct import *import) {
 // --- users who are not in the file ------------------------------------------------------------------------
 
 struct missing {
-    const struct list *reader;
-    struct buf people; // UUID and login of each user, NUL-terminated
+    const struct import *import;
+    struct noted refused; // enabled users whose lines were refused
+    struct buf people;    // UUID and login of each user, NUL-terminated
     uint64_t count, all;
 };
 
@@ -218,10 +219,11 @@ static int add_missing(void *context, struct buf *out, const struct value *ident
     struct str login = value_member_text(identity, "login");
     (void)out;
     missing->all++;
-    if (list_has(missing->reader, login) || list_has_skipped_bot(missing->reader, login) ||
-        value_is_true(value_member(identity, "disabled")) || value_is_true(value_member(identity, "admin")) ||
+    if (value_is_true(value_member(identity, "disabled")) || value_is_true(value_member(identity, "admin")) ||
         value_is_true(value_member(identity, "bot")))
         return 0;
+    if (has_login(&missing->import->listed.refused, login)) noted_add(&missing->refused, login, STR(""));
+    if (list_has(&missing->import->reader, login)) return 0;
     missing->count++;
     return put_text(&missing->people, value_member_text(identity, "uuid")) ||
            put_text(&missing->people, login);
@@ -264,6 +266,7 @@ static enum exits disable(struct import *import, struct missing *missing) {
             outcome = refusal_say(&import->api, &ask);
         ask_fini(&ask);
         at += strlen(at) + 1;
+        if (outcome == EXIT_DONE && !gone) work_add_leaver(import, str_of(at));
         at += strlen(at) + 1;
     }
     if (outcome != EXIT_DONE) done--;
@@ -272,7 +275,7 @@ static enum exits disable(struct import *import, struct missing *missing) {
 }
 
 enum exits update_missing(struct import *import) {
-    struct missing missing = {.reader = &import->reader};
+    struct missing missing = {.import = import};
     const struct pages pages = {.api = &import->api,
                                 .path = "/v1/identities?" PAGES_LIMIT,
                                 .things = "identities",
@@ -296,6 +299,8 @@ enum exits update_missing(struct import *import) {
             outcome = import->api.args->dry_run ? EXIT_DONE : EXIT_REFUSED;
         }
     }
+    noted_say(&missing.refused, "these users stay enabled, because their lines were refused",
+              "disable those who have left with herald user disable LOGIN");
     buf_free(&missing.people);
     return outcome;
 }

@@ -69,6 +69,8 @@ struct import {
     struct noted other_uuid;                            // existing accounts whose UUID differs from the file
     struct list_doubt new_uuid, new_sub; // new accounts that do not keep their entryUUID or sub
     struct list_doubt kept_attributes;   // lines to which LIST_ATTRIBUTES_KEPT applies
+    struct list_doubt disabled, locked;  // accepted lines that leave their accounts disabled
+    struct buf leavers;                  // the logins that this run has disabled, as shell words
     bool incomplete;                     // a group could not be changed as the file asks
     bool refused_earlier;                // lines were rejected before the import resumed
     struct buf words;                    // buffer for the reason why a line was rejected
@@ -161,6 +163,8 @@ void work_tell(struct import *import, struct slot *slot, const char *what, struc
 void work_note(struct import *import,
                const struct slot *slot);       // collects the warnings about an accepted user
 enum exits work_report(struct import *import); // prints the summary, and saves the checkpoint for resuming
+void work_add_leaver(struct import *import, struct str login);
+void work_say_leavers(struct import *import);                             // also frees the list
 void noted_add(struct noted *noted, struct str login, struct str detail); // `detail` may be empty
 // Prints "WHAT: a, b and 7 more; REMEDY" unless the list is empty, and frees the list.
 void noted_say(struct noted *noted, const char *what, const char *remedy);

@@ -88,15 +88,33 @@ static int add_attributes(struct buf *body, const struct args *args) {
     return 0;
 }
 
-// Adds --expires to the body, and prints the cause of a failure.
-static enum exits add_expiry(struct api *api, struct buf *body) {
-    char date[EXPIRY_TEXT_SIZE];
+static enum exits check_expiry_support(struct api *api) {
+    return args_listed(api->args, CLI_OPTION_expires)
+               ? server_features_require(api, FEATURE_LEAVERS, "--expires")
+               : EXIT_DONE;
+}
+
+// The name of an intent has --expires as it was typed, because a duration gives another time in each run.
+static int name_intent(struct buf *what, const struct args *args, const struct buf *body) {
+    const char *typed = args_listed(args, CLI_OPTION_expires);
+    return buf_append_str(what, buf_str(body)) || (typed && add_member(what, "expires_at", str_of(typed)));
+}
+
+// Adds --expires, which expires_read has accepted. A repeated command must send the same time, so the intent's note
+// keeps that time at `offset`.
+static int add_expiry(struct buf *body, const struct args *args, struct intent *intent, size_t offset) {
+    const char *typed = args_listed(args, CLI_OPTION_expires);
+    char date[EXPIRY_TEXT_SIZE], note[sizeof intent->note + sizeof date];
     int64_t expires_ms;
-    if (!args_listed(api->args, CLI_OPTION_expires)) return EXIT_DONE;
-    if (!expires_read(api->args, &expires_ms)) return EXIT_USAGE;
-    int status = expires_ms == 0 ? add_word(body, "expires_at", "null")
-                                 : add_member(body, "expires_at", str_of(expiry_format(expires_ms, date)));
-    return status ? output_out_of_memory() : server_features_require(api, FEATURE_LEAVERS, "--expires");
+    struct err err;
+    if (typed == NULL) return 0;
+    if (expiry_parse(str_of(typed), clock_wall_ms(), &expires_ms, &err) != 0) return -1;
+    if (expires_ms == 0) return add_word(body, "expires_at", "null");
+    if (intent->note[offset] == '\0') {
+        (void)snprintf(note, sizeof note, "%s%s", intent->note, expiry_format(expires_ms, date));
+        intent_note(intent, note);
+    }
+    return add_member(body, "expires_at", str_of(intent->note + offset));
 }
 
 // The body is what is to be done, and the intent's name; the password joins it last. -1: it was said what is
@@ -170,23 +188,24 @@ static void say_after_create(struct api *api, const struct ask *ask, bool has_pa
 
 static enum exits create(struct api *api, const struct args_password *password, struct buf *body) {
     struct args *args = api->args;
-    struct buf name = {0};
+    struct buf name = {0}, what = {0};
     struct intent intent;
     struct ask ask;
     if (!password_is_utf8(password)) return EXIT_REFUSED;
     enum exits outcome = user_groups_check(api);
+    if (outcome == EXIT_DONE) outcome = check_expiry_support(api);
     if (outcome != EXIT_DONE) return outcome;
     int status = write_name(args, &name) || buf_append_text(body, "{") ||
                  add_member(body, "login", str_of(args->words[0])) ||
                  add_member(body, "name", buf_str(&name)) || add_attributes(body, args) ||
                  (args->email && args->email[0] && add_member(body, "email", str_of(args->email))) ||
-                 (args->email_verified && add_word(body, "email_verified", args->email_verified));
+                 (args->email_verified && add_word(body, "email_verified", args->email_verified)) ||
+                 name_intent(&what, args, body);
+    if (status == 0) intent_begin(&intent, buf_str(&what));
     buf_free(&name);
-    if (status) return output_out_of_memory();
-    outcome = add_expiry(api, body);
-    if (outcome != EXIT_DONE) return outcome;
-    intent_begin(&intent, buf_str(body));
-    if (add_password(body, password)) return output_out_of_memory();
+    buf_free(&what);
+    if (status || add_expiry(body, args, &intent, 0) || add_password(body, password))
+        return output_out_of_memory();
     api_fill(api, &ask, "POST", IDENTITIES, (struct str){0});
     ask.body = buf_str(body);
     ask.type = JSON_TYPE;
@@ -288,8 +307,9 @@ static enum exits find(struct api *api, struct intent *intent) {
 
 struct change {
     const char *method;
-    struct str what;   // names the intent
-    struct str body;   // empty: none
+    struct str what; // names the intent
+    struct buf *body;
+    size_t fields_len; // of `body` without the expiry date and the password; 0 if no body is sent
     struct str secret; // the new password, or empty
     struct buf *facts; // It receives the remaining access of a leaver, and is otherwise NULL.
 };
@@ -298,9 +318,11 @@ struct change {
 static enum exits try(struct api *api, const struct change *change, struct intent *intent, struct ask *ask) {
     intent_begin(intent, change->what);
     enum exits outcome = find(api, intent);
+    char uuid[UUID_TEXT_SIZE] = "";
+    memcpy(uuid, intent->note, sizeof uuid - 1); // An expiry date may follow.
     // A resumed change has sent no request yet, and its own request must report a failed sign-in.
     if (outcome == EXIT_DONE && change->facts != NULL && api->failed_sign_in.method == NULL)
-        leaver_facts_fetch(api, intent->note, change->facts);
+        leaver_facts_fetch(api, uuid, change->facts);
     if (outcome == EXIT_DONE && api->interrupted) {
         say("interrupted");
         return EXIT_REFUSED;
@@ -309,9 +331,13 @@ static enum exits try(struct api *api, const struct change *change, struct inten
         intent_end(intent);
         return outcome;
     }
-    api_fill(api, ask, change->method, IDENTITIES "/", str_of(intent->note));
-    if (change->body.len > 0) {
-        ask->body = change->body;
+    api_fill(api, ask, change->method, IDENTITIES "/", str_of(uuid));
+    if (change->fields_len > 0) {
+        buf_truncate(change->body, change->fields_len);
+        if (add_expiry(change->body, api->args, intent, strlen(uuid)) ||
+            add_password(change->body, &api->args->new_password))
+            return output_out_of_memory();
+        ask->body = buf_str(change->body);
         ask->type = JSON_TYPE;
     }
     api_try(api, ask, intent, change->secret);
@@ -333,13 +359,13 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
     enum exits outcome;
     if (!password_is_utf8(&args->new_password)) {
         outcome = EXIT_REFUSED;
-    } else if (buf_printf(&what, "%s %s ", method, args->words[0]) || buf_append_str(&what, buf_str(body)) ||
-               (body->len > 0 && add_password(body, &args->new_password))) {
+    } else if (buf_printf(&what, "%s %s ", method, args->words[0]) || name_intent(&what, args, body)) {
         outcome = output_out_of_memory();
     } else {
         const struct change change = {.method = method,
                                       .what = buf_str(&what),
-                                      .body = buf_str(body),
+                                      .body = body,
+                                      .fields_len = body->len,
                                       .facts = facts,
                                       .secret = password_text(&args->new_password)};
         outcome = try(api, &change, &intent, ask);
@@ -384,7 +410,7 @@ static enum exits modify(struct api *api, struct buf *body) {
         return output_out_of_memory();
     bool disables = str_equal_text(str_of(args->disabled), "true");
     struct buf facts = {0};
-    enum exits outcome = add_expiry(api, body);
+    enum exits outcome = check_expiry_support(api);
     if (outcome == EXIT_DONE) outcome = change(api, "PATCH", body, disables ? &facts : NULL, &ask);
     if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "modified ");
     // Without quotes, `--name Otto Berg` makes "Berg" the new login.

@@ -6,12 +6,13 @@
 
 #include "cli/manage/app_claim.h"
 #include "cli/manage/app_fields.h"
+#include "cli/manage/app_hosts.h"
 #include "cli/manage/client_secret.h"
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
 #include "render/plain.h"
 #include "wire/app.h"
-#include "wire/host_commands.h"
+#include "wire/app_refusals.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -99,17 +100,8 @@ static bool show_credentials(struct result *result) {
 
 static bool show_new_secret(struct result *result) {
     bool shown = show_credentials(result);
-    if (value_is_true(value_member(result->value, "unix")))
-        say("warning: Linux hosts with the old secret keep admitting their cached users, even disabled ones; "
-            "on every "
-            "host, save the new secret in a file, and run as root: " HOST_COMMAND_NEW_SECRET);
+    if (value_is_true(value_member(result->value, "unix"))) app_hosts_warn_of_new_secret();
     return shown;
-}
-
-static void warn_of_connected_hosts(void) {
-    say("warning: Linux hosts keep admitting their cached users, even disabled ones; sign in to every host "
-        "of this "
-        "application as a local admin, and run as root: " HOST_COMMAND_DISCONNECT);
 }
 
 static int add_settings(struct result *result) {
@@ -206,7 +198,6 @@ static bool show_modified(struct result *result) {
         say("if the application has no client secret yet, create one with: herald app secret %s",
             name_of(args));
     warn_of_old_url(args, app);
-    if (app_fields_is_unset(args, "unix")) warn_of_connected_hosts();
     say_proxy_step(result, "update your reverse proxy with the new configuration");
     if (!args->json && app_fields_is_unset(args, "forward"))
         say("next, update your reverse proxy: it refuses all requests for the site while it still asks "
@@ -246,7 +237,7 @@ static bool show_list(struct result *result) {
 static bool show_deleted(struct result *result) {
     struct str site = value_member_text(result->value, "forward");
     bool shown = output_done(result->args, "deleted", name_of(result->args)) == EXIT_DONE;
-    if (value_is_true(value_member(result->value, "unix"))) warn_of_connected_hosts();
+    if (value_is_true(value_member(result->value, "unix"))) app_hosts_warn_of_removal();
     if (!result->args->json && site.len > 0)
         say("next, remove %.*s from your reverse proxy, which now refuses all requests for it", (int)site.len,
             site.ptr);
@@ -404,18 +395,20 @@ static void warn_if_open(const struct action *action, const struct value *server
 
 // The command sends only fields that a server of its own version knows.
 static void say_if_server_is_older(struct str refusal) {
-    if (str_equal_text(refusal, "this field is unknown or read-only; leave it out")) say(CONTROL_IS_OLDER);
+    if (str_equal_text(refusal, APP_UNKNOWN_FIELD)) say(CONTROL_IS_OLDER);
 }
 
 static enum exits run_here(const struct args *args, const struct action *action, struct str body) {
     struct control_response response = {0};
     struct buf line = {0};
-    enum exits outcome = EXIT_REFUSED;
+    bool removes_hosts;
+    enum exits outcome = app_hosts_check_removal(args, NULL, &removes_hosts);
+    if (outcome != EXIT_DONE) return outcome;
     if (buf_printf(&line, "{\"command\":\"%s\"", action->command) ||
         (args->word_count > 0 &&
          (buf_append_text(&line, ",\"name\":") || value_write_text(&line, str_of(name_of(args))))) ||
         (body.len > 0 && (buf_append_text(&line, ",\"body\":") || buf_append_str(&line, body))))
-        say("out of memory");
+        outcome = output_out_of_memory();
     else
         outcome = control_request(args, &line, &response);
     if (outcome == EXIT_REFUSED) say_if_server_is_older(value_member_text(response.value, "error"));
@@ -423,6 +416,7 @@ static enum exits run_here(const struct args *args, const struct action *action,
     if (outcome == EXIT_DONE)
         outcome = show(args, action, response.parser, value_member(response.value, "result"));
     if (outcome == EXIT_DONE) warn_if_open(action, value_member(response.value, "result"));
+    if (outcome == EXIT_DONE && removes_hosts) app_hosts_warn_of_removal();
     control_response_fini(&response);
     buf_wipe(&line);
     return outcome;
@@ -487,7 +481,11 @@ static enum exits run_over_http(struct args *args, const struct action *action, 
     if (args->user != NULL && !password->given && !password->line && password->file == NULL)
         password->ask = true;
     if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, args->user, false) ? send_request(&api, action, body) : EXIT_USAGE;
+    bool removes_hosts = false;
+    outcome = api_identify(&api, args->user, false) ? app_hosts_check_removal(args, &api, &removes_hosts)
+                                                    : EXIT_USAGE;
+    if (outcome == EXIT_DONE) outcome = send_request(&api, action, body);
+    if (outcome == EXIT_DONE && removes_hosts) app_hosts_warn_of_removal();
     if (outcome == EXIT_DONE && action->body == BODY_NEW_APP) check_openness(&api, action);
     api_close(&api);
     return outcome;

@@ -6,11 +6,30 @@
 #include <ctype.h>
 #include <string.h>
 
+enum exits lookup_classify(struct api *api, const char *user, enum lookup_kind *kind) {
+    const struct value *account;
+    char owner[UUID_TEXT_SIZE] = "";
+    *kind = uuid_parse(str_of(user), &(struct uuid){0}) ? LOOKUP_UUID : LOOKUP_LOGIN;
+    if (*kind == LOOKUP_LOGIN) return EXIT_DONE;
+    enum exits outcome = exchange_try(api, "/v1/identities?login=", user, &account);
+    if (account == NULL) return outcome;
+    *kind = LOOKUP_LOGIN;
+    (void)str_copy(value_member_text(account, "uuid"), owner, sizeof owner);
+    outcome = exchange_try(api, "/v1/identities/", user, &account);
+    if (account == NULL || str_equal_text(value_member_text(account, "uuid"), owner)) return outcome;
+    *kind = LOOKUP_AMBIGUOUS;
+    struct str login = value_member_text(account, "login");
+    say("%s is the login of one user and the UUID of another; give %s for the first user, or %.*s for the "
+        "second",
+        user, owner, (int)login.len, login.ptr);
+    return EXIT_REFUSED;
+}
+
 enum exits lookup_user(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]) {
     struct uuid parsed;
     if (!uuid_parse(str_of(user), &parsed)) return api_find_uuid(api, user, uuid);
     uuid_format(&parsed, uuid);
-    return EXIT_DONE;
+    return lookup_classify(api, user, &(enum lookup_kind){0});
 }
 
 enum exits lookup_group(struct api *api, const char *name, char uuid[UUID_TEXT_SIZE]) {

@@ -4,7 +4,11 @@
 
 #include "cli/manage/api.h"
 
-// `user` is a login or a UUID. A UUID is not checked, so it can name a deleted account.
+// Finds out whether `user` is a login or a UUID, because a login can look like a UUID. LOOKUP_AMBIGUOUS means that it names
+// two existing accounts, and comes with EXIT_REFUSED.
+enum lookup_kind { LOOKUP_LOGIN, LOOKUP_UUID, LOOKUP_AMBIGUOUS };
+enum exits lookup_classify(struct api *api, const char *user, enum lookup_kind *kind);
+// `user` is a login or a UUID, and must not be ambiguous. A UUID can name a deleted account, so it is never read as a login.
 enum exits lookup_user(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]);
 enum exits lookup_group(struct api *api, const char *name, char uuid[UUID_TEXT_SIZE]);
 // Finds out whether the server grants the credentials an admin's rights. api->is_admin does not prove that, because a

@@ -3,6 +3,8 @@
 
 #include "cli/manage/api.h"
 
+#define FEATURE_LEAVERS "leavers"
+
 // Returns EXIT_DONE if GET /v1/features lists `feature`, and otherwise prints the cause. `what` names the feature for
 // the user, such as "user rooms".
 enum exits server_features_require(struct api *api, const char *feature, const char *what);

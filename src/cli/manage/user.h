@@ -5,7 +5,6 @@
 
 // This feature of the server stands for the history, the last activity, and the filters and order of the list.
 #define FEATURE_HISTORY "account_history"
-#define FEATURE_LEAVERS "leavers"
 
 // account.c
 enum exits account_add(struct args *args);

@@ -1,6 +1,7 @@
 // `herald user disable` and `herald user enable`.
 #include "cli/manage/user.h"
 
+#include "cli/manage/expires.h"
 #include "cli/manage/leaver_report.h"
 #include "cli/manage/lookup.h"
 
@@ -11,26 +12,44 @@ struct run {
     bool disables;
     const char *result; // "disabled" or "enabled"
     bool stopped;       // The remaining users would fail for the same reason.
+    int64_t expires_ms; // in the last response
     struct buf facts;   // about the current user
     struct leaver_report report;
 };
 
-// Sends a request whose response is an account, and reads its UUID.
+// Sends a request whose response is an account, and reads its UUID and expiry date.
 static enum exits request(struct run *run, struct ask *ask, char uuid[UUID_TEXT_SIZE]) {
     const struct value *user;
     run->stopped =
         !api_wait(run->api, ask) || ask->end != ASK_ANSWERED || ask->status == 401 || ask->status >= 500;
     enum exits outcome = exchange_finish(run->api, ask, &user);
     (void)str_copy(value_member_text(user, "uuid"), uuid, UUID_TEXT_SIZE);
+    run->expires_ms = expires_of(user);
     return outcome;
+}
+
+static void say_past_expiry(const char *user, int64_t before_ms, int64_t after_ms) {
+    char date[EXPIRY_TEXT_SIZE];
+    if (before_ms != 0 && after_ms == 0)
+        say("%s no longer expires, because enabling removed the past expiry date %s; set a new date with "
+            "herald user modify LOGIN --expires DATE",
+            user, expiry_format(before_ms, date));
+    else if (expiry_has_passed(after_ms, clock_wall_ms()))
+        say("%s keeps the past expiry date %s and will be disabled again; check the server's clock, and "
+            "change the date with herald user modify LOGIN --expires DATE|never",
+            user, expiry_format(after_ms, date));
 }
 
 static enum exits change_user(struct run *run, const char *user, char uuid[UUID_TEXT_SIZE]) {
     struct api *api = run->api;
     struct ask ask;
-    bool is_uuid = uuid_parse(str_of(user), &(struct uuid){0});
-    api_fill(api, &ask, "GET", is_uuid ? "/v1/identities/" : "/v1/identities?login=", str_of(user));
-    enum exits outcome = request(run, &ask, uuid);
+    enum lookup_kind kind;
+    enum exits outcome = lookup_classify(api, user, &kind);
+    run->stopped = outcome != EXIT_DONE && kind != LOOKUP_AMBIGUOUS;
+    if (outcome != EXIT_DONE) return outcome;
+    api_fill(api, &ask, "GET",
+             kind == LOOKUP_UUID ? "/v1/identities/" : "/v1/identities?login=", str_of(user));
+    outcome = request(run, &ask, uuid);
     if (outcome != EXIT_DONE) return outcome;
     if (run->disables) leaver_facts_fetch(api, uuid, &run->facts);
     if (api->interrupted) return EXIT_REFUSED;
@@ -39,7 +58,10 @@ static enum exits change_user(struct run *run, const char *user, char uuid[UUID_
     ask.changes = true;
     ask.type = JSON_TYPE;
     ask.body = str_of(run->disables ? "{\"disabled\":true}" : "{\"disabled\":false}");
-    return request(run, &ask, uuid);
+    int64_t before_ms = run->expires_ms;
+    outcome = request(run, &ask, uuid);
+    if (outcome == EXIT_DONE && !run->disables) say_past_expiry(user, before_ms, run->expires_ms);
+    return outcome;
 }
 
 static enum exits print_json(const struct run *run, const char *user, const char *uuid,

@@ -3,6 +3,7 @@
 
 #include "cli/confirm.h"
 #include "cli/manage/exchange.h"
+#include "cli/manage/leaver_report.h"
 #include "cli/manage/lookup.h"
 #include "cli/manage/server_features.h"
 
@@ -15,7 +16,7 @@
 
 static enum exits find_uuid(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]) {
     enum exits outcome = lookup_user(api, user, uuid);
-    if (outcome == EXIT_REFUSED)
+    if (outcome == EXIT_REFUSED && !uuid_parse(str_of(user), &(struct uuid){0}))
         say("if the account was deleted, give its UUID, which the server's log has with "
             "event=account_deleted");
     return outcome;
@@ -53,15 +54,22 @@ static void show_room_names(const struct value *extent) {
         "user room's former name there, under Reserved names");
 }
 
+// An older server does not count them.
+static bool may_have_conversations(const struct value *extent) {
+    return !str_equal_text(value_member_text(extent, "received_messages"), "0") ||
+           !str_equal_text(value_member_text(extent, "received_files"), "0");
+}
+
 static void show_details(const struct api *api, const struct value *extent) {
     if (value_member(extent, "received_messages") == NULL) {
         say("upgrade heraldd to count or erase the direct messages that the user received, and to list the "
             "room names that contain the login");
         return;
     }
-    say("%s: direct messages from other users %.*s, their files %.*s",
-        erases_conversations(api) ? "also to erase" : "to keep, unless you add --conversations",
-        FIELD(extent, "received_messages"), FIELD(extent, "received_files"));
+    if (erases_conversations(api) || may_have_conversations(extent))
+        say("%s: direct messages from other users %.*s, their files %.*s",
+            erases_conversations(api) ? "also to erase" : "to keep, unless you add --conversations",
+            FIELD(extent, "received_messages"), FIELD(extent, "received_files"));
     show_room_names(extent);
 }
 
@@ -87,8 +95,8 @@ static void show_extent(const struct api *api, const struct value *extent) {
             (int)value_text(login).len, value_text(login).ptr);
 }
 
-static void show_remains(const struct api *api, const struct value *erased) {
-    if (!erases_conversations(api))
+static void show_remains(const struct api *api, const struct value *erased, bool keeps_conversations) {
+    if (keeps_conversations)
         say("any direct messages that other users sent to this user remain, with their files; to erase them, "
             "run: herald user erase %.*s --conversations",
             FIELD(erased, "uuid"));
@@ -125,7 +133,7 @@ static enum exits erase(struct api *api) {
     const struct value *extent;
     char uuid[UUID_TEXT_SIZE], path[128];
     enum exits outcome = erases_conversations(api)
-                             ? server_features_require(api, "leavers", "--conversations")
+                             ? server_features_require(api, FEATURE_LEAVERS, "--conversations")
                              : server_features_require(api, "erasure", "erasing users");
     if (outcome == EXIT_DONE) outcome = find_uuid(api, api->args->words[0], uuid);
     if (outcome == EXIT_DONE) outcome = get_extent(api, uuid, &extent);
@@ -133,16 +141,26 @@ static enum exits erase(struct api *api) {
     show_extent(api, extent);
     if (!is_confirmed(api, extent)) return EXIT_REFUSED;
 
+    bool keeps_conversations = !erases_conversations(api) && may_have_conversations(extent);
+    struct buf facts = {0};
+    if (value_is_true(value_member(extent, "account"))) leaver_facts_fetch(api, uuid, &facts);
+    if (api->interrupted) {
+        say("interrupted");
+        buf_free(&facts);
+        return EXIT_REFUSED;
+    }
     (void)snprintf(path, sizeof path, ERASURE_PATH "%s", uuid,
                    erases_conversations(api) ? "?conversations=true" : "");
     outcome = exchange_write(api, "POST", path, "", NULL, &extent);
     if (outcome != EXIT_DONE) {
         say("the erasure may be incomplete; to finish it, run: herald user erase %s%s", uuid,
             same_option(api));
-        return outcome;
+    } else {
+        outcome = output_field(api->args, api->parser, extent, "erased ", "uuid");
+        show_remains(api, extent, keeps_conversations);
+        leaver_facts_say(api, &facts, LEAVER_IF_ACCESS_REMAINS);
     }
-    outcome = output_field(api->args, api->parser, extent, "erased ", "uuid");
-    show_remains(api, extent);
+    buf_free(&facts);
     return outcome;
 }
 

@@ -283,6 +283,7 @@ static void note(struct import *import, const char *text) {
 static void note_plan(struct import *import) {
     const struct line_plan *plan = &import->plan;
     const char *remark = line_plan_remark(plan, &import->record);
+    if (import->record.locked && !plan->stays_enabled) note(import, LIST_LOCKED);
     if (remark != NULL) note_with_code(import, str_of(remark), "status");
     if (plan->shares_address)
         note(import, "shares its e-mail address with another user, so the address is not verified");
@@ -397,7 +398,7 @@ static bool take_update(struct call *call, const struct account *account) {
 }
 
 // Fills import->plan, and adds the checks that need the database. `account` is NULL if the login is free. Returns false
-// after it has refused the line.
+// after it has refused or skipped the line.
 static bool decide(struct call *call, const struct account *account) {
     struct import *import = call->kept;
     struct store *store = worker_store(call->worker);
@@ -417,6 +418,8 @@ static bool decide(struct call *call, const struct account *account) {
     } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
         (void)snprintf(why, sizeof why, "%s; %s", err.text, plan->why);
         refuse(import, str_of(why));
+    } else if (plan->action == LINE_SKIP) {
+        note(import, LIST_BOT_SKIPPED);
     } else if (plan->action == LINE_REFUSE) {
         refuse(import, str_of(plan->why));
     } else if (!line_plan_creates(plan) && !import->options.allow_self_registered &&
@@ -469,7 +472,7 @@ static bool take_person(struct call *call) {
         if (!import->noted_attributes) note(import, LIST_ATTRIBUTES_DROPPED);
         import->noted_attributes = true;
     }
-    show(import);
+    if (!import->record.foreign_bot) show(import);
     import->reassignment = (struct import_reassignment){0};
     if (line_check(&import->record, import->options.rules.importer, &err) != 0) {
         refuse(import, str_of(err.text));
@@ -481,7 +484,6 @@ static bool take_person(struct call *call) {
     }
     if (import->record.email_dropped) note(import, LIST_EMAIL_DROPPED);
     if (import->record.attribute_dropped) note(import, LIST_ATTRIBUTE_INVALID);
-    if (import->record.locked) note(import, LIST_LOCKED);
     return take_account(call);
 }
 
@@ -543,7 +545,6 @@ bool import_next(struct call *call) {
             break;
         if (!read_one(call, &result, &err)) return false;
         if (result == LIST_WRONG) refuse(import, str_of(err.text));
-        if (result == LIST_DELETED && import->record.skipped_bot) note(import, LIST_BOT_SKIPPED);
         import->present += result == LIST_AGAIN;
         if (result == LIST_RECORD && take_person(call)) return true;
     }

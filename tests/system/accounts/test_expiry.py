@@ -1,14 +1,17 @@
 """Expiry dates of accounts and admin tokens: who can set them, and what happens when they pass."""
 
+import json
 import re
 import time
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
 from urllib.request import Request, urlopen
 
 import pytest
 from herald_harness import control, eventually, new_name, new_secret
 from herald_harness.backups import restore
 from herald_harness.clock import Deadline
-from herald_harness.command import DONE, USAGE, herald_run, terminal_lines, url
+from herald_harness.command import DONE, UNKNOWN, USAGE, herald_run, terminal_lines, url
 from herald_harness.expiry import after, await_delay, await_disabled, delay_of, expire_another, is_disabled, path_of
 from herald_harness.factors import ADDRESS, Site
 from herald_harness.lifetimes import DAY, HOUR
@@ -122,6 +125,42 @@ def test_an_account_that_expires_overnight_is_disabled_before_the_server_listens
         assert (site.session(leaver).status, site.session(other).status) == (401, 201)
         assert server.log_text().partition("listening for HTTP")[0].count("event=account_expired") == 1
         assert site.request("GET", "/v1/status", token=token).status == 401
+
+
+def test_enabling_says_what_happens_to_a_past_date(boot, home):
+    site = Site(boot(-2 * DAY), ADDRESS)
+    removed, kept, future = (site.add_user(expires_at=after(days * DAY), disabled=True).login for days in (-3, -1, 1))
+    assert "stays disabled" in run(site, home, f"user modify {future} --expires 30d").stderr
+    first, second = run(site, home, f"user enable {removed} {kept} {future}").stderr.splitlines()
+    assert f"{removed} no longer expires" in first and f"{kept} keeps the past expiry date" in second
+
+
+@pytest.mark.parametrize("line", ["add bob", "modify ann --login bob"])
+def test_a_change_with_a_duration_can_be_repeated_after_a_lost_response(start, home, line):
+    site = Site(start())
+    site.add_user("ann")
+    changes = []
+
+    class LosesResponses(BaseHTTPRequestHandler):
+        def relay(self):
+            body, key = self.rfile.read(int(self.headers.get("Content-Length", 0))), self.headers["Idempotency-Key"]
+            response = site.request(self.command, self.path, json.loads(body) if body else None, token=site.admin,
+                                    **{"Idempotency-Key": key} if key else {})
+            if body:
+                changes.append(response.json)
+            else:
+                self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n" + response.body)
+        do_GET = do_POST = do_PATCH = relay
+
+    words = "user", *line.split(), "--expires", "30d", "--json"
+    with HTTPServer(("127.0.0.1", 0), LosesResponses) as proxy:
+        Thread(target=proxy.serve_forever, daemon=True).start()
+        lost = herald_run(home, *words, HERALD_SERVERS=f"http://127.0.0.1:{proxy.server_port}", HERALD_TOKEN=site.admin)
+        proxy.shutdown()
+    assert lost.returncode == UNKNOWN, lost.stderr
+    eventually(lambda: after(30 * DAY) >= changes[0]["expires_at"], "the duration ends in another second")
+    done = herald_run(home, *words, HERALD_SERVERS=url(site.server), HERALD_TOKEN=site.admin)
+    assert done.returncode == DONE and json.loads(done.stdout) == changes[0], done.stderr
 
 
 def test_a_restore_on_a_machine_with_a_wrong_clock_waits_too(site, boot, home, tmp_path):

@@ -142,3 +142,49 @@ def test_the_existing_account_of_a_skipped_bot_is_not_missing(start, home, tmp_p
     bot, leaver = site.add(), site.add()
     site.report(f"login,status\nann,Member\n{bot},Bot\n", "update", "disable_missing", "yes")
     assert site.user(leaver)["disabled"] and "disabled" not in site.user(bot)
+
+
+def test_the_existing_account_of_a_bot_is_updated(importer):
+    old, new = importer.add(), new_name()
+    for preview in ["preview"], []:
+        report = importer.report(f"login,status,suspended\n{old},Bot,yes\n{new},Bot,yes\n", "update", *preview)
+        assert re.findall(r"(\S+) is a bot in the file and is skipped", report) == [new]
+    assert importer.user(old)["disabled"] and not importer.user(new)
+
+
+@pytest.mark.parametrize("column, cell", [("disabled", "yes"), ("account_expires_at", "2020-07-31")])
+def test_a_leaver_with_a_new_name_and_group_is_disabled_and_keeps_the_name(importer, column, cell):
+    login, group = importer.add(name="Jon Lee", email="jlee@example.org"), new_name()
+    text = f"login,name,email,groups,{column}\n{login},Jon Lee (left),jlee@example.org,{group},"
+    for preview in ["preview"], [], []:
+        report = importer.report(text + cell, "update", *preview)
+        assert "keeps its name" in report and "refused" not in report
+    leaver = importer.user(login)
+    assert (leaver["name"], leaver["disabled"], leaver["groups"]) == ("Jon Lee", True, [group])
+    assert "another person" in importer.report(text, "enable_listed") and importer.user(login) == leaver
+
+
+def test_two_imports_cannot_name_and_then_enable_a_disabled_account(importer):
+    login = importer.add(disabled=True)
+    leaver, text = importer.user(login), f"login,name,groups,disabled\n{login},Jade Lee,"
+    for cells, option in (",", "update"), (",yes", "update"), ("5b,", "enable_listed"):
+        assert "another person" in importer.report(text + cells, option) and importer.user(login) == leaver
+
+
+def test_case_and_spacing_do_not_make_another_person(importer):
+    for old, new in (("Jose Muller", "JOSE MULLER"), ("José  Weiß", "JOSÉ WEISS"), ("Ali Yılmaz", "ALİ YILMAZ"),
+                     ("山田\u3000太郎", "山田太郎")):
+        login, group = importer.add(name=old), new_name()
+        assert "another person" not in importer.report(f"login,name,groups\n{login},{new},{group}\n", "update")
+        assert (importer.user(login)["name"], importer.user(login)["groups"]) == (new, [group])
+
+
+def test_the_command_names_the_users_that_it_disables_and_those_that_a_refusal_spares(start, home, tmp_path):
+    site = Importer("command", start(), home, tmp_path)
+    refused, marked, *missing = [site.add(name="Jon Lee") for _ in range(150)]
+    text = f"login,name,email,groups,disabled\n{refused},Jade Lee,jade@example.org,5b,yes\n{marked},Jon Lee,,,yes\n"
+    for preview, disabled in (["preview"], []), ([], [" ".join([marked, *missing])]), ([], []):
+        report = site.report(text, "update", "disable_missing", "yes", *preview)
+        assert f"stay enabled, because their lines were refused: {refused};" in report
+        assert re.findall(r"(line .*): .* imported as disabled", report) == ["line 3"]
+        assert re.findall(r"run: herald user disable (.*)", report) == disabled

@@ -1,6 +1,7 @@
 """`herald user disable` says which access has ended and which remains, and only admins can learn that."""
 
 import json
+import uuid
 
 import pytest
 from herald_harness import eventually
@@ -141,6 +142,24 @@ def test_a_refused_user_does_not_stop_the_others(firm):
     assert [(line["disabled"], line["access"][-1]["names"]) for line in lines] == [("ann", ["30001"]), (bob.uuid, ["30002"])]
     assert json.loads(firm.run("user enable --json nobody ann", status=REFUSED).stdout) == {"enabled": "ann", "uuid": ann.uuid}
     assert firm.disabled() == ["bob"]
+
+
+def test_a_login_that_looks_like_a_uuid_does_not_select_another_user(firm):
+    ann = firm.add_user("ann")
+    twin, other = firm.add_user(ann.uuid), firm.add_user(str(uuid.uuid4()))
+    for line in f"disable {twin.login} {other.login}", f"erase {twin.login} --yes", f"history {twin.login}":
+        assert twin.uuid in firm.run(f"user {line}", status=REFUSED).stderr
+    assert firm.disabled() == [other.login]
+    firm.run("user delete ann")
+    firm.run("user erase --yes", ann.uuid)
+    firm.run("user disable", twin.uuid)
+
+
+def test_an_erasure_names_the_remaining_access_and_no_conversations_that_do_not_exist(firm):
+    firm.add_user("ann")
+    firm.add_app(name="wiki")
+    report = firm.run("user erase ann --yes").stderr
+    assert ("without a logout URL: wiki" in report, "--conversations" in report) == (True, False)
 
 
 def test_the_command_stops_when_its_credentials_end(firm):

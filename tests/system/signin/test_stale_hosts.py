@@ -77,12 +77,13 @@ def test_the_commands_say_what_to_run_on_every_host(start, home, tmp_path, remot
     def advice(*words):
         done = herald_run(home, "app", *words, *way)
         assert done.returncode == 0, done
+        assert ("app passwords" in done.stderr) == (disconnect_command() in done.stderr)
         return done.stderr.partition("run as root: ")[2].strip()
     for name in "servers", "lab":
         site.add_app(name=name, unix=True)
     assert advice("secret", "servers", "--json") == advice("secret", "servers", "--client-secret-file", file) == NEW_SECRET
     assert advice("delete", "lab") == advice("modify", "servers", "--unset", "unix") == disconnect_command()
-    assert advice("secret", "servers") == advice("delete", "servers") == ""
+    assert advice("modify", "servers", "--unset", "unix") == advice("secret", "servers") == advice("delete", "servers") == ""
 
 
 @needs_etcd

@@ -129,14 +129,14 @@ static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
     assert_int_equal(plan(RENAMED, REASSIGN | ENABLE | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan(RENAMED, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan(RENAMED, REASSIGN).action, LINE_UPDATE);
-    assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).action, LINE_KEEP);
     assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
 }
 
-static void an_account_without_a_name_gets_one(void **state) {
+static void only_an_enabled_account_gets_its_first_full_name(void **state) {
     (void)state;
     assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | NEW_GROUP).action, LINE_UPDATE);
-    assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | DISABLED).action, LINE_UPDATE);
+    assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | DISABLED).refusal, LINE_UNCLEAR_OWNER);
 }
 
 static void a_disabled_account_is_not_renamed_even_if_the_line_has_its_address(void **state) {
@@ -228,7 +228,7 @@ int main(void) {
         cmocka_unit_test(an_account_is_enabled_only_on_request),
         cmocka_unit_test(another_person_needs_a_reassignment),
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
-        cmocka_unit_test(an_account_without_a_name_gets_one),
+        cmocka_unit_test(only_an_enabled_account_gets_its_first_full_name),
         cmocka_unit_test(a_disabled_account_is_not_renamed_even_if_the_line_has_its_address),
         cmocka_unit_test(an_account_has_expired_even_before_the_server_disables_it),
         cmocka_unit_test(another_unicode_form_of_a_name_is_the_same_person),
