@@ -1,4 +1,5 @@
 // The change log: what was done, for those who follow. One row for each tick of the clock, without secrets.
+#include "store/directory/account_expiry.h"
 #include "store/journal.h"
 #include "store/messages/messages_private.h"
 
@@ -52,6 +53,7 @@ static const void *logged_id(const struct change *change, const struct answer *a
 
 static unsigned logged_sets(const struct change *change, const struct answer *answer) {
     if (change->kind == CHANGE_USER_ERASE) return change->extension.erases_conversations;
+    if (change->extension.expired) return change->sets | LOGGED_EXPIRED;
     bool modifies = change->kind == CHANGE_MODIFY || change->kind == CHANGE_GROUP_MODIFY;
     return modifies ? change->sets | answer->also_sets : 0;
 }

@@ -69,8 +69,8 @@ static int go_on(struct member_merge *merge, struct proposer *proposer, struct e
     struct proposal *wanted;
     merger_drop_attributes(merge->merger,
                            proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_INTEGRATIONS);
-    merger_drop_expiry(merge->merger,
-                       proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_LEAVERS);
+    merger_drop_leavers(merge->merger,
+                        proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_LEAVERS);
     merger_drop_last_active(merge->merger,
                             proposer_knows_level(proposer) && !proposer_may(proposer, CHANGE_LAST_ACTIVE));
     int more = merger_step(merge->merger, &wanted, err);

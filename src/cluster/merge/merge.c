@@ -7,6 +7,7 @@
 #include "cluster/merge/merge_unix.h"
 #include "cluster/merge/merge_user_rooms.h"
 #include "cluster/merge/merge_webhooks.h"
+#include "store/directory/account_expiry.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/messages/room_preferences.h"
@@ -162,7 +163,7 @@ static void list_attributes(const struct account *had, const struct account *has
 
 // Returns false if the cluster cannot store the date.
 static bool set_expiry(const struct merge *merge, int64_t expires_ms, struct change *change) {
-    if (merge->drops_expiry) return false;
+    if (merge->drops_leavers) return false;
     change->extension.sets_expiry = true;
     change->extension.expires_ms = expires_ms;
     return true;
@@ -214,12 +215,9 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
 static unsigned takes(const struct logged *logged, const struct account *had, const struct account *has) {
     if (logged->kind != CHANGE_MODIFY) return 0;
     unsigned sets = logged->sets & CHANGE_SETS_ADMIN && !had->admin && has->admin ? CHANGE_SETS_ADMIN : 0u;
-    bool stays_admin = has->admin && sets == 0;
-    if (had->disabled && !has->disabled &&
-        !(stays_admin && expiry_has_passed(had->expires_ms, logged->at_ms)))
-        sets |= CHANGE_SETS_DISABLED;
-    if (!stays_admin && expiry_earlier(had->expires_ms, has->expires_ms) != has->expires_ms)
-        sets |= CHANGE_SETS_EXPIRY;
+    bool is_void = logged->sets & LOGGED_EXPIRED && !expiry_has_passed(had->expires_ms, logged->at_ms);
+    if (had->disabled && !has->disabled && !is_void) sets |= CHANGE_SETS_DISABLED;
+    if (expiry_earlier(had->expires_ms, has->expires_ms) != has->expires_ms) sets |= CHANGE_SETS_EXPIRY;
     return sets & logged->sets;
 }
 
@@ -235,13 +233,22 @@ static int propose_account(const struct merge *merge, const struct logged *logge
     unsigned sets = stand->had && stand->has && stand->version > merge->shared
                         ? takes(logged, &had->account, &has->account)
                         : 0;
-    if (merge->drops_expiry) sets &= CHANGE_SETS_ACCOUNT;
+    bool stays_admin = has->account.admin && !(sets & CHANGE_SETS_ADMIN);
+    bool expired = logged->sets & LOGGED_EXPIRED;
+    unsigned withheld = stays_admin || merge->drops_leavers ? CHANGE_SETS_EXPIRY : 0u;
+    if (stays_admin && expired) withheld |= CHANGE_SETS_DISABLED;
+    // A conflict is retried, and a demotion in the same page has been applied by then.
+    if (sets & withheld) advice = MERGE_CONFLICT;
+    sets &= ~withheld;
     if (sets) {
         *change = (struct change){.kind = CHANGE_MODIFY,
                                   .uuid = logged->uuid,
                                   .at_ms = logged->at_ms,
                                   .sets = sets & CHANGE_SETS_ACCOUNT};
         change->disabled = true;
+        if (expired && !merge->drops_leavers) // An older cluster cannot have changed the date.
+            change->extension =
+                (struct change_extension){.expired = true, .expires_ms = had->account.expires_ms};
         if (sets & CHANGE_SETS_EXPIRY) (void)set_expiry(merge, had->account.expires_ms, change);
         advice = advice == MERGE_CONFLICT ? MERGE_PARTLY : MERGE_PROPOSE;
     } else if (advice == MERGE_PROPOSE && stand->had) {
@@ -306,6 +313,7 @@ static int advise_erasure(const struct merge *merge, const struct logged *logged
     if (found != 0) return found < 0 ? -1 : MERGE_NOTHING;
     *change = (struct change){
         .kind = CHANGE_USER_ERASE, .at_ms = logged->at_ms, .machine = true, .uuid = logged->uuid};
+    if (logged->sets != 0 && merge->drops_leavers) return MERGE_PARTLY;
     change->extension.erases_conversations = logged->sets != 0;
     return MERGE_PROPOSE;
 }

@@ -10,7 +10,7 @@
 //  4. A restriction applies if either side made it: disabling or erasing an account, revoking admin rights, removing a
 //     user from a group, muting or blocking a user, dismissing a moderator, or turning on herald.private.
 //     If both sides have changed a session lifetime, the shorter one applies. If both have changed an account, a new
-//     expiry date applies if it is the earlier one. No expiry affects a user whom the cluster has made an admin.
+//     expiry date applies if it is the earlier one. An expiry disables the account only if it still has that date.
 //  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,
 //     re-adds a removed group member, unmutes or unblocks a user, appoints a moderator or turns off herald.private.
 //     The rest of the same change is applied.
@@ -55,7 +55,8 @@ struct merge {
     uint64_t shared;         // last revision that the two databases have in common
     struct merge_ends ends;  // deletions in the cluster's database after `shared`
     bool drops_attributes; // A node of the cluster is too old for user attributes, so they become conflicts.
-    bool drops_expiry;     // The same holds for expiry dates, and for the tokens that have one.
+    bool
+        drops_leavers; // The same holds for expiry dates, tokens with one, logout URLs and erased conversations.
 };
 
 enum merge_advice { MERGE_NOTHING, MERGE_PROPOSE, MERGE_CONFLICT, MERGE_PARTLY };
@@ -84,8 +85,8 @@ void merger_close(struct merger *merger); // no proposal may be outstanding; acc
 // continues, 0 if it is finished and recorded as such, and -1 if it failed and may be restarted.
 int merger_step(struct merger *merger, struct proposal **wanted, struct err *err);
 void merger_drop_attributes(struct merger *merger,
-                            bool drops);                    // sets merge.drops_attributes for the next steps
-void merger_drop_expiry(struct merger *merger, bool drops); // the same for merge.drops_expiry
+                            bool drops);                     // sets merge.drops_attributes for the next steps
+void merger_drop_leavers(struct merger *merger, bool drops); // the same for merge.drops_leavers
 void merger_drop_last_active(struct merger *merger, bool drops); // for a cluster that is too old for it
 void merger_take(struct merger *merger, struct proposal *answered);
 bool merger_waits(const struct merger *merger); // true while proposals are outstanding

@@ -74,7 +74,8 @@ void merger_take(struct merger *merger, struct proposal *answered) {
     merger->unsure |= outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN || key_is_taken;
     if (done) {
         merger->done++;
-        merger->round++;
+        // An erasure succeeds every time, so a partly merged one must not cause another pass.
+        merger->round += !attempt->partly || answered->change.kind != CHANGE_USER_ERASE;
     }
     if ((!done || attempt->partly) && merging_leave(&merger->merging, attempt->clock) != 0)
         merger->unsure = true;
@@ -84,8 +85,8 @@ void merger_drop_attributes(struct merger *merger, bool drops) {
     merger->rolls.drops_attributes = drops;
 }
 
-void merger_drop_expiry(struct merger *merger, bool drops) {
-    merger->rolls.drops_expiry = drops;
+void merger_drop_leavers(struct merger *merger, bool drops) {
+    merger->rolls.drops_leavers = drops;
 }
 
 void merger_drop_last_active(struct merger *merger, bool drops) {

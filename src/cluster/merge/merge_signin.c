@@ -51,6 +51,16 @@ static int propose_settings(const struct merge *merge, const struct app *had, co
                : MERGE_PROPOSE;
 }
 
+// Like propose_settings, but a logout URL that the cluster cannot store becomes a conflict.
+static int propose_supported(const struct merge *merge, struct app *had, const struct app *has,
+                             struct change *change, struct buf *value, struct err *err) {
+    bool drops = merge->drops_leavers && had->settings.backchannel_logout[0] != '\0';
+    if (drops) had->settings.backchannel_logout[0] = '\0';
+    int advice = propose_settings(merge, had, has, change, value, err);
+    if (drops && advice == MERGE_NOTHING) return MERGE_CONFLICT;
+    return drops && advice == MERGE_PROPOSE ? MERGE_PARTLY : advice;
+}
+
 int merge_advise_app(const struct merge *merge, const struct logged *logged, struct change *change,
                      struct buf *value, struct err *err) {
     struct app had = {0}, has = {0};
@@ -66,10 +76,10 @@ int merge_advise_app(const struct merge *merge, const struct logged *logged, str
     if (!now) {
         if (had.created <= merge->shared || merge_has_ended(&merge->ends, &(struct logged){.uuid = had.uuid}))
             return had.version == logged->clock ? MERGE_CONFLICT : MERGE_NOTHING;
-        return logged->kind == CHANGE_APP_ADD ? propose_settings(merge, &had, NULL, change, value, err)
+        return logged->kind == CHANGE_APP_ADD ? propose_supported(merge, &had, NULL, change, value, err)
                                               : MERGE_NOTHING;
     }
-    if (logged->kind != CHANGE_APP_SECRET) return propose_settings(merge, &had, &has, change, value, err);
+    if (logged->kind != CHANGE_APP_SECRET) return propose_supported(merge, &had, &has, change, value, err);
     if (had.secret_version != logged->clock || memcmp(&had.secret, &has.secret, sizeof had.secret) == 0)
         return MERGE_NOTHING;
     return has.secret_version <= merge->shared ? MERGE_PROPOSE : MERGE_CONFLICT;

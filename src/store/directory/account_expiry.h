@@ -15,6 +15,9 @@
     "never) "                                                                                                \
     "or the admin role"
 
+// Marks a change with extension.expired in logged.sets.
+#define LOGGED_EXPIRED ((unsigned)CHANGE_SETS_EXPIRY << 1)
+
 struct expiring_account {
     struct uuid uuid;
     int64_t expires_ms;

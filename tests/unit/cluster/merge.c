@@ -481,6 +481,7 @@ static void each_abandoned_roll_has_its_own_place(void **state) {
 }
 
 // Changes account 1: a digit sets that date or removes it (0), x disables it, a promotes it, and n changes its name.
+// e disables it because it has expired.
 static void write_expiry(struct store *store, const char *steps) {
     for (; *steps; steps++) {
         struct change change = change_calling(1, "Ann");
@@ -488,6 +489,12 @@ static void write_expiry(struct store *store, const char *steps) {
         change.at_ms = 10;
         if (*steps != 'n')
             change.sets = *steps == 'x' ? CHANGE_SETS_DISABLED : *steps == 'a' ? CHANGE_SETS_ADMIN : 0;
+        if (*steps == 'e') {
+            struct account account;
+            assert_int_equal(store_find(store, "ann", &account, NULL, NULL), 1);
+            change.sets = CHANGE_SETS_DISABLED;
+            change.extension = (struct change_extension){.expired = true, .expires_ms = account.expires_ms};
+        }
         if (change.sets == 0)
             change.extension = (struct change_extension){.sets_expiry = true, .expires_ms = *steps - '0'};
         apply(store, change);
@@ -499,10 +506,13 @@ static void the_earlier_expiry_applies_but_never_to_an_admin(void **state) {
         const char *shared, *here, *there;
         int64_t expires_ms;
         bool disabled;
-    } cases[] = {{"", "5", "", 5},   {"5", "7", "", 7},        {"5", "0", "", 0},  {"", "3", "5", 3},
-                 {"", "5", "3", 3},  {"5", "0", "7", 7},       {"5", "7", "0", 7}, {"", "3n", "n", 3},
-                 {"5", "n", "7", 7}, {"5", "x", "7", 7, true}, {"", "5", "a", 0},  {"5", "x", "0a", 0},
-                 {"", "a", "5", 5}};
+    } cases[] = {{"", "5", "", 5},          {"5", "7", "", 7},       {"5", "0", "", 0},
+                 {"", "3", "5", 3},         {"", "5", "3", 3},       {"5", "0", "7", 7},
+                 {"5", "7", "0", 7},        {"", "3n", "n", 3},      {"5", "n", "7", 7},
+                 {"5", "x", "7", 7, true},  {"", "5", "a", 0},       {"5", "e", "0a", 0},
+                 {"", "a", "5", 5},         {"5", "e", "7", 7},      {"5", "e", "0", 0},
+                 {"5", "e", "n", 5, true},  {"5", "e", "", 5, true}, {"5", "3e", "7", 3, true},
+                 {"5", "ex", "7", 7, true}, {"5", "e0", "0", 0}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct sides sides;
@@ -536,7 +546,7 @@ static void an_expiry_is_a_conflict_in_a_cluster_that_is_too_old_for_it(void **s
     token.extension = (struct change_extension){.sets_expiry = true, .expires_ms = 5};
     (void)state;
     begin(&sides);
-    struct merge old = {store_open_writer(sides.before, NULL), sides.now, SHARED, .drops_expiry = true};
+    struct merge old = {store_open_writer(sides.before, NULL), sides.now, SHARED, .drops_leavers = true};
     write_expiry(old.had, "5");
     apply(old.had, token);
     assert_int_equal(store_history(old.had, SHARED, 100, expect_conflict, &old, NULL), 2);

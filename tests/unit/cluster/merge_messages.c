@@ -17,6 +17,7 @@ static struct sides sides;
 static struct store *alone, *cluster; // the writers of the abandoned database and of the cluster's
 static uint64_t shared;
 static int64_t now_us;
+static bool is_old; // The cluster is below BATCH_LEAVERS.
 
 static struct uuid uuid_of(unsigned number) {
     return change_of(CHANGE_CREATE, number).uuid;
@@ -81,6 +82,7 @@ static void assert_reads(unsigned account, unsigned group, const char *expected)
 static int setup(void **state) {
     (void)state;
     now_us = clock_wall_us() - INT64_C(3600) * 1000000;
+    is_old = false;
     begin(&sides);
     cluster = sides.now;
     apply(cluster, change_creating("cat", CAT));
@@ -120,7 +122,9 @@ static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
     struct err err = {0};
     int more;
     assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, &err), 1);
-    while ((more = merger_step(merger, &wanted, &err)) > 0) {
+    merger_drop_leavers(merger, is_old);
+    for (unsigned steps = 0; (more = merger_step(merger, &wanted, &err)) > 0; steps++) {
+        assert_true(steps < 1000);
         assert_int_equal(store_begin(cluster, NULL), 0);
         for (; wanted; wanted = wanted->next) {
             bool is_message = change_is_of_messages(wanted->change.kind);
@@ -250,6 +254,40 @@ static void conversations_that_either_side_erased_stay_erased(void **state) {
     assert_int_equal(received_by(CAT), 0);
     assert_int_equal(received_by(DAN), 0);
     assert_int_equal(received_by(EVE), 1);
+}
+
+static void an_older_cluster_erases_the_user_and_lists_the_conversations_as_a_conflict(void **state) {
+    (void)state;
+    write_to(cluster, CAT, ANN);
+    write_to(cluster, BOB, CAT);
+    split();
+    erase_user(alone, CAT, true);
+    is_old = true;
+    assert_int_equal(merge().left, 1);
+    assert_int_equal(received_by(CAT), 1);
+    assert_int_equal(received_by(BOB), 0);
+}
+
+static void an_expiry_date_is_retried_after_the_demotion_in_the_same_page(void **state) {
+    struct change role = change_of(CHANGE_MODIFY, CAT), date = role, name = change_calling(CAT, "Kate");
+    struct account account;
+    (void)state;
+    role.sets = CHANGE_SETS_ADMIN;
+    role.is_admin = role.machine = date.machine = name.machine = true;
+    date.extension = (struct change_extension){.sets_expiry = true, .expires_ms = 5};
+    struct change other_admin = role;
+    other_admin.uuid = uuid_of(DAN);
+    apply(cluster, other_admin);
+    apply(cluster, role);
+    split();
+    role.is_admin = false;
+    apply(alone, role);
+    apply(alone, date);
+    apply(alone, name);
+    apply(cluster, name);
+    merge();
+    assert_int_equal(store_find(cluster, "cat", &account, NULL, NULL), 1);
+    assert_int_equal(account.expires_ms, 5);
 }
 
 static void members_read_only_what_they_could_read_on_the_side_that_accepted_it(void **state) {
@@ -426,6 +464,8 @@ int main(void) {
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
         TEST(bulk_deletions_of_both_sides_apply),
         TEST(conversations_that_either_side_erased_stay_erased),
+        TEST(an_older_cluster_erases_the_user_and_lists_the_conversations_as_a_conflict),
+        TEST(an_expiry_date_is_retried_after_the_demotion_in_the_same_page),
         TEST(members_read_only_what_they_could_read_on_the_side_that_accepted_it),
         TEST(suspensions_on_either_side_hide_no_merged_message),
         TEST(messages_that_the_cluster_has_expired_do_not_come_back),

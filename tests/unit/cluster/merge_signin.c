@@ -112,6 +112,26 @@ static struct change protecting_site(enum change_kind kind, unsigned number) {
     return change;
 }
 
+static void an_older_cluster_gets_an_application_without_its_logout_url(void **state) {
+    struct split *split = *state;
+    const struct app_settings settings = {.flags = APP_STREAM,
+                                          .backchannel_logout = "https://example.net/out"};
+    struct buf encoded = {0};
+    assert_int_equal(app_settings_encode(&settings, &encoded), 0);
+    for (unsigned number = WIKI; number <= CHAT; number++) {
+        struct change change = change_app(number == WIKI ? CHANGE_APP_MODIFY : CHANGE_APP_ADD, number, 0, 0);
+        change.value = buf_str(&encoded);
+        apply(split->abandoned, change);
+    }
+    buf_free(&encoded);
+    split->merge.drops_leavers = true;
+    for (unsigned pass = 0; pass < 2; pass++) assert_int_equal(merge(split), 2);
+    for (unsigned number = WIKI; number <= CHAT; number++) {
+        assert_true(has_app(split->cluster, number) == 1 && found_app.settings.flags == APP_STREAM);
+        assert_string_equal(found_app.settings.backchannel_logout, "");
+    }
+}
+
 static void a_merged_claim_rule_stays_limited_to_a_group_that_the_cluster_lacks(void **state) {
     struct split *split = *state;
     struct uuid group = id_of(NEW);
@@ -440,6 +460,7 @@ int main(void) {
         TEST(a_merged_own_password_keeps_only_the_ssh_keys_that_the_user_saw),
         TEST(a_merged_own_password_repeats_its_removal_of_ssh_keys),
         TEST(a_new_password_in_the_cluster_keeps_a_new_ssh_key_out),
+        TEST(an_older_cluster_gets_an_application_without_its_logout_url),
         TEST(a_token_keeps_its_users),
         TEST(a_token_keeps_its_scopes),
         TEST(a_revocation_counts_as_the_first_change_that_the_cluster_lacks),
