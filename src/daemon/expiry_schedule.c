@@ -14,8 +14,9 @@
 #define WAIT_MS  INT64_C(3600000)
 #define SAVE_MS  (24 * WAIT_MS)
 #define JUMP_MS  (7 * SAVE_MS)
-#define RETRY_MS 5000u // the pause after a failed write
-#define ROUND    64u   // rule 5
+#define RETRY_MS 5000u   // the pause after a failed write
+#define WARN_MS  600000u // the pause between warnings
+#define ROUND    64u     // rule 5
 
 struct expiry_schedule {
     struct proposer *proposer;
@@ -31,9 +32,10 @@ struct expiry_schedule {
     int64_t jumped_ms;  // the reading at which the current wait began, or 0
     int64_t lead_ms;    // how far this node's clock is ahead of the confirmed time
     int64_t saved_ms;
+    bool peers_agree; // The other nodes confirmed this node's clock when they last responded.
 
     unsigned outstanding;
-    uint64_t retry_ms; // monotonic time
+    uint64_t retry_ms, warn_ms; // monotonic times
     bool stopped;
 };
 
@@ -44,15 +46,35 @@ struct disabling {
 
 // --- trusting the clock ------------------------------------------------------------------------------------
 
+// Returns the result of member_confirmed_time, or 0 if nothing needs it. Every node asks while its clock is in doubt,
+// because the other nodes may be gone when an account is due.
+static int64_t ask_peers(const struct expiry_schedule *schedule, int64_t now_ms) {
+    if (schedule->member == NULL) return CLOCK_ALONE;
+    bool asks =
+        !schedule->peers_agree || schedule->jumped_ms != 0 || expiry_has_passed(schedule->next_ms, now_ms);
+    return asks ? member_confirmed_time(schedule->member) : 0;
+}
+
 // Rule 3. A further jump starts the hour again.
-static void watch_clock(struct expiry_schedule *schedule, int64_t now_ms) {
+static void watch_clock(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms) {
+    bool may_trust = schedule->member == NULL;
+    if (peers_ms != 0 && peers_ms != CLOCK_ALONE) {
+        schedule->peers_agree = now_ms - peers_ms < CLOCK_WRONG_MS;
+        may_trust = now_ms - peers_ms <= JUMP_MS;
+        // This also exposes a clock that has been wrong since the first start.
+        if (!may_trust && peers_ms - schedule->trusted_ms <= JUMP_MS) schedule->trusted_ms = peers_ms;
+    }
     if (llabs(now_ms - schedule->trusted_ms) > JUMP_MS) {
         int64_t waited_ms = now_ms - schedule->jumped_ms;
         if (schedule->jumped_ms == 0 || waited_ms < 0 || waited_ms > JUMP_MS) schedule->jumped_ms = now_ms;
-        if (now_ms - schedule->jumped_ms < WAIT_MS) return;
+        if (now_ms - schedule->jumped_ms < WAIT_MS || !may_trust) return;
     }
     schedule->trusted_ms = now_ms;
     schedule->jumped_ms = 0;
+}
+
+static bool keeps_time(const struct expiry_schedule *schedule) {
+    return schedule->member != NULL || schedule->next_ms != 0;
 }
 
 // Without the file, as after a restore, the last change is the only evidence.
@@ -60,10 +82,11 @@ static void load_time(struct expiry_schedule *schedule) {
     struct buf text = {0};
     struct store_meta meta;
     int64_t saved_ms;
-    if (atomic_file_read(schedule->path, false, &text, &(struct err){0}) == 0 &&
-        clock_parse(buf_str(&text), &saved_ms))
+    int status = atomic_file_read(schedule->path, false, &text, &(struct err){0});
+    struct str rest = buf_str(&text), line;
+    if (status == 0 && text_line(&rest, &line) && clock_parse(line, &saved_ms))
         schedule->trusted_ms = schedule->saved_ms = saved_ms;
-    else if (store_meta(schedule->store, &meta, NULL) == 0)
+    else if (schedule->next_ms != 0 && store_meta(schedule->store, &meta, NULL) == 0)
         schedule->trusted_ms = meta.at_ms;
     buf_free(&text);
 }
@@ -73,8 +96,8 @@ static void save_time(struct expiry_schedule *schedule, int64_t age_ms) {
     char text[CLOCK_RFC3339_SIZE], temporary[ATOMIC_FILE_PATH + sizeof ".new"];
     struct atomic_file file;
     struct err err;
-    int64_t time_ms = schedule->trusted_ms - schedule->lead_ms;
-    if (schedule->next_ms == 0 || llabs(time_ms - schedule->saved_ms) < age_ms) return;
+    int64_t time_ms = schedule->trusted_ms;
+    if (!keeps_time(schedule) || llabs(time_ms - schedule->saved_ms) < age_ms) return;
     schedule->saved_ms = time_ms;
     clock_rfc3339(time_ms, text);
     (void)snprintf(temporary, sizeof temporary, "%s.new", schedule->path);
@@ -87,30 +110,34 @@ static void save_time(struct expiry_schedule *schedule, int64_t age_ms) {
              L_STR("why", err.text));
 }
 
-static void report_jump(const struct expiry_schedule *schedule) {
+static void report_jump(const struct expiry_schedule *schedule, bool is_alone) {
     char from[CLOCK_RFC3339_SIZE], to[CLOCK_RFC3339_SIZE], cause[LISTED_TEXT_SIZE];
     clock_rfc3339(schedule->trusted_ms, from);
     clock_rfc3339(schedule->jumped_ms, to);
     (void)snprintf(cause, sizeof cause,
-                   "the clock jumped from %s to %s, or the server was stopped for that long", from, to);
+                   "the clock jumped from %s to %s, or the server was stopped for that long%s", from, to,
+                   is_alone ? ", and no other node confirms the time" : "");
     problem_list_set(
         LISTED_EXPIRY, cause,
-        "if the clock is wrong, set it now; otherwise expired accounts are disabled an hour after the jump");
+        is_alone ? "if the clock is wrong, set it now; otherwise start another node, or stop this node, run "
+                   "`date -u +%FT%TZ > last_running` in its data directory, and start it again"
+                 : "if the clock is wrong, set it now; otherwise expired accounts are disabled an hour after "
+                   "the jump");
 }
 
 // Returns the time up to which accounts are to be disabled now, or 0.
-static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms) {
+static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms) {
     bool confirmed = true;
     bool leads = schedule->member == NULL || member_coordinator_term(schedule->member, &confirmed) != 0;
     bool is_due = leads && expiry_has_passed(schedule->next_ms, now_ms);
-    // A node also asks during the wait, because the other nodes may be gone at its end.
-    int64_t until_ms = !is_due                    ? 0
-                       : schedule->member == NULL ? now_ms
-                                                  : member_confirmed_time(schedule->member);
+    int64_t until_ms = is_due ? peers_ms : 0;
     if (until_ms > now_ms) until_ms = now_ms;
-    if (leads && schedule->next_ms != 0 && schedule->jumped_ms != 0) {
-        report_jump(schedule);
-        return 0;
+    if (until_ms > schedule->trusted_ms) until_ms = schedule->trusted_ms;
+    bool waits = now_ms - schedule->jumped_ms < WAIT_MS;
+    bool is_alone = schedule->member != NULL && peers_ms == CLOCK_ALONE;
+    if (leads && schedule->next_ms != 0 && schedule->jumped_ms != 0 && (waits || is_alone)) {
+        report_jump(schedule, is_alone);
+        return confirmed && !waits ? until_ms : 0;
     }
     if (until_ms != 0 || !is_due) schedule->lead_ms = is_due ? now_ms - until_ms : 0;
     if (schedule->lead_ms >= CLOCK_WRONG_MS)
@@ -124,10 +151,28 @@ static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms) {
 
 // --- disabling ---------------------------------------------------------------------------------------------
 
+static void warn_of_failure(struct expiry_schedule *schedule, const char *why) {
+    if (schedule->stopped || clock_monotonic_ms() < schedule->warn_ms) return;
+    schedule->warn_ms = clock_monotonic_ms() + WARN_MS;
+    log_warn(L_MSG("cannot disable expired accounts; retrying"), L_STR("why", why));
+}
+
+static int read_expiring(struct expiry_schedule *schedule, int64_t until_ms,
+                         struct expiring_account *accounts, unsigned limit) {
+    struct err err;
+    int count = store_expiring_accounts(schedule->store, until_ms, accounts, limit, &err);
+    if (count < 0) warn_of_failure(schedule, err.text);
+    return count;
+}
+
 static void on_disabled(struct proposal *proposal, void *context) {
     (void)context;
     struct expiry_schedule *schedule = ((struct disabling *)proposal)->schedule;
-    if (proposal->answer.outcome == OUTCOME_DONE)
+    enum outcome outcome = proposal->answer.outcome;
+    // A refusal only means that the account has changed in the meantime.
+    if (outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN)
+        warn_of_failure(schedule, proposal->err.text);
+    if (outcome == OUTCOME_DONE)
         audit_change(&proposal->change, &proposal->answer, (struct audit){0});
     else
         schedule->retry_ms = clock_monotonic_ms() + RETRY_MS;
@@ -138,7 +183,7 @@ static void on_disabled(struct proposal *proposal, void *context) {
 // After a failure, a later tick finds the same accounts again.
 static void disable_due(struct expiry_schedule *schedule, int64_t until_ms) {
     struct expiring_account due[ROUND];
-    int count = store_expiring_accounts(schedule->store, until_ms, due, ROUND, NULL);
+    int count = read_expiring(schedule, until_ms, due, ROUND);
     for (int i = 0; i < count; i++) {
         struct disabling *disabling = malloc(sizeof *disabling);
         if (disabling == NULL) return;
@@ -161,9 +206,7 @@ static void disable_due(struct expiry_schedule *schedule, int64_t until_ms) {
 static void find_next(struct expiry_schedule *schedule) {
     struct expiring_account first = {0};
     uint64_t commits = proposer_commits(schedule->proposer);
-    if (commits == schedule->commits ||
-        store_expiring_accounts(schedule->store, INT64_MAX, &first, 1, NULL) < 0)
-        return;
+    if (commits == schedule->commits || read_expiring(schedule, INT64_MAX, &first, 1) < 0) return;
     schedule->commits = commits;
     schedule->next_ms = first.expires_ms;
 }
@@ -171,9 +214,10 @@ static void find_next(struct expiry_schedule *schedule) {
 void expiry_schedule_tick(struct expiry_schedule *schedule) {
     if (schedule->stopped) return;
     int64_t now_ms = clock_wall_ms();
-    watch_clock(schedule, now_ms);
     find_next(schedule);
-    int64_t until_ms = choose_time(schedule, now_ms);
+    int64_t peers_ms = ask_peers(schedule, now_ms);
+    watch_clock(schedule, now_ms, peers_ms);
+    int64_t until_ms = choose_time(schedule, now_ms, peers_ms);
     save_time(schedule, SAVE_MS);
     if (expiry_has_passed(schedule->next_ms, until_ms) && schedule->outstanding == 0 &&
         clock_monotonic_ms() >= schedule->retry_ms)
@@ -204,7 +248,7 @@ struct expiry_schedule *expiry_schedule_open(const char *directory, struct propo
                                          .trusted_ms = clock_wall_ms()};
     (void)snprintf(schedule->path, sizeof schedule->path, "%s/last_running", directory);
     find_next(schedule);
-    if (schedule->next_ms != 0) load_time(schedule); // Otherwise the file was not kept current.
+    if (keeps_time(schedule)) load_time(schedule); // Otherwise the file was not kept current.
     return schedule;
 }
 

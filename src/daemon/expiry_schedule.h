@@ -4,9 +4,10 @@
 //  1. Only a single server or the coordinator proposes. A single server begins before it serves any client.
 //  2. In a cluster, the date must also have passed by the clocks of the other nodes (member_confirmed_time).
 //  3. After the clock has jumped by more than a week, nothing is proposed for an hour, or until the clock is set back.
-//  4. While any account has a date, the file `last_running` gets the trusted time daily and at shutdown, so that rule 3
-//     also covers a jump between two runs. The time of the last change alone would not do, because a server can be idle for
-//     weeks. A stop of more than a week looks like a jump.
+//     In a cluster, waiting is not enough. Until another node confirms the jump, only the last trusted time counts.
+//  4. In a cluster, or while any account has a date, the file `last_running` gets the trusted time daily and at shutdown,
+//     so that rule 3 also covers a jump between two runs. The time of the last change alone would not do, because a server
+//     can be idle for weeks. A stop of more than a week looks like a jump.
 //  5. A few changes are outstanding at a time, so that other writes take turns with them.
 #pragma once
 

@@ -177,7 +177,7 @@ static void confirm_time(struct member *member, uint64_t now_ms) {
         if (clocks.count < ROSTER_MEMBERS) clocks.ms[clocks.count++] = own_ms;
         int64_t confirmed_ms = reached_by_most(&clocks);
         check->is_contradicted = own_ms - confirmed_ms >= CLOCK_WRONG_MS;
-        atomic_store(&check->confirmed_offset_ms, confirmed_ms);
+        atomic_store(&check->confirmed_offset_ms, is_alone ? CLOCK_ALONE : confirmed_ms);
     }
     atomic_store(&check->confirmed_until_ms, asked_ms + CONFIRMED_MS);
 }
@@ -187,7 +187,8 @@ int64_t member_confirmed_time(struct member *member) {
     uint64_t now_ms = clock_monotonic_ms();
     atomic_store(&check->wants_confirmation, true);
     if (now_ms >= atomic_load(&check->confirmed_until_ms)) return 0;
-    return (int64_t)now_ms + atomic_load(&check->confirmed_offset_ms);
+    int64_t offset_ms = atomic_load(&check->confirmed_offset_ms);
+    return offset_ms == CLOCK_ALONE ? CLOCK_ALONE : (int64_t)now_ms + offset_ms;
 }
 
 void member_check_clock_at_start(struct member *member) {

@@ -13,7 +13,7 @@
 //  4. A node that is not outvoted returns to its system clock once any other node agrees with that clock. Losing the
 //     other nodes does not make a wrong clock right.
 //  5. A time is confirmed once the clocks of most nodes that respond have reached it, so of two clocks the earlier one
-//     counts. A node whose peers are all offline confirms its own clock, unless they have last contradicted it.
+//     counts. A node whose peers are all offline has only its own clock, unless they have last contradicted it.
 #pragma once
 
 #include <stdatomic.h>
@@ -21,8 +21,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CLOCKS_APART_MS 10000 // Clocks that are closer than this agree.
-#define CLOCK_WRONG_MS  59000 // a minute, less the error of a measurement
+#define CLOCKS_APART_MS 10000     // Clocks that are closer than this agree.
+#define CLOCK_WRONG_MS  59000     // a minute, less the error of a measurement
+#define CLOCK_ALONE     INT64_MAX // No other node confirms or contradicts this node's clock.
 
 struct member;
 
@@ -47,6 +48,6 @@ int64_t clocks_outvote(int64_t own_ms, const int64_t *others_ms, size_t count, i
 void member_check_clock_at_start(struct member *member);
 void member_check_clocks(struct member *member, uint64_t now_ms);
 
-// Rule 5. Returns the latest confirmed time, or 0 if the other nodes have not been asked lately. The call makes the
-// cluster thread ask them, so call it again a second later. Any thread may call this.
+// Rule 5. Returns the latest confirmed time, CLOCK_ALONE, or 0 if the other nodes have not been asked lately. The call
+// makes the cluster thread ask them, so call it again a second later. Any thread may call this.
 int64_t member_confirmed_time(struct member *member);

@@ -166,6 +166,7 @@ def use_admin_link(site, held):
     link = site.control("admin_link", login=held.user.login)["address"].split("#link=")[1]
     assert site.session(link=link, password=new_secret()).status == 201
     site.control("admin_remove", login=held.user.login)
+    site.change_user(held.user, expires_at="2097-07-31")
 
 
 def leave_and_return(site, held):

@@ -3,7 +3,7 @@
 import pytest
 from herald_harness import control, eventually, new_name
 from herald_harness.cluster import Cluster, await_health, needs_etcd
-from herald_harness.cluster_admin import upgrade
+from herald_harness.cluster_admin import recover, upgrade
 from herald_harness.command import REFUSED, herald_run, url
 from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.expiry import after, await_delay, await_disabled, delay_of, expire_another, is_disabled, path_of
@@ -93,9 +93,48 @@ def test_a_node_that_starts_a_year_ahead_of_its_only_peer_disables_nobody_early_
     site.server.stop()
     site = site.at(pair.back(0))
     await_delay(site, "the clock jumped")
+    pair.clocks[0].jump(YEAR + 4 * HOUR)
+    expire_another(site)
+    assert not is_disabled(site, user)
+    await_delay(site, "no other node confirms")
     pair.clocks[0].jump(0)
     expire_another(site)
     assert not is_disabled(site, user) and not delay_of(site)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", [0, 1], ids=["coordinator", "recovered follower"])
+def test_a_jump_before_any_account_has_a_date_stays_in_doubt_until_an_admin_confirms_it(pair, number):
+    site = site_at(pair.members[0]).at(pair.members[number])
+    pair.clocks[number].jump(YEAR)
+    pair.kill(1 - number)
+    if number == 1:
+        recover(pair, 1)
+        pair.await_ready()
+    else:
+        site.server.wait_log("s2 has not responded", seconds=60)
+    user = site.add_user(expires_at=after(30 * DAY))
+    eventually(lambda: delay_of(site) or is_disabled(site, user), "the node has seen the date")
+    pair.clocks[number].jump(YEAR + 4 * HOUR)
+    expire_another(site)
+    assert not is_disabled(site, user) and delay_of(site)
+    site.server.stop()
+    (site.server.directory / "last_running").write_text(after(YEAR).replace(".000", "") + "\n")
+    site = site.at(pair.back(number))
+    await_disabled(site, user)
+
+
+@pytest.mark.long
+def test_a_jump_of_both_clocks_is_trusted_after_the_hour(pair):
+    site = site_at(pair.members[0])
+    user = site.add_user(expires_at=after(30 * DAY))
+    for clock in pair.clocks:
+        clock.jump(YEAR)
+    await_delay(site, "the clock jumped")
+    assert not is_disabled(site, user)
+    for clock in pair.clocks:
+        clock.jump(YEAR + 2 * HOUR)
+    await_disabled(site, user)
 
 
 @pytest.mark.long
