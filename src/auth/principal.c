@@ -3,6 +3,7 @@
 
 #include "auth/request.h"
 #include "auth/signed_in.h"
+#include "base/expiry_date.h"
 #include "cluster/log/propose.h"
 #include "store/signin/apps.h"
 #include "store/signin/grants.h"
@@ -149,7 +150,7 @@ static int check_proof(struct principal *principal, struct store *store, struct 
 
 int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
                     int64_t now_ms, struct account *account, struct err *err) {
-    if (principal_has_expired(principal, now_ms)) return 0;
+    if (expiry_has_passed(principal->expires_ms, now_ms)) return 0;
     struct principal current = *principal;
     int valid = check_proof(&current, store, sessions, now_ms, account, err);
     if (valid == 1 && !uuid_is_nil(&principal->key)) valid = check_key(principal, store, now_ms, err);
@@ -161,10 +162,6 @@ int principal_check(const struct principal *principal, struct store *store, stru
 
 bool principal_needs_polling(const struct principal *principal) {
     return principal->method == PRINCIPAL_SESSION || !uuid_is_nil(&principal->key);
-}
-
-bool principal_has_expired(const struct principal *principal, int64_t now_ms) {
-    return principal->expires_ms != 0 && now_ms >= principal->expires_ms;
 }
 
 bool principal_is_ended(const struct principal *principal, const struct ended *ended) {

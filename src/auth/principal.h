@@ -75,7 +75,6 @@ bool principal_restrict(const struct principal *principal, struct store *store, 
 int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
                     int64_t now_ms, struct account *account, struct err *err);
 bool principal_needs_polling(const struct principal *principal);
-bool principal_has_expired(const struct principal *principal, int64_t now_ms); // Part of principal_check.
 
 // Returns whether one of the changes in the list `ended` revokes the principal.
 bool principal_is_ended(const struct principal *principal, const struct ended *ended);

@@ -497,17 +497,6 @@ enum exits account_delete(struct args *args) {
 
 // --- link -----------------------------------------------------------------------------------------------
 
-// A link lasts less than a week if its admin token expires sooner. The margin allows for a client's wrong clock.
-static void say_link_lifetime(const char *login, const struct value *link) {
-    const int64_t almost_a_week_ms = (7 * 24 - 1) * INT64_C(3600000);
-    char date[EXPIRY_TEXT_SIZE];
-    int64_t until_ms;
-    bool is_short = clock_parse(value_member_text(link, "until"), &until_ms) &&
-                    until_ms - clock_wall_ms() < almost_a_week_ms;
-    say("anyone with this link can set the password of %s; it works once and expires %s", login,
-        is_short ? expiry_format(until_ms, date) : "in 7 days");
-}
-
 static enum exits create_link(struct api *api) {
     const struct args *args = api->args;
     const struct value *link;
@@ -518,7 +507,9 @@ static enum exits create_link(struct api *api) {
     (void)snprintf(path, sizeof path, IDENTITIES "/%s/links", uuid);
     outcome = exchange_write(api, "POST", path, "", NULL, &link);
     if (outcome == EXIT_DONE) outcome = output_field(args, api->parser, link, "", "address");
-    if (outcome == EXIT_DONE && !args->json) say_link_lifetime(args->words[0], link);
+    if (outcome == EXIT_DONE && !args->json)
+        say("anyone with this link can set the password of %s; it works once and expires in 7 days",
+            args->words[0]);
     return outcome;
 }
 

@@ -63,9 +63,9 @@ void control_private(struct talk *talk, const struct value *line);
 // --- control_tokens.c --------------------------------------------------------------------------------------
 // Reads the scopes of a new admin token, and whom it may act for. Returns false after it has refused the command.
 bool control_read_rights(struct talk *talk, const struct value *line, struct signin_fields *rights);
-// Reads the expiry of a new admin token in the same way.
+// Appends the same rights as JSON fields, each with a leading comma. Returns -1 on failure.
+int control_write_rights(struct buf *out, struct store *store, const struct admin_token *token);
+// Reads the expiry of a new admin token. Returns false after it has refused the command.
 bool control_read_expiry(struct talk *talk, const struct value *line, struct change_extension *expiry);
 // Appends the field `expires_at` with a leading comma, unless the time is 0. Returns -1 on failure.
 int control_write_expiry(struct buf *out, int64_t expires_ms);
-// Appends the same rights as JSON fields, each with a leading comma. Returns -1 on failure.
-int control_write_rights(struct buf *out, struct store *store, const struct admin_token *token);

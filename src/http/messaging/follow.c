@@ -3,6 +3,7 @@
 
 #include "auth/uses.h"
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "base/liveness.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -129,7 +130,7 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
 // Polls the database for credentials that end without a notification. A database error does not end them.
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
-    if (principal_has_expired(&follow->principal, clock_wall_ms())) return true;
+    if (expiry_has_passed(follow->principal.expires_ms, clock_wall_ms())) return true;
     // An admin loses the rights without a notification when the server starts to require a second factor.
     bool polls =
         principal_needs_polling(&follow->principal) || (follow->admin && follow->asker == ASKER_ACCOUNT);

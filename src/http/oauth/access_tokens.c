@@ -106,7 +106,7 @@ enum step_result token_check(struct call *call, struct presented_token *token, b
     *valid = rc == 1;
     if (rc < 0) call_broken(call, &err);
     if (rc != 0) return step_done_if(*valid);
-    return principal_has_expired(&principal, clock_wall_ms()) ? STEP_DONE : steps_confirm_absence(call);
+    return expiry_has_passed(principal.expires_ms, clock_wall_ms()) ? STEP_DONE : steps_confirm_absence(call);
 }
 
 enum step_result token_verify(struct call *call, enum token_kind kind, struct str text,

@@ -6,7 +6,6 @@
 #include "auth/signed_in.h"
 #include "auth/uses.h"
 #include "base/clock.h"
-#include "base/expiry_date.h"
 #include "base/translatable.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
@@ -393,9 +392,8 @@ static void give_link(struct call *call) {
     call_fresh(call);
     if ((buf_append_text(out, "{\"address\":") |
          link_write(out, sessions_link_address(call, address), call->edit->secret) |
-         time_write(out, "until",
-                    expiry_earlier(change->at_ms + change->lasts_ms, call->principal.expires_ms)) |
-         buf_append_text(out, "}")) != 0)
+         time_write(out, "until", change->at_ms + (int64_t)change->lasts_ms) | buf_append_text(out, "}")) !=
+        0)
         call->conn->doomed = true;
     call_json(call, 201);
 }

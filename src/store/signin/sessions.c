@@ -239,17 +239,6 @@ static int record_session(struct store *store, const struct change *change, cons
     return account_history_add(store, change, account, action, err);
 }
 
-// A password link expires with the admin token that issues it, just as it ends with that token's revocation.
-static int limit_to_token(struct store *store, const struct change *change, struct stored_session *link,
-                          struct err *err) {
-    struct admin_token token;
-    if (change->session != SESSION_LINK || uuid_is_nil(&change->admin)) return 0;
-    int found = store_token(store, &change->admin, &token, &(struct secret_digest){0}, err);
-    if (found == 1 && token.expires_ms != 0 && change->at_ms > token.expires_ms - link->lasts_ms)
-        link->lasts_ms = token.expires_ms - change->at_ms;
-    return found < 0 ? -1 : 0;
-}
-
 // Adds a browser session or a link.
 enum outcome apply_session_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
@@ -261,9 +250,7 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     enum outcome outcome = permit(store, change, &account, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    if (lifetime_start(store, change, &session, err) != 0 ||
-        limit_to_token(store, change, &session, err) != 0)
-        return OUTCOME_FAILED;
+    if (lifetime_start(store, change, &session, err) != 0) return OUTCOME_FAILED;
     bool forgotten = link_is_forgotten_password(change);
     struct row row = row_begin(store, STATEMENT_SESSION_ADD);
     row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);

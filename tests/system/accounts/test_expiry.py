@@ -2,7 +2,9 @@
 
 import json
 import re
+import sqlite3
 import time
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 from urllib.request import Request, urlopen
@@ -224,7 +226,7 @@ def test_other_writes_continue_while_5000_accounts_expire(boot, clock):
     assert "event=account_changed" in log[log.index("event=account_expired"):log.rindex("event=account_expired")]
 
 
-def test_an_expired_token_is_refused_everywhere_and_so_is_what_it_issued(boot, clock, home):
+def test_an_expired_token_is_refused_everywhere_and_only_its_password_links_outlive_it(boot, clock, home):
     site = Site(boot(metrics="admin"), ADDRESS)
     full, scoped = (run(site, home, f"admin token add short --expires 2h {rights}").stdout.strip()
                     for rights in ("--act-for-everyone", "--scope metrics,backup"))
@@ -232,7 +234,7 @@ def test_an_expired_token_is_refused_everywhere_and_so_is_what_it_issued(boot, c
     user, signup = site.add_user(), Link(site, by={"token": full})
     done = herald_run(home, "user", "link", user.login, HERALD_SERVERS=url(site.server), HERALD_TOKEN=full)
     link = done.stdout.strip().split("#link=")[1]
-    assert "it works once and expires 2" in done.stderr
+    assert "it works once and expires in 7 days" in done.stderr
     access = site.request("POST", f"{path_of(user)}/tokens", {"ttl": "24h"}, token=full).json["access_token"]
     uses = [(full, "/v1/status"), (scoped, "/metrics"), (scoped, "/v1/backup"), (access, "/v1/rooms")]
     assert {site.request("GET", path, token=token).status for token, path in uses} == {200}
@@ -247,8 +249,25 @@ def test_an_expired_token_is_refused_everywhere_and_so_is_what_it_issued(boot, c
     for stream in streams:
         with stream:
             eventually(lambda: not stream.readline(), "the stream ends")
-    assert site.session(link=link, password=new_secret()).status == 401 and signup.refusal() == "expired"
+    assert site.session(link=link, password=new_secret()).status == 201 and signup.refusal() == "expired"
     site.server.wait_log("event=token_refused .*token=short reason=expired")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("damage, repair", [
+    ("DROP INDEX accounts_expiring", "CREATE INDEX accounts_expiring ON accounts (expires_ms)"),
+    ("CREATE TRIGGER stall BEFORE UPDATE ON accounts BEGIN SELECT raise(ABORT, 'stall'); END", "DROP TRIGGER stall"),
+], ids=["read", "write"])
+def test_a_failure_to_disable_is_logged_once_and_retried(boot, clock, damage, repair):
+    site = Site(boot(), ADDRESS)
+    users = [site.add_user(expires_at=after(HOUR)) for _ in range(3)]
+    with closing(sqlite3.connect(site.server.directory / "state.db")) as database:
+        database.executescript(damage)
+        clock.jump(2 * HOUR)
+        site.server.wait_log("cannot disable expired accounts")
+        database.executescript(repair)
+    await_disabled(site, users[-1])
+    assert site.server.log_text().count("cannot disable expired accounts") == 1
 
 
 def test_the_control_socket_ignores_no_expiry(site):
