@@ -14,6 +14,13 @@ const LATER_PAGES = 100;
 
 const moment = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
 
+// An expiry is a day in UTC, or a time. The browser's time zone could show another day.
+/** @param {string} value */
+const expiryDate = (value) =>
+  value.includes("T")
+    ? `${new Date(value).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short", timeZone: "UTC" })} UTC`
+    : new Date(value).toLocaleDateString(locale, { dateStyle: "medium", timeZone: "UTC" });
+
 // Returns the titles by event, which is followed by its method or its kind of credential. The language depends on the view.
 /** @returns {Record<string, string>} */
 const titles = () => ({
@@ -80,7 +87,9 @@ function row({ at, event, by, address, detail, count, first_at: firstAt }) {
       {},
       ...separated(
         make("b", {}, titles()[key] ?? key),
-        from ? make("span", {}, name(from), " → ", to ? name(to) : t("no address")) : to && name(to),
+        from
+          ? make("span", {}, name(from), " → ", to ? name(to) : t("no address"))
+          : to && name(event === "expiry_set" ? expiryDate(to) : to),
         ...Object.values(subjects).filter(Boolean).map(name),
       ),
     ),

@@ -56,7 +56,6 @@ export async function signedIn(herald, uuid) {
       ...grants.map((one) => row(t("Application {name}", { name: one.display_name ?? one.app }), one, grantsPath)),
     );
     if (!list.children.length) list.append(make("li", "soft", t("No active sessions")));
-    others.hidden = !grants.length && sessions.every(({ self }) => self);
   };
   const own = uuid === herald.me?.uuid;
   const revokeAll = () => {
@@ -85,6 +84,7 @@ export async function signedIn(herald, uuid) {
       ),
     );
   };
+  // An empty list needs the button too, because an application's session can outlive its grant.
   const others = make("button", { onclick: revokeAll }, own ? t("Revoke all others…") : t("Revoke all…"));
   await draw();
   return [list, others];

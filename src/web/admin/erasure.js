@@ -63,10 +63,14 @@ const command = (uuid, conversations) =>
     conversations && make("code", "cut-short", "--conversations"),
   );
 
-/** @param {{uuid: string, public_messages_left: number}} erased @param {Details} details @param {boolean} conversations */
-function showRemains({ uuid, public_messages_left: left }, details, conversations) {
+/**
+ * @param {{uuid: string, public_messages_left: number}} erased @param {Details} details @param {boolean} conversations
+ * @param {Node | false} access
+ */
+function showRemains({ uuid, public_messages_left: left }, details, conversations, access) {
   box(
     "User erased",
+    access,
     !conversations && make("p", {}, "Any direct messages that other users sent to this user remain. To erase them, run:"),
     !conversations && command(uuid, true),
     roomNames(details),
@@ -87,21 +91,24 @@ function showRemains({ uuid, public_messages_left: left }, details, conversation
       "Restoring a backup or a merge after a cluster split can bring data back. Keep this command to erase it again:",
     ),
     command(uuid, conversations),
-    inRow(focusedCloser("Close")),
+    inRow(access ? closer("Close") : focusedCloser("Close")),
   );
 }
 
-/** @param {SessionClient} herald @param {string} uuid @param {() => void} done */
-export async function confirmErasure(herald, uuid, done) {
+/**
+ * @param {SessionClient} herald @param {string} uuid
+ * @param {Node | false} access The user's remaining access, which is shown afterwards. @param {() => void} done
+ */
+export async function confirmErasure(herald, uuid, access, done) {
   const path = `/v1/identities/${uuid}/erasure`;
-  const [extent, isSupported] = await Promise.all([
+  const [extent, { features }] = await Promise.all([
     herald
       .request("GET", `${path}?details=true`)
       .catch((why) => (why.status === 400 ? herald.request("GET", path) : Promise.reject(why))),
-    herald.supports("leavers"),
+    herald.attempt("GET", "/v1/features"), // supports() would mistake a failure for an older node.
   ]);
   const fields = [
-    conversationsBox(extent, isSupported),
+    conversationsBox(extent, features.includes("leavers")),
     { name: "typed", label: `Type “${extent.login}” to confirm`, autofocus: true },
   ];
   /** @param {Record<string, any>} values */
@@ -109,7 +116,7 @@ export async function confirmErasure(herald, uuid, done) {
     const erased = await herald.request("POST", conversations ? `${path}?conversations=true` : path);
     dialog.close();
     done();
-    showRemains(erased, extent, conversations);
+    showRemains(erased, extent, conversations, access);
   };
   const dialog = box(
     `Erase ${extent.login}?`,

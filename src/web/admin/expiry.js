@@ -33,9 +33,13 @@ export function chosenExpiry(day) {
 function expiryForm(entry, saved) {
   const stored = entry.now.expires_at,
     day = () => entry.now.expires_at?.slice(0, 10) ?? "";
-  const save = async () => {
+  const store = async () => {
+    if (input.validity.badInput) throw new Error("The expiry date is incomplete or invalid. Correct or remove it.");
     if (edits.edited.length) chosenExpiry(input.value);
     await edits.save();
+  };
+  const save = async () => {
+    await store();
     saved();
     toast(entry.now.disabled ? "Saved. The user is still disabled." : "Saved.");
   };
@@ -50,6 +54,7 @@ function expiryForm(entry, saved) {
     read: () => ({ expires_at: input.value || null }),
     show: () => (input.value = day()),
   });
+  fields.oninput = () => void fields.classList.toggle("unsaved", edits.edited.length > 0);
   if (stored)
     fields.prepend(
       make(
@@ -60,25 +65,30 @@ function expiryForm(entry, saved) {
           : `Expires on ${expiryText(stored)}.`,
       ),
     );
-  return fields;
+  return { fields, store };
 }
 
 /**
  * Creates the part of a user's panel that edits the expiry. Call `draw` after each change of the entry.
+ * `store` saves a typed date, and throws if that date is refused.
  * @param {import("../panel.js").Entry} entry @param {() => void} changed
  */
 export function expirySection(entry, changed) {
   const whole = make("div", { tabIndex: -1 });
-  /** @type {string | null | undefined} */
-  let shown = null;
   const saved = () => {
     changed();
     whole.focus(); // The form that had the focus may have been replaced.
   };
+  let shown = entry.now.expires_at,
+    current = expiryForm(entry, saved);
   const draw = () => {
     whole.hidden = !!entry.now.admin;
-    if (shown !== entry.now.expires_at) fill(whole, expiryForm(entry, saved));
+    if (shown !== entry.now.expires_at) {
+      current = expiryForm(entry, saved);
+      fill(whole, current.fields);
+    }
     shown = entry.now.expires_at;
   };
-  return { whole, draw };
+  fill(whole, current.fields);
+  return { whole, draw, store: () => current.store() };
 }

@@ -9,10 +9,10 @@ const GENERAL_ADVICE =
 
 /**
  * Resolves to null after a failure, which must not prevent the disabling. Call it before that change, which deletes the grants.
- * @param {Herald} herald @param {string} uuid @returns {Promise<AccessItem[] | null>}
+ * @param {SessionClient} herald @param {string} uuid @returns {Promise<AccessItem[] | null>}
  */
 export const loadAccess = (herald, uuid) =>
-  herald.request("GET", `/v1/identities/${uuid}/remaining-access`).then(
+  herald.attempt("GET", `/v1/identities/${uuid}/remaining-access`).then(
     ({ access }) => access,
     (why) => (why.code === "identity_absent" ? [] : null),
   );

@@ -1,7 +1,7 @@
 // Selects users in a list, and applies an action to all of them.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, destructive, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
-import { chosenExpiry, EXPIRY_FIELD } from "./expiry.js";
+import { chosenExpiry, EXPIRY_FIELD, hasExpired } from "./expiry.js";
 import { handOut } from "./handout.js";
 import { byLogin, people } from "../list.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
@@ -204,7 +204,7 @@ export class Selection {
 /** The selection of the Users page. */
 export class UserSelection extends Selection {
   /**
-   * @param {Page} page @param {HTMLElement} body
+   * @param {AppPage} page @param {HTMLElement} body
    * @param {object} list
    * @param {() => {groups: Group[], shown: string}} list.groups Returns all groups, and the UUID of the one that is shown.
    * @param {(deleted: string[]) => void} list.changed @param {() => Promise<Person[] | null>} list.loadAll
@@ -274,15 +274,29 @@ export class UserSelection extends Selection {
 
   #expiry() {
     const users = this.chosen().filter(({ admin }) => !admin);
+    /** @type {Person[]} */
+    const disabled = [];
+    const report = () =>
+      disabled.length > 0 &&
+      make(
+        "div",
+        "form",
+        make("p", {}, "The following users are still disabled. To let them sign in, enable them."),
+        nameList(disabled.sort(byLogin)),
+      );
+    /** @param {string | null} day @returns {Promise<void>} */
+    const set = (day) => {
+      const change = async (/** @type {Person} */ user) => {
+        const stored = await this.page.herald.request("PATCH", `/v1/identities/${user.uuid}`, { expires_at: day });
+        if (stored.disabled) disabled.push(user);
+      };
+      return this.apply(dialog, users, day ? `will expire on ${utcDay(day)}` : "will never expire", change, report);
+    };
     const fields = form(
-      [EXPIRY_FIELD],
+      [{ ...EXPIRY_FIELD, required: true, hint: "The accounts are disabled at the end of this day (UTC)." }],
       "Set expiry",
-      ({ expires_at: day }) => {
-        const patch = { expires_at: chosenExpiry(day) };
-        return this.apply(dialog, users, day ? `will expire on ${utcDay(day)}` : "will never expire", ({ uuid }) =>
-          this.page.herald.request("PATCH", `/v1/identities/${uuid}`, patch),
-        );
-      },
+      ({ expires_at: day }) => set(chosenExpiry(day)),
+      button("Remove dates", () => set(null), { disabled: !users.length }),
       closer("Cancel"),
     );
     const dialog = box(
@@ -300,10 +314,12 @@ export class UserSelection extends Selection {
   #removeAccess(dialog, users, result, act) {
     /** @type {(AccessItem[] | null)[]} */
     const lists = [];
+    // A request that is repeated after a 503 may already have deleted the facts, so the first result is kept.
+    const loaded = new Map();
     const remove = async (/** @type {Person} */ user) => {
-      const access = await loadAccess(this.page.herald, user.uuid);
+      if (!loaded.has(user)) loaded.set(user, await loadAccess(this.page.herald, user.uuid));
       await act(user);
-      lists.push(access);
+      lists.push(loaded.get(user));
     };
     return this.apply(dialog, users, result, remove, () => accessSummary(lists, "after"));
   }
@@ -311,7 +327,8 @@ export class UserSelection extends Selection {
   /** @param {boolean} disabled */
   #status(disabled) {
     const [users, note] = this.#others(),
-      verb = disabled ? "Disable" : "Enable";
+      verb = disabled ? "Disable" : "Enable",
+      expired = users.filter(({ expires_at: time }) => time && hasExpired(time)).length;
     const change = (/** @type {Person} */ { uuid }) => this.page.herald.request("PATCH", `/v1/identities/${uuid}`, { disabled });
     const confirm = button(
       verb,
@@ -324,6 +341,13 @@ export class UserSelection extends Selection {
       note,
       make("p", "soft", disabled ? DISABLE_WARNING : "They can sign in again."),
       disabled && make("p", "soft", "Any access that Herald cannot end is listed afterwards."),
+      !disabled &&
+        expired > 0 &&
+        make(
+          "p",
+          "note",
+          `This removes the past expiry date of ${people(expired)}, who will then never expire. To extend an account instead, set its new date first.`,
+        ),
       inRow(confirm, focusedCloser("Cancel")),
     );
   }

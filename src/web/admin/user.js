@@ -58,7 +58,7 @@ export function once(title, words, secret) {
   );
 }
 
-/** @param {Herald} herald @param {Record<string, any>} user */
+/** @param {SessionClient} herald @param {Record<string, any>} user */
 const confirmDisabling = async (herald, { uuid, login }) =>
   confirmAction(
     `Disable ${login}?`,
@@ -345,13 +345,21 @@ export async function person({ herald, about }, uuid, groups, on) {
     !!entry.now.admin,
     async (wanted) => (!wanted || (await confirmAdmin(entry.now))) && change({ admin: wanted }),
   );
-  const disabled = tick(
-    entry,
-    "Disabled",
-    "Cannot sign in; account data is kept",
-    "disabled",
-    !!entry.now.disabled,
-    async (wanted) => (!wanted || (await confirmDisabling(herald, entry.now))) && change({ disabled: wanted }),
+  // The box stays empty, and ignores further clicks, until the user is disabled.
+  /** @returns {Promise<unknown>} */
+  const disable = async () => {
+    disabled.input.checked = false;
+    disabled.input.onclick = (event) => event.preventDefault();
+    try {
+      return (await confirmDisabling(herald, entry.now)) && (await change({ disabled: true }));
+    } finally {
+      disabled.input.onclick = null;
+    }
+  };
+  // Enabling removes a past date, so a date that was typed to replace it is saved first.
+  const enable = () => expiry.store().then(() => change({ disabled: false }));
+  const disabled = tick(entry, "Disabled", "Cannot sign in; account data is kept", "disabled", !!entry.now.disabled, (wanted) =>
+    wanted ? disable() : enable(),
   );
   // Admins cannot demote or disable themselves, which could leave the server without an admin.
   admin.input.disabled = disabled.input.disabled = self;
@@ -372,9 +380,14 @@ export async function person({ herald, about }, uuid, groups, on) {
       on.changed();
       on.close();
     };
+    const remaining = accessSummary([access], "after");
+    const deleted = () => {
+      removed();
+      if (remaining) box("User deleted", remaining, inRow(closer("Close")));
+    };
     const erase = button("Erase…", async () => {
-      await confirmErasure(herald, uuid, removed);
-      erase.closest("dialog")?.close();
+      // The dialog also closes after a failure, because it would cover the error message.
+      await confirmErasure(herald, uuid, remaining, removed).finally(() => erase.closest("dialog")?.close());
     });
     entry.remove(
       login,
@@ -389,7 +402,7 @@ export async function person({ herald, about }, uuid, groups, on) {
         make("p", "soft", "A disabled user cannot sign in, but the account is kept and can be enabled again."),
         accessSummary([access], "before"),
       ],
-      removed,
+      deleted,
       erase,
       mild,
     );

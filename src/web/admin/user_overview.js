@@ -30,7 +30,7 @@ const names = (texts) => (texts.length ? texts.sort(byName).flatMap((text, index
 /** @param {string} term @param {Content} content */
 const fact = (term, ...content) => [make("dt", {}, term), make("dd", {}, ...content)];
 
-/** @param {Herald} herald @param {string} uuid @param {boolean} hasActivity @param {boolean} hasUnix */
+/** @param {SessionClient} herald @param {string} uuid @param {boolean} hasActivity @param {boolean} hasUnix */
 async function readFacts(herald, uuid, hasActivity, hasUnix) {
   const path = `/v1/identities/${uuid}`;
   const [user, admitting, unix] = await Promise.all([

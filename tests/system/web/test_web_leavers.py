@@ -2,13 +2,14 @@
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import check_screen, show, signed_in, tick, user, with_admin
+from herald_harness.admin_page import ADMIN, ask, check_screen, show, sign_in, signed_in, tick, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.command import herald_run
 from herald_harness.openid import Provider
 from herald_harness.webhooks import add_incoming
 
 DATE = "[name=expires_at]"
+UNAVAILABLE = "new Response('', { status: 503 })"
 
 
 @pytest.fixture(scope="module")
@@ -46,6 +47,11 @@ def select(window, prefix, count):
 
 def expiry_of(site, login):
     return user(site.server, login).get("expires_at")
+
+
+def intercept(window, condition, response):
+    """Replaces the response to matching requests. Both expressions can use `url`, `how` and the `real` fetch."""
+    window.run(f"const real = fetch; window.fetch = async (url, how) => ({condition}) ? {response} : real(url, how)")
 
 
 def test_the_dialog_and_the_page_of_a_disabled_user_name_what_remains(site, window):
@@ -184,3 +190,158 @@ def test_the_admin_tokens_are_listed(site, window, home):
     window.reads("prometheus\nOnly metrics · Expires on Jul 31, 2097")
     window.reads("Full rights · Never expires")
     check_screen(window, "tokens")
+
+
+@pytest.mark.long
+def test_a_stalled_list_neither_ticks_the_box_nor_prevents_the_disabling(site, window):
+    show(window, f"people?open={site.add_user('stan').uuid}")
+    intercept(window, "url.includes('remaining-access')",
+              "new Promise((_, fail) => how.signal?.addEventListener('abort', () => fail(how.signal.reason)))")
+    for _ in range(2):
+        tick(window, "Disabled")
+        assert window.run("return (window.checkbox = document.activeElement).checked") is False
+    assert "could not be loaded" in summary(window, "dialog") and not window.run("return checkbox.checked")
+    window.press("Disable")
+    window.wait("checkbox.checked && !document.querySelector('dialog')")
+    assert user(site.server, "stan")["disabled"]
+
+
+@pytest.mark.long
+def test_enabling_saves_a_typed_date_or_refuses_it(site, window):
+    show(window, f"people?open={site.add_user('back', expires_at='2020-01-31', disabled=True).uuid}")
+    for key, refusal in ("03", "This day has ended in UTC."), ("Backspace", "The expiry date is incomplete"):
+        window.wait("(document.querySelector(a[0]).focus(), true)", DATE)
+        window.keys(key)
+        tick(window, "Disabled")
+        window.wait("document.querySelector('.tick:focus-within .wrong').innerText.includes(a[0])", refusal)
+        assert user(site.server, "back")["disabled"]
+    check_screen(window, "expiry-refused")
+    window.type(DATE, "08012098")
+    tick(window, "Disabled")
+    window.reads("is no longer disabled")
+    assert expiry_of(site, "back") == "2098-08-01T23:59:59.000Z"
+
+
+@pytest.mark.long
+def test_a_typed_date_outlasts_a_search(site, window):
+    show(window, f"people?open={site.add_user('tia').uuid}")
+    window.type(DATE, "08012098")
+    window.type(".admin [type=search]", "zz")
+    window.reads("No users matching “zz”")
+    window.press("Save date")
+    window.reads("Expires on Aug 1, 2098.")
+    assert not window.run("return document.querySelector('.unsaved')")
+
+
+@pytest.mark.long
+def test_only_its_own_button_removes_the_dates_of_many_users(site, window):
+    for login in "term1", "term2":
+        site.add_user(login, expires_at="2097-07-31")
+    select(window, "term", 2)
+    window.press("Set expiry…")
+    window.run("document.querySelector(arguments[0]).oninvalid = () => (window.refused = true)", DATE)
+    window.keys("Enter")
+    window.wait("window.refused || !document.querySelector('dialog')")
+    assert expiry_of(site, "term1")
+    window.press("Remove dates")
+    window.reads("2 users will never expire.")
+    assert (expiry_of(site, "term1"), expiry_of(site, "term2")) == (None, None)
+
+
+@pytest.mark.long
+def test_bulk_actions_explain_their_effect_on_expired_users(site, window):
+    site.add_user("late1", expires_at="2020-01-31", disabled=True)
+    site.add_user("late2")
+    select(window, "late", 2)
+    window.press("Enable…")
+    window.reads("This removes the past expiry date of 1 user")
+    check_screen(window, "expiry-enable")
+    window.press("Cancel")
+    window.press("Set expiry…")
+    window.type(DATE, "07312097")
+    window.press("Set expiry")
+    window.reads("The following users are still disabled.")
+    assert window.run("return document.querySelector('dialog ul').innerText") == "late1"
+    check_screen(window, "expiry-extended")
+
+
+@pytest.mark.long
+def test_a_repeated_deletion_keeps_the_remaining_access(site, window):
+    for number in 31001, 31002:
+        add_with_shell(site, f"again{number}", number)
+    select(window, "again", 2)
+    intercept(window, "how.method === 'DELETE' && !window.failed", f"(window.failed = real(url, how)).then(() => {UNAVAILABLE})")
+    window.press("Delete…")
+    window.type("dialog [name=typed]", "delete 2\n")
+    text = summary(window, "dialog")
+    assert "31001" in text and "31002" in text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("result, number", [("deleted", 32001), ("erased", 32002)])
+def test_the_remaining_access_is_shown_after_one_user_is_removed(site, window, result, number):
+    show(window, f"people?open={add_with_shell(site, f'gone{number}', number).uuid}")
+    window.click("aside button.alarm")
+    if result == "erased":
+        window.press("Erase…")
+        window.find("dialog:only-of-type [name=conversations]")
+    window.type("dialog [name=typed]", f"gone{number}\n")
+    window.wait("!document.querySelector('.admin aside, [name=typed]')")
+    assert f"User {result}" in window.text() and f"pkill -KILL -U {number}" in window.text()
+    check_screen(window, f"leaver-{result}")
+
+
+@pytest.mark.long
+def test_deleting_a_linux_application_warns_about_app_passwords(site, window):
+    site.control("app_add", body={"name": "lab", "unix": True, "everyone": True})
+    show(window, "apps?open=lab")
+    window.press("Delete…")
+    window.reads("“All Linux machines”")
+    check_screen(window, "leaver-hosts")
+    window.type("dialog [name=typed]", "lab\n")
+    window.wait("!document.querySelector('.admin aside')")
+
+
+@pytest.mark.long
+def test_the_erasure_does_not_mistake_an_outage_for_an_older_node(site, window):
+    show(window, f"people?open={site.add_user('otto').uuid}")
+    window.click("aside button.alarm")
+    intercept(window, "url.includes('/v1/features')", UNAVAILABLE)
+    window.press("Erase…")
+    window.wait("/cannot be reached|Upgrade every node/.test(document.body.innerText)")
+    assert "Upgrade every node" not in window.text()
+    window.wait("!document.querySelector('dialog')")
+
+
+@pytest.mark.long
+def test_a_user_without_sessions_can_be_signed_out_of_applications(site, window):
+    show(window, f"people?open={ask(site.server, 'POST', '/v1/identities', {'login': 'idle'})['uuid']}")
+    window.reads("No active sessions")
+    window.press("Revoke all…")
+    window.press("Revoke sessions")
+    window.wait("!document.querySelector('dialog')")
+    window.look(360, 740)
+    window.run("document.activeElement.scrollIntoView()")
+    check_screen(window, "leaver-sessions")
+
+
+@pytest.mark.long
+def test_the_history_shows_expiry_events_in_the_language_of_the_user(site, window):
+    greta = {"login": "greta", "password": ADMIN[1], "expires_at": "2020-01-31"}
+    uuid = ask(site.server, "POST", "/v1/identities", greta)["uuid"]
+    eventually(lambda: user(site.server, "greta").get("disabled"), "the expiry")
+    ask(site.server, "PATCH", f"/v1/identities/{uuid}", {"disabled": False})
+    show(window, f"people?open={uuid}")
+    for text in "Account expired", "Expiry date removed", "Expiry date set · Jan 31, 2020\n":
+        window.reads(text)
+    ask(site.server, "PATCH", f"/v1/identities/{uuid}", {"expires_at": "2097-03-04T00:30:00Z"})
+    with Driver() as driver:
+        own = driver.open(f"{site.issuer}/#account")
+        sign_in(own, "greta", ".account-history")
+        own.run("localStorage.language = 'de'")
+        own.reload()
+        for text in "Konto abgelaufen", "Ablaufdatum entfernt", "Ablaufdatum festgelegt · 04.03.2097, 00:30 UTC":
+            own.reads(text)
+        own.look(360, 740)
+        own.run("document.querySelector('.account-history').scrollIntoView()")
+        check_screen(own, "expiry-history")
