@@ -64,7 +64,14 @@ export async function userOverview(herald, uuid) {
       readFacts(herald, uuid, hasActivity, hasUnix).catch((why) => loadFailure(why, load)),
       history?.load(),
     ]);
-    if (number === loads) fill(facts, content);
+    if (number !== loads) return;
+    const wasListed = facts.querySelector(".remaining-access");
+    fill(facts, content);
+    if (wasListed) return;
+    // The checkbox "Disabled" is far below a new list. If it kept the focus, Space would enable the user unnoticed.
+    const list = /** @type {HTMLElement | null} */ (facts.querySelector(".remaining-access"));
+    list?.focus();
+    list?.scrollIntoView();
   };
   await load();
   const note = make("p", "soft small", "Failed sign-ins, LDAP and other logins of programs are only in the server’s log.");

@@ -2,7 +2,7 @@
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import ADMIN, ask, check_screen, show, sign_in, signed_in, tick, user, with_admin
+from herald_harness.admin_page import ADMIN, ask, check_screen, look, show, sign_in, signed_in, tick, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.command import herald_run
 from herald_harness.openid import Provider
@@ -345,3 +345,18 @@ def test_the_history_shows_expiry_events_in_the_language_of_the_user(site, windo
         own.look(360, 740)
         own.run("document.querySelector('.account-history').scrollIntoView()")
         check_screen(own, "expiry-history")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("width", [360, 1440])
+def test_disabling_scrolls_to_the_remaining_access(site, window, width):
+    window.look(width, 740)
+    show(window, f"people?open={add_with_shell(site, f'view{width}', 33000 + width).uuid}")
+    tick(window, "Disabled")
+    window.press("Disable")
+    window.wait("""[document.querySelector('aside .remaining-access h3')].every((heading) => {
+        const { x, y } = heading.getBoundingClientRect();
+        return document.elementFromPoint(x + 2, y + 2) === heading;
+    })""")
+    assert window.run("return document.activeElement.matches('.remaining-access')")
+    look(window, f"leaver-scrolled-{width}")
