@@ -2,6 +2,7 @@
 #include "base/expiry_date.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define DAY_MS        INT64_C(86400000)
 #define END_OF_DAY_MS (DAY_MS - 1000)
@@ -63,8 +64,8 @@ static int take_date(struct str *rest, int64_t *midnight_ms, struct err *err) {
     char midnight[] = "0000-00-00T00:00:00.000Z";
     struct str first = take_digits(rest);
     if ((first.len == 1 || first.len == 2) && take_one_of(rest, "/.-") && take_digits(rest).len > 0)
-        return refuse(err, "this date format is ambiguous, because countries order the day and the month "
-                           "differently; " WRITE_A_DATE);
+        return refuse(
+            err, "the date must start with the year, because other orders can be ambiguous; " WRITE_A_DATE);
     if (first.len != 4 || !take_one_of(rest, "-") || take_digits(rest).len != 2 || !take_one_of(rest, "-") ||
         take_digits(rest).len != 2)
         return refuse(err, "this is not a known date format; " WRITE_A_DATE);
@@ -113,14 +114,31 @@ static int parse_duration(struct str digits, struct str unit, int64_t now_ms, in
     return refuse(err, "a duration is a whole number with the unit " UNITS "; or " WRITE_A_DATE);
 }
 
+size_t expiry_normalize_date(struct str text, char date[EXPIRY_TEXT_SIZE]) {
+    struct str rest = text, year = take_digits(&rest);
+    if (year.len != 4) return 0;
+    memcpy(date, "0000-00-00", DATE_LEN + 1);
+    memcpy(date, year.ptr, year.len);
+    for (size_t end = strlen("0000-00"); end <= DATE_LEN; end += strlen("-00")) {
+        if (!take_one_of(&rest, "/.-")) return 0;
+        struct str digits = take_digits(&rest);
+        if (digits.len == 0 || digits.len > 2) return 0;
+        memcpy(date + end - digits.len, digits.ptr, digits.len);
+    }
+    return text.len - rest.len;
+}
+
 int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err) {
-    if (str_equal_text(text, "never")) {
+    if (text.len == strlen("never") && strncasecmp(text.ptr, "never", text.len) == 0) {
         *expires_ms = 0;
         return 0;
     }
     struct str unit = text, digits = take_digits(&unit), rest = unit;
     if (digits.len == 0)
         return refuse(err, "write a date such as 2027-07-31, a duration such as 30d, or never");
+    char date[EXPIRY_TEXT_SIZE];
+    if (expiry_normalize_date(text, date) == text.len)
+        return expiry_parse_date(str_of(date), expires_ms, err);
     // One dot is a fraction, as in 1.5d, and two dots are a date.
     if (take_one_of(&rest, ".")) (void)take_digits(&rest);
     return take_one_of(&rest, "/.-") ? expiry_parse_date(text, expires_ms, err)

@@ -541,10 +541,13 @@ int columns_tell(const struct column_places *columns, const struct str *names, s
                  struct buf *out) {
     struct buf found = {0}, unused = {0};
     size_t told = 0;
+    bool has_dates = false, may_have_dates = false;
     int status = tell_found(columns, names, &found);
     for (size_t i = 0; i < count && !status; i++) {
+        has_dates |= columns->at[COLUMN_EXPIRES] == i;
         if (columns_is(columns, i) || text_has(read_only, names[i]) || fold(names[i]).text[0] == '\0')
             continue;
+        may_have_dates |= strstr(fold(names[i]).text, "expir") || strstr(fold(names[i]).text, "ablauf");
         if (told++ < TOLD_MOST)
             status = buf_printf(&unused, "%s\"%.*s\"", told > 1 ? ", " : "", (int)names[i].len, names[i].ptr);
     }
@@ -552,6 +555,8 @@ int columns_tell(const struct column_places *columns, const struct str *names, s
     if (!status) status = buf_append_str(out, buf_str(&found));
     if (!status && unused.len > 0)
         status = buf_printf(out, "%snot used: %.*s", found.len > 0 ? "; " : "", (int)unused.len, unused.data);
+    if (!status && may_have_dates && !has_dates)
+        status = buf_append_text(out, "; to import expiry dates, add --columns account_expires_at=NAME");
     for (size_t i = 0; i < columns->suspect_count && !status; i++) {
         struct str name = names[columns->suspects[i].at];
         status = buf_printf(out, "%s\"%.*s\"",

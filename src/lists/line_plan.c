@@ -141,8 +141,9 @@ static void compare(const struct list_record *record, const struct line_account 
     if (record->email.len > 0 && !str_equal(buf_str(&record->email), account->email))
         plan->sets |= CHANGE_SETS_EMAIL;
     plan->sets_expiry = has_other_expiry(record, account);
-    if (account->disabled ? asks_to_enable(record, options) && !lacks_new_date(record, account)
-                          : disables(record))
+    if (account->disabled
+            ? asks_to_enable(record, options) && !lacks_new_date(record, account) && !account->admin
+            : disables(record))
         plan->sets |= CHANGE_SETS_DISABLED;
 }
 
@@ -195,7 +196,10 @@ static struct line_plan complete(const struct list_record *record, const struct 
         record->expired ? account->disabled : !record->disabled && lacks_new_date(record, account);
     plan.kept_expiry = !plan.sets_expiry && !plan.kept_name && has_other_expiry(record, account);
     plan.extends = plan.sets_expiry && extends(record, account);
-    plan.stays_disabled = !sets_status && account->disabled && !record->disabled && !plan.stays_expired;
+    plan.awaits_expiry = plan.stays_expired && !account->disabled;
+    plan.disabled_admin = account->admin && account->disabled && !record->disabled;
+    plan.stays_disabled =
+        !sets_status && account->disabled && !record->disabled && !plan.stays_expired && !account->admin;
     plan.stays_enabled = !sets_status && !account->disabled && disables(record);
     plan.other_uuid = line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
     return plan;
@@ -271,6 +275,11 @@ const char *line_plan_remark(const struct line_plan *plan, const struct list_rec
     if (plan->kept_name)
         return "is disabled, but the account keeps its name and address, because the new name could mean "
                "another person";
+    if (plan->disabled_admin)
+        return "stays disabled, because an import never enables an admin; use herald user enable LOGIN";
+    if (plan->awaits_expiry)
+        return "has expired, but the server has not disabled the account yet; use herald user disable LOGIN, "
+               "or a future date in the column account_expires_at";
     if (plan->stays_expired)
         return "has expired and stays disabled; an import enables the account only with a future date in the "
                "column account_expires_at";

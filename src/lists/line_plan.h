@@ -69,6 +69,8 @@ struct line_plan {
     bool stays_disabled;  // The file does not mark the user as disabled.
     bool stays_enabled;   // The file marks the user as disabled.
     bool stays_expired;   // Like `stays_disabled`, but no option enables the account without a new date.
+    bool awaits_expiry;   // `stays_expired` is set, but the server has not disabled the account yet.
+    bool disabled_admin;  // Like `stays_disabled`, but no option enables an admin.
     bool kept_name;       // The line disables the account, but could be about another person.
     bool kept_expiry;     // The line has another expiry date, and `update` is not set.
     bool extends;         // The account expires later than before, or never.

@@ -33,6 +33,13 @@ static bool check_expiry_support(struct import *import, struct slot *slot) {
     return false;
 }
 
+// The server hashes a password before it finds the login taken, which is far slower than a lookup. A resumed import
+// must repeat its requests instead, to learn which accounts it has created. A password from the file is always sent,
+// so that the server checks it.
+static bool looks_up_first(const struct import *import, const struct slot *slot) {
+    return import->api.is_admin && !import->resumed && slot->password[0] != '\0';
+}
+
 void apply_plan_begin(struct import *import, struct slot *slot) {
     if (!check_expiry_support(import, slot)) return;
     make_plain(import, slot);
@@ -45,7 +52,7 @@ void apply_plan_begin(struct import *import, struct slot *slot) {
         return;
     }
     work_make_key(import, slot, false);
-    slot->step = import->api.args->dry_run ? STEP_LOOK_UP : STEP_CREATE;
+    slot->step = import->api.args->dry_run || looks_up_first(import, slot) ? STEP_LOOK_UP : STEP_CREATE;
     if (!slot->record.setting) {
         slot->plan = line_plan(&slot->record, NULL, slot->address_taken, &import->rules);
         // An account that this importer may not create is only refused or skipped if it does not exist yet.

@@ -45,7 +45,8 @@ def test_only_the_exported_or_a_chosen_column_is_read(importer):
 def test_a_date_is_understood_or_refused_with_its_line_and_cause(importer):
     accepted = {FUTURE: FUTURE, " 2999/7/31 ": FUTURE, "2999.7.1": "2999-07-01", "2999-07-31 00:00:00": FUTURE,
                 "2999-07-31T14:00+02:00": NOON, "2999-07-31T00:00:00Z": "2999-07-31T00:00:00.000Z", "Never": "", "": ""}
-    refused = {"03/04/2027": "ambiguous", "31.07.2027": "ambiguous", "27-07-31": "ambiguous", "2999-02-30": "does not exist",
+    refused = {"03/04/2027": "ambiguous", "31.07.2027": "start with the year", "27-07-31": "ambiguous",
+               "2999-02-30": "does not exist",
                "2999-07-31 10:00:00": "time zone", "30d": "YYYY-MM-DD", "46599": "YYYY-MM-DD", "2999-07-310": "YYYY-MM-DD",
                "1970-01-01": "2000"}
     logins = {cell: new_name() for cell in [*refused, *accepted]}

@@ -5,9 +5,11 @@ import re
 import shlex
 
 import pytest
-from herald_harness import new_name
+from herald_harness import Http, new_name
 from herald_harness.command import DONE, REFUSED, herald_run, url
-from herald_harness.importer import Importer
+from herald_harness.expiry import is_disabled
+from herald_harness.factors import Site
+from herald_harness.importer import Importer, flags_of
 from herald_harness.server import ROOT
 
 PASSWORD = "a long password"
@@ -188,3 +190,32 @@ def test_the_command_names_the_users_that_it_disables_and_those_that_a_refusal_s
         assert f"stay enabled, because their lines were refused: {refused};" in report
         assert re.findall(r"(line .*): .* imported as disabled", report) == ["line 3"]
         assert re.findall(r"run: herald user disable (.*)", report) == disabled
+
+
+@pytest.mark.parametrize("way", ["command", "http"])
+def test_an_import_does_not_enable_an_admin(way, start, home, tmp_path):
+    site, file = Site(start()), tmp_path / "users.csv"
+    leaver, chief = site.add_admin(), site.add_admin()
+    assert herald_run(home, "user", "disable", leaver.login, "--data", site.server.directory).returncode == DONE
+    for cell, option in ("", "enable_listed"), ("no", "update"):
+        file.write_text(f"login,disabled\n{leaver.login},{cell}\n")
+        if way == "command":
+            report = herald_run(home, "import", file, *flags_of([option]), "--data", site.server.directory).stderr
+        else:
+            report = site.request("POST", f"/v1/import?{option}=true", file.read_bytes(), user=chief.basic).body.decode()
+        assert is_disabled(site, leaver) and "herald user enable" in report and "--enable-listed" not in report
+
+
+def test_the_server_gets_no_generated_password_to_hash_for_an_existing_user(start, home, tmp_path):
+    site, file, sheet = Importer("command", start(), home, tmp_path), tmp_path / "users.csv", tmp_path / "sheet.csv"
+    file.write_text(f"login\n{site.add()}\nnewcomer\n")
+    assert site.command(file, "--update", "--passwords", sheet).returncode == DONE and "newcomer" in sheet.read_text()
+    with Http(site.server) as http:
+        metrics = http.request("GET", "/metrics", token=site.token).body
+    assert b'status="201"' in metrics and b'status="409"' not in metrics
+
+
+def test_an_unused_column_about_expiry_gets_a_hint(shared, home, tmp_path):
+    site = Importer("command", shared, home, tmp_path)
+    for headings, hinted in ("Expiry date,Room", True), ("Floor,Room", False), ("Expiry date,account_expires_at", False):
+        assert ("--columns account_expires_at=" in site.report(f"login,{headings}\n{new_name()},,\n", "preview")) == hinted

@@ -12,6 +12,9 @@
 static void each_form_has_one_meaning(void **state) {
     static const char *const cases[][2] = {
         {"never", "never"},
+        {"Never", "never"},
+        {"2027-7-31", "2027-07-31"},
+        {"2027/03/4", "2027-03-04"},
         {"2028-02-29", "2028-02-29"},
         {"9999-12-31", "9999-12-31"},
         {"2027-07-31T23:59:59.000Z", "2027-07-31"},
@@ -37,8 +40,9 @@ static void a_refusal_names_its_cause(void **state) {
         {"03/04/2027", "ambiguous"},
         {"3.4.27", "ambiguous"},
         {"27-03-04", "ambiguous"},
-        {"2027/03/04", "YYYY-MM-DD"},
-        {"2027-3-4", "YYYY-MM-DD"},
+        {"31.07.2027", "start with the year"},
+        {"7/31/2027", "start with the year"},
+        {"2027-3-456", "YYYY-MM-DD"},
         {"2027-02-29", "does not exist"},
         {"2027-31-07", "does not exist"},
         {"2027-07-31T17:00", "time zone"},

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -151,6 +152,8 @@ static void an_account_has_expired_even_before_the_server_disables_it(void **sta
     assert_int_equal(plan(RENAMED, UPDATE | EXPIRED).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan(RENAMED, ENABLE | EXPIRED).refusal, LINE_OTHER_OWNER);
     assert_true(plan(JON, ENABLE | EXPIRED).stays_expired);
+    struct line_plan delayed = plan(JON, ENABLE | EXPIRED);
+    assert_non_null(strstr(line_plan_remark(&delayed, &record), "has not disabled"));
 }
 
 static void another_unicode_form_of_a_name_is_the_same_person(void **state) {
