@@ -7431,7 +7431,7 @@ components:
     Expiry:
       type: [string, 'null']
       description: >-
-        When the account is to be disabled: an RFC 3339 time, a date (its end in UTC), or null for never.
+        When the account expires: an RFC 3339 time, a date (its end in UTC), or null for never.
         Only admins can set it, and an admin cannot have it. Enabling an account removes a past time.
       examples: ['2037-07-31']
     Identity:

@@ -26,10 +26,16 @@
 //   retires_secret  A change that ends a secret's use by Linux hosts keeps its digest (store/signin/apps.h). The storage
 //             thread sets it once every node has the level.
 //   erases_conversations  A USER_ERASE also erases both sides of direct conversations (store/directory/erasure.h).
+// clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
-    X(keeps_spent, 20) X(logs_out, 21) X(sets_expiry, 21) X(expired, 21) X(retires_secret, 21)               \
-        X(erases_conversations, 21)
+    X(keeps_spent, 20)                                                                                       \
+    X(logs_out, 21)                                                                                          \
+    X(sets_expiry, 21)                                                                                       \
+    X(expired, 21)                                                                                           \
+    X(retires_secret, 21)                                                                                    \
+    X(erases_conversations, 21)
+// clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out, which spares the sessions with offline_access.

@@ -281,7 +281,8 @@ static void report(const char *directory, const struct store_restored *restored)
     if (restored->unix_entries > 0)
         say("later Unix accounts are lost; find their IDs with ls -ln /home on a host, and run herald unix "
             "add LOGIN --id N");
-    say("all sessions have ended, so users must sign in again, with the passwords from the time of the backup");
+    say("all sessions have ended, so users must sign in again, with the passwords from the time of the "
+        "backup");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64
             " to %d, so earlier releases cannot open it; "
