@@ -228,7 +228,7 @@ static struct line_plan plan_update(const struct list_record *record, const stru
     if (owner == OWNER_OTHER && options->reassign && !account->admin)
         return plan_new(record, account, address_taken, options);
     // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
-    bool only_disables = owner == OWNER_UNCLEAR && disables(record);
+    bool only_disables = owner == OWNER_UNCLEAR && disables(record) && !account->admin;
     if (owner != OWNER_SAME && !only_disables) return refuse_owner(record, account, owner);
     if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
 

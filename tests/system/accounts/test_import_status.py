@@ -206,6 +206,15 @@ def test_an_import_does_not_enable_an_admin(way, start, home, tmp_path):
         assert is_disabled(site, leaver) and "herald user enable" in report and "--enable-listed" not in report
 
 
+def test_a_line_that_could_mean_another_person_does_not_disable_an_admin(start):
+    site = Site(start())
+    namesake, chief = site.add_user(name="Jon Lee"), site.add_admin()
+    site.control("admin_add", login=namesake.login)
+    text = f"login,name,groups,disabled\n{namesake.login},Jade Lee,5b,yes\n".encode()
+    assert b"an admin's account" in site.request("POST", "/v1/import?update=true", text, user=chief.basic).body
+    assert not is_disabled(site, namesake)
+
+
 def test_the_server_gets_no_generated_password_to_hash_for_an_existing_user(start, home, tmp_path):
     site, file, sheet = Importer("command", start(), home, tmp_path), tmp_path / "users.csv", tmp_path / "sheet.csv"
     file.write_text(f"login\n{site.add()}\nnewcomer\n")
