@@ -32,7 +32,9 @@ struct expiry_schedule {
     int64_t jumped_ms;  // the reading at which the current wait began, or 0
     int64_t lead_ms;    // how far this node's clock is ahead of the confirmed time
     int64_t saved_ms;
-    bool peers_agree; // The other nodes confirmed this node's clock when they last responded.
+    bool peers_agree;    // The other nodes confirmed this node's clock when they last responded.
+    bool jump_confirmed; // They have confirmed the current jump, or this is a single server.
+    bool ever_confirmed; // They have confirmed `trusted_ms` since the start, so a slow peer cannot lower it.
 
     unsigned outstanding;
     uint64_t retry_ms, warn_ms; // monotonic times
@@ -55,19 +57,29 @@ static int64_t ask_peers(const struct expiry_schedule *schedule, int64_t now_ms)
     return asks ? member_confirmed_time(schedule->member) : 0;
 }
 
+static void compare_with_peers(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms) {
+    bool confirms = now_ms - peers_ms <= JUMP_MS, has_jumped = schedule->jumped_ms != 0;
+    if (has_jumped && confirms && !schedule->jump_confirmed)
+        log_info(L_MSG("another node confirms the jump of the clock"));
+    schedule->peers_agree = now_ms - peers_ms < CLOCK_WRONG_MS;
+    schedule->jump_confirmed = confirms;
+    schedule->ever_confirmed |= confirms && !has_jumped;
+    // Lowering the time exposes a clock that has been wrong since the first start.
+    int64_t step_ms = peers_ms - schedule->trusted_ms;
+    if (!confirms && step_ms <= JUMP_MS && (step_ms > 0 || !schedule->ever_confirmed))
+        schedule->trusted_ms = peers_ms;
+}
+
 // Rule 3. A further jump starts the hour again.
 static void watch_clock(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms) {
-    bool may_trust = schedule->member == NULL;
-    if (peers_ms != 0 && peers_ms != CLOCK_ALONE) {
-        schedule->peers_agree = now_ms - peers_ms < CLOCK_WRONG_MS;
-        may_trust = now_ms - peers_ms <= JUMP_MS;
-        // This also exposes a clock that has been wrong since the first start.
-        if (!may_trust && peers_ms - schedule->trusted_ms <= JUMP_MS) schedule->trusted_ms = peers_ms;
-    }
+    if (peers_ms != 0 && peers_ms != CLOCK_ALONE) compare_with_peers(schedule, now_ms, peers_ms);
     if (llabs(now_ms - schedule->trusted_ms) > JUMP_MS) {
         int64_t waited_ms = now_ms - schedule->jumped_ms;
-        if (schedule->jumped_ms == 0 || waited_ms < 0 || waited_ms > JUMP_MS) schedule->jumped_ms = now_ms;
-        if (now_ms - schedule->jumped_ms < WAIT_MS || !may_trust) return;
+        if (schedule->jumped_ms == 0 || waited_ms < 0 || waited_ms > JUMP_MS) {
+            schedule->jumped_ms = now_ms;
+            schedule->jump_confirmed = schedule->member == NULL;
+        }
+        if (now_ms - schedule->jumped_ms < WAIT_MS || !schedule->jump_confirmed) return;
     }
     schedule->trusted_ms = now_ms;
     schedule->jumped_ms = 0;
@@ -134,7 +146,7 @@ static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int
     if (until_ms > now_ms) until_ms = now_ms;
     if (until_ms > schedule->trusted_ms) until_ms = schedule->trusted_ms;
     bool waits = now_ms - schedule->jumped_ms < WAIT_MS;
-    bool is_alone = schedule->member != NULL && peers_ms == CLOCK_ALONE;
+    bool is_alone = !schedule->jump_confirmed && peers_ms == CLOCK_ALONE;
     if (leads && schedule->next_ms != 0 && schedule->jumped_ms != 0 && (waits || is_alone)) {
         report_jump(schedule, is_alone);
         return confirmed && !waits ? until_ms : 0;

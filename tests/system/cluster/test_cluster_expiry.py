@@ -37,20 +37,21 @@ def test_a_node_a_year_ahead_of_two_others_disables_nobody_early(start, tmp_path
     site = site_at(cluster.members[0])
     user = site.add_user(expires_at=after(30 * DAY))
     token = site.control("expiring_token_add", label="short", expires_at=after(DAY))["token"]
-    elect(cluster, "s1" if restarts else "s3")
+    name = cluster.told(2)["name"]  # Nodes that join together are named in the order of their arrival.
+    elect(cluster, "s1" if restarts else name)
     if restarts:
         cluster.kill(2)
     cluster.clocks[2].jump(YEAR)
     wrong = cluster.back(2) if restarts else cluster.members[2]
     await_health(wrong, 503, "a minute ahead")
-    for hours, coordinator in enumerate(["s3", "s1", "s3"]):
+    for hours, coordinator in enumerate([name, "s1", name]):
         cluster.clocks[2].jump(YEAR + 2 * hours * HOUR)
         elect(cluster, coordinator)
         expire_another(site)
         assert "disabled" not in site.at(wrong).request("GET", path_of(user), token=token).json
     assert site.at(wrong).request("GET", "/v1/status", token=token).status == 200
     cluster.kill(2)
-    eventually(lambda: cluster.status()["coordinator"] in ("s1", "s2"), "another node coordinates")
+    eventually(lambda: cluster.status()["coordinator"] not in (None, name), "another node coordinates")
     cluster.await_ready()
     expire_another(site)
     await_equal_tables(cluster)
@@ -135,6 +136,41 @@ def test_a_jump_of_both_clocks_is_trusted_after_the_hour(pair):
     for clock in pair.clocks:
         clock.jump(YEAR + 2 * HOUR)
     await_disabled(site, user)
+
+
+def jump_together(pair):
+    for clock in reversed(pair.clocks):
+        clock.jump(YEAR)
+    pair.members[0].wait_log("another node confirms the jump")
+
+
+@pytest.mark.long
+def test_a_confirmed_jump_is_trusted_although_the_peer_stops_within_the_hour(pair):
+    site = site_at(pair.members[0])
+    user = site.add_user(expires_at=after(30 * DAY))
+    jump_together(pair)
+    pair.kill(1)
+    site.server.wait_log("s2 has not responded", seconds=60)
+    assert not is_disabled(site, user)
+    pair.clocks[0].jump(YEAR + 2 * HOUR)
+    await_disabled(site, user)
+
+
+@pytest.mark.long
+def test_a_peer_that_falls_a_year_behind_does_not_lower_the_trusted_time(pair):
+    site = site_at(pair.members[0])
+    jump_together(pair)  # This shows that the nodes have compared their clocks.
+    for clock in reversed(pair.clocks):
+        clock.jump(YEAR + 2 * HOUR)
+    await_disabled(site, site.add_user(expires_at=after(YEAR + HOUR)))
+    eventually(lambda: not delay_of(site), "the nodes agree")
+    pair.clocks[1].jump(0)
+    eventually(lambda: site.add_user(expires_at=after(DAY)) and delay_of(site), "the node has seen its peer's time")
+    user = site.add_user(expires_at=after(DAY))
+    pair.kill(1)
+    site.server.wait_log("s2 has not responded", seconds=60)
+    site.server.stop()
+    await_disabled(site.at(pair.back(0)), user)
 
 
 @pytest.mark.long
