@@ -171,12 +171,14 @@ def test_a_database_that_is_damaged_while_it_runs(start, damage):
     file = first.directory / "state.db"
     whole = file.read_bytes()
     half = len(whole) // 2 // 4096 * 4096
+    with contextlib.closing(sqlite3.connect(file)) as tables:  # Every request needs the pages of the schema and the roots.
+        leaves = tables.execute("SELECT pgoffset FROM dbstat WHERE name = 'accounts' AND pagetype = 'leaf'").fetchall()
     server = start.restart(first, "--account-cache", "0")
     with open(file, "r+b") as database:
         if damage == "cut short":
             database.truncate(half)
         else:
-            for gone in range(half, len(whole), 8 * 4096):
+            for gone, in leaves[1::8]:
                 database.seek(gone)
                 database.write(bytes(4096))
     with Http(server) as http:
