@@ -2,7 +2,6 @@
 #include "base/expiry_date.h"
 
 #include <string.h>
-#include <strings.h>
 
 #define DAY_MS        INT64_C(86400000)
 #define END_OF_DAY_MS (DAY_MS - 1000)
@@ -129,7 +128,7 @@ size_t expiry_normalize_date(struct str text, char date[EXPIRY_TEXT_SIZE]) {
 }
 
 int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err) {
-    if (text.len == strlen("never") && strncasecmp(text.ptr, "never", text.len) == 0) {
+    if (str_equal_caseless(text, STR("never"))) {
         *expires_ms = 0;
         return 0;
     }

@@ -80,9 +80,9 @@ void change_extension_code(struct coder *coder, struct change *change) {
     }
     if (extension->logs_out) {
         coder_require(coder, change->kind == CHANGE_SESSION_END);
-        code_bytes(coder, extension->logouts.account.bytes, sizeof extension->logouts.account.bytes);
-        code_bytes(coder, extension->logouts.app.bytes, sizeof extension->logouts.app.bytes);
-        code_bytes(coder, extension->logouts.sid.bytes, sizeof extension->logouts.sid.bytes);
+        code_uuid(coder, &extension->logouts.account);
+        code_uuid(coder, &extension->logouts.app);
+        code_uuid(coder, &extension->logouts.sid);
     }
     if (extension->sets_expiry || extension->expired) code_expiry(coder, change);
 }

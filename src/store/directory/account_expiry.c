@@ -40,8 +40,6 @@ enum outcome account_expiry_permit(const struct change *change, const struct acc
 int account_expiry_write(struct store *store, const struct account *before, const struct account *after,
                          struct err *err) {
     if (before->expires_ms == after->expires_ms) return 0;
-    struct row row = row_begin(store, STATEMENT_ACCOUNT_EXPIRY_PUT);
-    row_put_natural(&row, after->created);
-    row_put_number(&row, after->expires_ms);
-    return row_run(&row, err);
+    return run_with_numbers(store, STATEMENT_ACCOUNT_EXPIRY_PUT, (int64_t)after->created, after->expires_ms,
+                            err);
 }

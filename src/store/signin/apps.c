@@ -254,9 +254,7 @@ static int retire_secret(struct store *store, const struct app *app, struct err 
     row_put_text(&row, app->name);
     row_put_bytes(&row, app->secret.bytes, sizeof app->secret.bytes);
     if (row_run(&row, err) != 0) return -1;
-    row = row_begin(store, STATEMENT_RETIRED_SECRETS_TRIM);
-    row_put_natural(&row, RETIRED_SECRETS_MOST);
-    return row_run(&row, err);
+    return run_with_number(store, STATEMENT_RETIRED_SECRETS_TRIM, RETIRED_SECRETS_MOST, err);
 }
 
 enum outcome apply_app_change(struct store *store, const struct change *change, struct answer *answer,
