@@ -376,6 +376,8 @@ static const struct {
     {24, LOGOUTS_MIGRATION},
     {24, ACCOUNT_EXPIRY_MIGRATION},
     {24, RETIRED_SECRETS_MIGRATION},
+    // The tables behind batch level 22.
+    {25, NOTIFY_DEFAULTS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -26,7 +26,8 @@ static const struct {
                 {"own_avatar", BATCH_JOINING},
                 {"account_history", BATCH_HISTORY},
                 {"stable_signins", BATCH_HISTORY},
-                {"leavers", BATCH_LEAVERS}};
+                {"leavers", BATCH_LEAVERS},
+                {"notifications", BATCH_NOTIFICATIONS}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -95,6 +96,8 @@ static const struct route routes[] = {
               "sign-in, and claim rules for `groups` and `preferred_username`. "
               "`leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the "
               "erasure of conversations. "
+              "`notifications` stands for the default notification level of a room, and e-mails about missed "
+              "messages. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -116,7 +119,7 @@ static const char *const schemas[] = {
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
      "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
-     "own_avatar, account_history, stable_signins, leavers]}"),
+     "own_avatar, account_history, stable_signins, leavers, notifications]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -23,9 +23,16 @@
     ") STRICT, WITHOUT ROWID;"                                                                               \
     "CREATE INDEX blocks_blocked ON blocks (blocked);"
 
+#define NOTIFY_DEFAULTS_MIGRATION                                                                            \
+    "CREATE TABLE notify_defaults ("                                                                         \
+    "  room BLOB NOT NULL PRIMARY KEY CHECK (length(room) = 16),"                                            \
+    "  level INTEGER NOT NULL,"                                                                              \
+    "  version INTEGER NOT NULL"                                                                             \
+    ") STRICT, WITHOUT ROWID;"
+
 #define PREFERENCES_DIGEST_QUERIES                                                                           \
     "SELECT * FROM topics ORDER BY room", "SELECT * FROM notify_levels ORDER BY account, room, direct",      \
-        "SELECT * FROM blocks ORDER BY account, blocked"
+        "SELECT * FROM blocks ORDER BY account, blocked", "SELECT * FROM notify_defaults ORDER BY room"
 
 #define PREFERENCE_STATEMENTS(X)                                                                             \
     X(TOPIC, true, "SELECT topic, version FROM topics WHERE room = ?1")                                      \

@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_24(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE notify_defaults", NULL), 0);
+}
+
 static inline void undo_migrations_after_23(struct store *store) {
+    undo_migrations_after_24(store);
     const char *of_expiry = "DROP INDEX accounts_expiring; ALTER TABLE accounts DROP COLUMN expires_ms;"
                             "ALTER TABLE requests DROP COLUMN expires_ms;"
                             "ALTER TABLE tokens DROP COLUMN expires_ms";
