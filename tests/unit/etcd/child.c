@@ -243,6 +243,7 @@ static int take_port(const char *address) {
                                 .sin_port = htons((uint16_t)strtoul(strchr(address, ':') + 1, NULL, 10))};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) abort();
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&taken, sizeof taken), 0);
     assert_int_equal(listen(fd, 1), 0);
     return fd;

@@ -37,14 +37,16 @@ static inline const char *machine_need(void) {
     exit(77); // meson's for a test that is skipped
 }
 
+// The socket stays bound until the program ends, so that the kernel gives its port to no other socket. It does not
+// listen, so etcd can bind the same port with SO_REUSEADDR.
 static inline unsigned free_port(void) {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof address;
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) abort();
     assert_int_equal(bind(fd, (struct sockaddr *)&address, len), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &len), 0);
-    close(fd);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
     return ntohs(address.sin_port);
 }
 
