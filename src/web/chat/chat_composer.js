@@ -464,16 +464,28 @@ export class Composer {
       for (let running; (running = this.#search(typed));) await running;
       return true;
     };
+    let isFinished = false;
+    /** @param {string} login An empty login leaves the text as it is. */
+    const finish = (login) => {
+      isFinished = true;
+      this.#completing = null;
+      field.removeEventListener("keydown", finishEarly);
+      if (!login || !field.value.startsWith(value.slice(0, end))) return;
+      field.setRangeText(`${login} `, end - typed.length, end, field.selectionStart === end ? "end" : "preserve");
+      this.#typed();
+    };
+    // This Backspace is meant for the space after the mention, so the best match that is known must come first.
+    /** @param {KeyboardEvent} next */
+    const finishEarly = ({ key }) =>
+      key === "Backspace" && field.selectionEnd === end && finish(this.#matches(typed)[0]?.login ?? typed);
+    field.addEventListener("keydown", finishEarly);
     const hasResults = await Promise.race([search(), pause(SEARCH_MS)]),
       login = hasResults && this.#matches(typed)[0]?.login;
-    this.#completing = null;
-    if (hasResults && !login && field.value === value) {
-      this.#suggest();
-      return this.#pressed(event);
-    }
-    if (!field.value.startsWith(value.slice(0, end))) return;
-    field.setRangeText(`${login || typed} `, end - typed.length, end, field.selectionStart === end ? "end" : "preserve");
-    this.#typed();
+    if (isFinished) return;
+    if (!hasResults || login || field.value !== value) return finish(login || typed);
+    finish("");
+    this.#suggest();
+    this.#pressed(event);
   }
 
   /** @param {KeyboardEvent} event */

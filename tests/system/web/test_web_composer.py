@@ -201,6 +201,20 @@ def test_enter_sends_emoticons_times_and_the_words_after_a_mention_without_waiti
         chat.shows("@Bob Stone thanks", "@Bob Stone thanks", *texts[2:])
 
 
+def test_backspace_after_enter_takes_the_shown_suggestion_without_waiting_for_the_search(team, chat):
+    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+        team.address = proxy.address + "/"
+        proxy.rule = lambda request: "stall" if "user_search" in request else "pass"
+        chat.visit("ann", "7b").reads("Bob Stone")
+        chat.run(HOLD_TIMERS % 3000)
+        offers(chat, "Ready, @sto", "Bob Stone")
+        chat.keys("Enter", "Backspace", "?")
+        assert chat.draft() == "Ready, @bob?"
+        chat.run("expire()")
+        chat.keys("!")
+        assert chat.draft() == "Ready, @bob?!"
+
+
 @pytest.mark.long
 def test_enter_keeps_the_words_after_a_username_unless_they_are_a_full_name(team, chat):
     team.change("bob", name="Mara Okafor")
