@@ -26,11 +26,14 @@ class Entry:
     fields: dict[str, str] = dataclasses.field(default_factory=dict)
 
     @property
+    def fuzzy(self) -> bool:
+        return any(comment.startswith("#,") and "fuzzy" in comment for comment in self.comments)
+
+    @property
     def forms(self) -> list[str]:
         """The translations. The list is empty unless the entry is complete and needs no review."""
         forms = [text for name, text in self.fields.items() if name.startswith("msgstr")]
-        fuzzy = any(comment.startswith("#,") and "fuzzy" in comment for comment in self.comments)
-        return forms if all(forms) and not fuzzy else []
+        return forms if all(forms) and not self.fuzzy else []
 
 
 def paths() -> dict[str, pathlib.Path]:

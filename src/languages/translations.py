@@ -6,7 +6,10 @@ import dataclasses
 import json
 import pathlib
 import re
+import shutil
+import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 
 import catalogs
@@ -17,6 +20,7 @@ STRING = r"""(?:"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')"""
 CALL = re.compile(r"(?<![\w.$])(?<!function )(?<!#define )(?:(t|TRANSLATABLE)|tn)\(|\.\.\.(t)\(")
 ARGUMENT = re.compile(rf"((?:[\s\\]*{STRING})+)\s*[,)]")
 COMMENT_LINE = re.compile(r"^ *(?://|/\*\*|\* ).*", re.M)
+EMPTY_FORMS = re.compile(r'^msgstr\[0\] ""\n(?:msgstr\[\d\] ""\n)*$', re.M)
 HEADER = "Language: {}\nMIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n" \
          "Plural-Forms: nplurals=2; plural=n != 1;\n"
 
@@ -89,35 +93,51 @@ def problems() -> Iterator[Problem]:
             yield path, error.line, error.problem
 
 
-def format_entry(comments: list[str], fields: dict[str, str]) -> str:
-    lines = list(comments)
-    for name, text in fields.items():
-        parts = re.findall(r"[^\n]*\n|[^\n]+", text)
-        lines.append(f"{name} " + "\n".join(json.dumps(part, ensure_ascii=False) for part in [""] * (len(parts) != 1) + parts))
-    return "\n".join(lines) + "\n"
+def quote(text: str) -> str:
+    return json.dumps(text, ensure_ascii=False)
+
+
+def header(language: str) -> str:
+    return f'msgid ""\nmsgstr {quote(HEADER.format(language))}\n'
+
+
+def template(texts: dict[str, Text]) -> str:
+    """Returns a POT file. It has no date and no line numbers, which would change the catalogs with every commit."""
+    blocks = [header("")]
+    for key, text in texts.items():
+        forms = f'msgid_plural {quote(text.plural)}\nmsgstr[0] ""\nmsgstr[1] ""' if text.plural else 'msgstr ""'
+        blocks.append(f"#: {' '.join(text.files[:3])}\nmsgid {quote(key)}\n{forms}\n")
+    return "\n".join(blocks)
 
 
 def update(path: pathlib.Path, texts: dict[str, Text]) -> None:
-    """Writes the file with an entry for each text. It keeps the translations and the translators' comments."""
+    """Merges the texts into the file. The translation of a reworded text becomes fuzzy, and that of a removed text obsolete."""
+    if not shutil.which("msgmerge"):
+        sys.exit("scripts/translations: --update needs the program msgmerge; install the package gettext")
     entries = catalogs.read(path) if path.exists() else {}
-    header = entries.get("", catalogs.Entry(0, [], {"msgid": "", "msgstr": HEADER.format(path.stem)}))
-    blocks = [format_entry(header.comments, header.fields)]
-    for key, text in texts.items():
-        old = entries.get(key, catalogs.Entry(0, []))
-        names = [f"msgstr[{index}]" for index in range(plural_count(entries))] if text.plural else ["msgstr"]
-        fields = {"msgid": key} | ({"msgid_plural": text.plural} if text.plural else {})
-        comments = [line for line in old.comments if not line.startswith("#:")] + [f"#: {' '.join(text.files[:3])}"]
-        comments.sort(key=lambda line: line.startswith(("#,", "#|")))  # gettext expects these right before the msgid.
-        blocks.append(format_entry(comments, fields | {name: old.fields.get(name, "") for name in names}))
-    path.write_text("\n".join(blocks), encoding="utf-8")
+    # msgmerge refuses a byte order mark, needs a header that names the encoding, and applies nplurals only to new entries.
+    old = path.read_text(encoding="utf-8-sig") if path.exists() else ""
+    old = EMPTY_FORMS.sub("".join(f'msgstr[{index}] ""\n' for index in range(plural_count(entries))), old)
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, path.name).write_text(old if "" in entries else header(path.stem) + old, encoding="utf-8")
+        pathlib.Path(folder, "herald.pot").write_text(template(texts), encoding="utf-8")
+        # --no-wrap does not apply to the lists of source files, but --width does.
+        merged = subprocess.run(["msgmerge", "--quiet", "--previous", "--no-wrap", "--width=1000", path.name, "herald.pot"],
+                                cwd=folder, stdout=subprocess.PIPE, check=False)
+    if merged.returncode:
+        sys.exit(f"{path}: msgmerge failed, and the file is unchanged; correct the errors above")
+    path.write_bytes(merged.stdout)
 
 
 def report(path: pathlib.Path, texts: dict[str, Text]) -> bool:
     """Prints what the language lacks, and returns whether it is complete and correct."""
-    translated, mistakes = catalogs.translations(path), list(check(path, texts))
-    missing = [key for key in texts if key not in translated]
+    entries, mistakes = catalogs.read(path), list(check(path, texts))
+    missing = [key for key in texts if key not in entries or not entries[key].forms]
     for key in missing:
-        print(f"{texts[key].files[0]}: {json.dumps(key, ensure_ascii=False)}")
+        if key in entries and entries[key].fuzzy:
+            print(f"{path}:{entries[key].line}: review the translation of {quote(key)}, and remove its flag fuzzy")
+        else:
+            print(f"{texts[key].files[0]}: {quote(key)}")
     for _, line, problem in mistakes:
         print(f"{path}:{line}: {problem}")
     print(f"{path.name}: {len(texts) - len(missing)} of {len(texts)} texts are translated")
@@ -127,7 +147,7 @@ def report(path: pathlib.Path, texts: dict[str, Text]) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/translations",
                                      description="Lists the texts that a language lacks, and then exits with 1.")
-    parser.add_argument("--update", action="store_true", help="create the file, or add new texts and remove unused ones")
+    parser.add_argument("--update", action="store_true", help="create the file, or merge the current texts into it")
     parser.add_argument("languages", nargs="*", metavar="LANGUAGE", help="a tag such as de or pt_BR; the default is all")
     arguments, (texts, _), complete = parser.parse_args(), extract(), True
     for language in arguments.languages or catalogs.paths():

@@ -57,9 +57,8 @@ def test_one_file_from_any_editor_adds_a_language(project, text):
     assert {str(project.folder), str(project.catalog)} <= set((project.root / "table.d").read_text().split())
 
 
-@pytest.mark.parametrize("text", ["", "#, fuzzy\n" + GREETING], ids=["missing", "fuzzy"])
-def test_a_text_without_a_translation_is_listed_and_stays_english(project, text):
-    project.catalog.write_bytes((text + PLURAL).encode())
+def test_a_text_without_a_translation_is_listed_and_stays_english(project):
+    project.catalog.write_text(PLURAL)
     done = project.command("it")
     assert (done.returncode, done.stdout) == (1, 'src/mail.c: "Hello {name},\\nwelcome"\nit.po: 1 of 2 texts are translated\n')
     assert project.lint() == "" and "Hello" not in project.table()
@@ -82,14 +81,58 @@ def test_lint_names_the_line_of_a_mistake(project, name, content, problem):
     assert project.lint().startswith(f"{name} {problem}")
 
 
-def test_an_update_keeps_translations_and_comments_and_drops_unused_texts(project):
+def test_an_update_keeps_translations_and_comments_and_makes_unused_texts_obsolete(project):
     assert "--update" in project.command("pt-BR").stderr
     assert project.command("--update", "pt-BR").returncode == 0 and (project.folder / "pt_BR.po").exists()
     flags = '#, fuzzy\n#| msgid "Hi"\n'
     project.catalog.write_bytes(f'# A note\n{flags}{GREETING}msgid "Old"\nmsgstr "Vecchio"\n'.encode())
     project.command("--update", "it")
     updated = project.catalog.read_bytes().decode()
-    assert f"# A note\n#: src/mail.c\n{flags}{WRAPPED}" in updated and 'msgstr[1] ""' in updated and "Vecchio" not in updated
+    assert f"# A note\n#: src/mail.c\n{flags}{WRAPPED}" in updated and 'msgstr[1] ""' in updated
+    assert '#~ msgstr "Vecchio"' in updated and project.lint() == ""
+    (project.root / "src/old.c").write_text('TRANSLATABLE("Old")')
+    assert "Vecchio" not in project.table()
+    assert project.command("--update", "it").returncode == 0 and "Vecchio" in project.table()
+
+
+def test_a_reworded_text_keeps_its_translation_and_stays_english_until_it_is_reviewed(project):
+    project.catalog.write_bytes(("\ufeff" + GREETING + PLURAL).replace("\n", "\r\n").encode())
+    (project.root / "src/mail.c").write_text('TRANSLATABLE("Hello {name},\\nwelcome back")')
+    assert project.command("--update").returncode == 0
+    done = project.command()
+    assert done.returncode == 1 and 'review the translation of "Hello {name},\\nwelcome back"' in done.stdout
+    assert project.lint() == "" and "Ciao" not in project.table()
+    project.catalog.write_bytes(project.catalog.read_bytes().replace(b"#, fuzzy\n", b""))
+    assert project.command().returncode == 0 and "Ciao" in project.table()
+
+
+def test_an_update_wraps_no_line_and_does_not_depend_on_line_numbers(project):
+    text, names, results = "word " * 40, [f"src/{letter * 50}.js" for letter in "ab"], []
+    for start in "", "\n":
+        for name in names:
+            (project.root / name).write_text(f'{start}t("{text}")')
+        assert project.command("--update", "it").returncode == 0
+        results.append(project.catalog.read_text())
+    assert results[0] == results[1] and f'#: {" ".join(names)}\nmsgid "{text}"\n' in results[0]
+
+
+def test_an_update_follows_the_number_of_plural_forms(project):
+    project.command("--update", "it")
+    project.catalog.write_text(project.catalog.read_text().replace("nplurals=2", "nplurals=3"))
+    assert project.command("--update").returncode == 0 and 'msgstr[2] ""' in project.catalog.read_text()
+
+
+def test_only_an_update_needs_gettext(project, monkeypatch):
+    monkeypatch.setenv("PATH", str(project.root))
+    project.catalog.write_bytes(GREETING.encode())
+    done = project.run(sys.executable, "-B", "translations.py", "--update")
+    assert done.returncode == 1 and "install the package gettext" in done.stderr and "Ciao" in project.table()
+
+
+def test_a_file_that_msgmerge_refuses_is_unchanged(project):
+    project.catalog.write_text('msgid "Old"\n')
+    done = project.command("--update")
+    assert done.returncode == 1 and "msgmerge failed" in done.stderr and project.catalog.read_text() == 'msgid "Old"\n'
 
 
 def test_a_broken_file_stops_the_build_and_survives_an_update(project):
