@@ -14,9 +14,6 @@
 //     │ ▲                 └──────────────► Transport (credentials and HTTP) ◄──┘
 //     ▼ │
 //   Transfer (one for each upload or download)
-//
-// The web UI calls upload() and download() like any other program. In its copy of this file, src/web/pack.py moves the section
-// "Uploading and downloading" into a module that the first such call loads.
 
 /** @typedef {Record<string, any>} Activity The content of a message: any JSON object. */
 /** @typedef {{login: string, uuid: string, admin: boolean, until: string, needs_second_factor?: true}} Me */
@@ -1689,8 +1686,6 @@ class Transfer {
   }
 }
 
-const loadTransfer = async () => Transfer;
-
 // --- The interface ---
 
 const HAS_LOGIN = "This client already has credentials. Call signOut() first, or create another client.";
@@ -2055,14 +2050,14 @@ export class Herald {
   // --- Files and avatars ---
 
   /**
-   * Runs a transfer that close() can end, also while its code is still loading.
+   * Runs a transfer that close() can end.
    * @template T @param {TransferOptions} options @param {(transfer: Transfer) => Promise<T>} work
    */
   async #transfer(options, work) {
     const stop = new AbortController();
     this.#transfers.add(stop);
     try {
-      return await work(new (await abortable(loadTransfer(), stop.signal))(this, stop, options));
+      return await work(new Transfer(this, stop, options));
     } finally {
       this.#transfers.delete(stop);
     }

@@ -1,3 +1,8 @@
+esbuild = find_program('esbuild', version: '>=0.17', native: true, required: false)
+if not esbuild.found()
+  error('The build needs esbuild 0.17 or later to minify the web UI. Install the package esbuild, or use scripts/build.')
+endif
+
 # The web UI, embedded in heraldd. Only the files listed here are served.
 web_packed = custom_target('web.c',
   input: files(
@@ -152,6 +157,6 @@ web_packed = custom_target('web.c',
     '../../clients/javascript/herald.js',
   ),
   output: 'web_files.c',
-  command: [import('python').find_installation('python3'), '-B', files('pack.py'), '@OUTPUT@', '@INPUT@'],
+  command: [import('python').find_installation('python3'), '-B', files('pack.py'), esbuild, '@OUTPUT@', '@INPUT@'],
   depfile: 'web_files.c.d',
   depend_files: files('pack.py'))

@@ -1,4 +1,4 @@
-"""pack.py OUT FILE...: embeds the web UI's files in a C table (src/http/ops/web.h). The first file is the HTML page.
+"""pack.py ESBUILD OUT FILE...: embeds the web UI's files in a C table (src/http/ops/web.h). The first file is the HTML page.
 
 Files are served from /web, whichever folder they are in, and also compressed with gzip. They have two kinds of address:
 
@@ -7,13 +7,12 @@ Files are served from /web, whichever folder they are in, and also compressed wi
   The modules that a page needs at its start are joined into few files, which saves a round trip for each level of imports.
 - /web/NAME.EXTENSION has each file on its own, for other programs and for the tabs of releases without versioned addresses.
 
-Scripts and styles are served without comments, indentation and the folders in relative paths. Except in joined files,
-the line numbers are the same as in the source. The HTML page gets a digest of all files, by which an open tab notices an upgrade.
+esbuild minifies the scripts and styles, so no code may rely on the name of a function or class. Applications load
+/web/herald.js as a library, so it keeps its comments.
 
-Each language of src/languages becomes a catalog such as /web/de.json. OUT.d gets the rule that rebuilds OUT for them.
+The HTML page gets a digest of all files, by which an open tab notices an upgrade.
 
-Applications load /web/herald.js as a library, so it keeps its comments. The web UI loads the stripped copy herald_lean.js,
-which loads the code for uploads and downloads from herald_transfer.js when it is first needed."""
+Each language of src/languages becomes a catalog such as /web/de.json. OUT.d gets the rule that rebuilds OUT for them."""
 
 import ctypes
 import functools
@@ -22,7 +21,9 @@ import hashlib
 import json
 import pathlib
 import re
+import subprocess
 import sys
+import tempfile
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "languages"))
 import catalogs  # noqa: E402
@@ -40,82 +41,41 @@ UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest", "sw.js")
 APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"
 WAITING_MODULES = ("language.js",)  # These use `await` outside a function.
-# The web UI's copy of the client leaves out these methods of Herald, and the declarations that only they or WebSockets need.
-UNUSED_METHODS = (b"publish|reply|say|hear|takeBack|history|messages|search|edit|delete|purge|rooms|markRead|react|unreact|pin|"
-                  b"unpin|typing|setNotify|setAvatar|removeAvatar|members|roomMembers|setMember|webSocket")
-UNUSED_DECLARATIONS = (b"class Pending|function nameOf|function keptByEdit|function attachmentOf|"
-                       b"class Uplink|function eventOf|async function webSocketEvents")
-WEBSOCKET_CODE = rb"^    if \(on\.websocket && .*?^    \}$|^  async #openWebSocket\(.*?^  \}$"
-# The web UI queues its messages itself, so the client's outbox stays empty and its methods have nothing to do.
-OUTBOX = re.compile(rb"^class Outbox \{$.*?^\}$", re.M | re.S)
+FORMER_CLIENT = "herald_lean.js"  # The modules of releases 0.2 and 0.3 import the client by this name.
+# Without a target, esbuild would shorten the code with any syntax that it knows. Without --format, it keeps global names.
+ESBUILD_OPTIONS = ("--minify", "--target=es2022", "--charset=utf8", "--log-level=warning")
 
-COMMENT = re.compile(rb"^ *(//.*|/\*\*([^*]|\*(?!/))*\*/)$", re.M)
-TRAILING_COMMENT = re.compile(rb'(?<=[;,{]) // [^"`\n]*$', re.M)  # Without a closing quote, it cannot be part of a string.
-CSS_COMMENT = re.compile(rb" */\*.*?\*/", re.S)
-# The groups are a string and a punctuation mark, which stay. Spaces beside that mark and a rule's last semicolon are optional.
-CSS_SPACES = re.compile(rb"""("[^"\n]*"|'[^'\n]*')|;? (?=[{}])|([{;:,]) +""")
-INDENTATION = re.compile(rb"^ +", re.M)
-# A line break that has no meaning, because punctuation precedes it outside a comment. A trailing comma is not part of the groups.
-CONTINUED_LINE = re.compile(r"^(?!.*//)(?:(.*),\n(?=[)}\]])|(.*[,;=>&|({[])\n)", re.M)
-# The start or end of a line whose spaces are optional, and cannot be inside a string.
-SPACED_CODE = re.compile(r"^(?:if|for) \(|(?:^|(?<=^const ))[\w.#]+ = | \{$", re.M)
-TYPE = re.compile(rb"/\*\* @type \{[^*\n]*\} \*/ ")
-FOLDERS = re.compile(rb'(?<=")\.\.?/(?:\w+/)*(?=[\w-]+\.\w+")')  # "../chat/" in "../chat/chat.js"
-REFERENCE = re.compile(rb'(?:(?<="\./)|(?<="web/)|(?<="src": "))[\w.-]+\.\w+(?=")')  # In a script, a page or the manifest.
+RELATIVE_PATH = re.compile(rb'(?<=")\.\.?/[\w./-]+(?=")')
+# A file's name in a script, a page or the manifest. esbuild may merge a string with a fragment or a template that follows it.
+REFERENCE = re.compile(rb'(?:(?<=["`]\./)|(?<="web/)|(?<="src": "))[\w.-]+\.\w+(?=["`#?$])')
 IMPORT = re.compile(r'^import \{([\w\s,]+)\} from "\./(\w+\.js)";$', re.M)
-TRANSFER_SECTION = re.compile(rb"^// --- Uploading and downloading ---\n(.*?)^const loadTransfer = [^\n]*", re.M | re.S)
-DECLARATION = re.compile(rb"^(?:export )?(?:const|class|function|async function) (\w+)", re.M)
 EXPORT = re.compile(r"^export (?=(?:const|class|function|async function) (\w+))", re.M)
 
 
-def has_long_literal(code: bytes) -> bool:
-    """Returns whether a template literal spans lines, in which case indentation and empty lines may be text."""
-    return any(line.count(b"`") % 2 for line in code.splitlines())
+def read_sources(paths: list[pathlib.Path]) -> Files:
+    """Returns the files by name. In scripts, the path of a packed file loses its folders: "../chat/chat.js" is "./chat.js"."""
+    packed = {path.resolve() for path in paths} | {paths[0].resolve().with_name("herald.js")}  # See rootDirs in jsconfig.json.
+
+    def read(path: pathlib.Path) -> bytes:
+        def flatten(found: re.Match[bytes]) -> bytes:
+            target = (path.parent / found[0].decode()).resolve()
+            return f"./{target.name}".encode() if target in packed else found[0]
+
+        return RELATIVE_PATH.sub(flatten, path.read_bytes()) if path.suffix == ".js" else path.read_bytes()
+
+    return {path.name: read(path) for path in paths}
 
 
-def empty_outbox(outbox: re.Match[bytes]) -> bytes:
-    methods = b"".join(b"%s() {} " % name for name in re.findall(rb"(?m)^  (\w+)\(", outbox[0]))
-    return b"class Outbox { streams = new Set(); %s}" % methods + b"\n" * outbox[0].count(b"\n")
-
-
-def without_unused_code(client: bytes, sources: Files) -> bytes:
-    unused = rb"^  (async )?\*?(%s)\([^\n]*\{$.*?^  \}$|^(%s)\b.*?^\}$" % (UNUSED_METHODS, UNUSED_DECLARATIONS)
-    lean = re.sub(unused + b"|" + WEBSOCKET_CODE, lambda found: b"\n" * found[0].count(b"\n"), OUTBOX.sub(empty_outbox, client),
-                  flags=re.M | re.S)
-    for name, source in (sources | {"herald.js": COMMENT.sub(b"", lean)}).items():
-        receivers = b"herald|super|this" if re.search(rb"(class|extends) (Herald|TranslatingClient)\b", source) else b"herald"
-        if call := re.search(rb"(?:%s)\s*\??\.(%s)\(" % (receivers, UNUSED_METHODS), source):
-            sys.exit(f"pack.py: {name} calls {call[1].decode()}(); update UNUSED_METHODS and UNUSED_DECLARATIONS")
-    return lean
-
-
-def split_client(client: bytes) -> Files:
-    """Moves the class Transfer of herald.js into a module of its own.
-
-    That module gets the client's helpers as arguments, because each page joins its own copy of the client."""
-    section = TRANSFER_SECTION.search(client)
-    if not section:
-        sys.exit('pack.py: herald.js lacks the section "Uploading and downloading" that ends with `const loadTransfer`')
-    before, after, used = client[:section.start()], client[section.end():], re.findall(rb"\w+", COMMENT.sub(b"", section[1]))
-    helpers = b"{ %s }" % b", ".join(name for name in DECLARATION.findall(before) if name in used)
-    # A browser remembers that an address has failed to load, so the second attempt has a new fragment.
-    module = b'import("./herald_transfer.js").catch(() => import("./herald_transfer.js" + `#${Date.now()}`))'
-    loader = b"let Transfer; const loadTransfer = async () => (Transfer ??= (await %s).define(%s));" % (module, helpers)
-    transfer = b"export const define = (%s) => {\n%sreturn Transfer; };\n" % (helpers, section[1])
-    return {"herald_lean.js": before + b"\n" * section[0].count(b"\n") + loader + after,
-            "herald_transfer.js": b"\n" * before.count(b"\n") + transfer}
-
-
-def content(name: str, whole: bytes) -> bytes:
-    """Returns a file's bytes without the parts that a browser does not need."""
-    if name.endswith(".css"):
-        rules = INDENTATION.sub(b"", CSS_COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
-        return CSS_SPACES.sub(rb"\1\2", rules)
-    if not name.endswith(".js"):
-        return whole
-    code = TYPE.sub(b"", COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
-    code = FOLDERS.sub(b"./", code).replace(b'"./herald.js"', b'"./herald_lean.js"')
-    return code if has_long_literal(code) else INDENTATION.sub(b"", TRAILING_COMMENT.sub(b"", code))
+def minified(esbuild: str, files: Files) -> Files:
+    """Minifies the scripts and styles with one process."""
+    names = [name for name in files if name.endswith((".js", ".css"))]
+    with tempfile.TemporaryDirectory() as folder:
+        # esbuild would otherwise take settings from files with these two names in any parent folder.
+        for name, data in (files | {"package.json": b"{}", "tsconfig.json": b"{}"}).items():
+            pathlib.Path(folder, name).write_bytes(data)
+        if subprocess.run([esbuild, *ESBUILD_OPTIONS, "--outdir=out", *names], cwd=folder, check=False).returncode:
+            sys.exit("pack.py: esbuild could not minify the web UI; correct the errors above")
+        return files | {name: pathlib.Path(folder, "out", name).read_bytes() for name in names}
 
 
 def with_languages(sources: Files) -> Files:
@@ -182,12 +142,9 @@ class Joiner:
         if other := re.search(r"(?m)^(import|export) .*", code):
             sys.exit(f"pack.py: cannot join {module}; "
                      f"use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
-        if not has_long_literal(code.encode()):
-            code = SPACED_CODE.sub(lambda found: found[0].replace(" ", ""), code)
-            code = CONTINUED_LINE.sub(r"\1\2", re.sub(r"(?m)^\n", "", code))
         aliases = ", ".join(f"{name}: {self.alias(module, name)}" for name in names)
         start = "await (async " if module in WAITING_MODULES else "("
-        return f"// {module}\nexport const {{ {aliases} }} = {start}() => {{\n{code}return {{ {', '.join(names)} }};\n}})();\n"
+        return f"export const {{ {aliases} }} = {start}() => {{\n{code}return {{ {', '.join(names)} }};\n}})();\n"
 
     def redirect(self, module: str) -> bytes:
         """Returns a module that stays a file of its own. It imports the joined modules from the files that hold them."""
@@ -195,7 +152,7 @@ class Joiner:
             if statement[2] not in self.holders:
                 return statement[0]
             names = ", ".join(f"{alias} as {name}" for name, alias in self.imported(statement))
-            return f'import {{ {names} }} from "./{self.holders[statement[2]]}";' + "\n" * statement[0].count("\n")
+            return f'import {{ {names} }} from "./{self.holders[statement[2]]}";'
 
         return IMPORT.sub(rewrite, self.sources[module]).encode()
 
@@ -287,23 +244,20 @@ def table(served: Files, immutable: set[str], for_login: set[str]) -> str:
 
 
 def main() -> None:
-    out, *words = sys.argv[1:]
+    esbuild, out, *words = sys.argv[1:]
     paths = [pathlib.Path(word) for word in words]
     names = [path.name for path in paths]
     if clashes := [str(path) for path in paths if names.count(path.name) > 1]:
         sys.exit(f"pack.py: files with the same name would have the same address; rename one: {', '.join(clashes)}")
-    sources = with_languages({path.name: path.read_bytes() for path in paths})
-    client = sources.pop("herald.js")
-    lean = split_client(without_unused_code(client, sources))
-    files = {name: content(name, whole) for name, whole in (sources | lean).items()}
-    loaded = joined(files)
+    sources = with_languages(read_sources(paths))
+    files, loaded = minified(esbuild, sources), minified(esbuild, joined(sources))
     if APP_ENTRIES[0] in reachable(loaded, LOGIN_PAGE):
         sys.exit("pack.py: a module that the login page loads later would start the web UI; remove that module's imports")
     loaded = versioned(loaded)
     stamp = digest(b"".join(loaded.values()))
     loaded[names[0]] = loaded[names[0]].replace(b'name="scripts" content=""', f'name="scripts" content="{stamp}"'.encode())
-    served = files | loaded | {"herald.js": client}
-    for_login = {"herald.js", "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
+    served = files | loaded | {"herald.js": sources["herald.js"], FORMER_CLIENT: b'export * from "./herald.js";\n'}
+    for_login = {"herald.js", FORMER_CLIENT, "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
     pathlib.Path(out).write_text(table(served, loaded.keys() - UNVERSIONED, for_login), encoding="ascii")
     pathlib.Path(f"{out}.d").write_text(catalogs.dependency_rule(out), encoding="utf-8")
 

@@ -315,16 +315,14 @@ def test_javascript_sets_and_removes_an_avatar(setup):
 
 
 @pytest.mark.long
-def test_the_copy_for_the_web_ui_loads_the_transfer_code_on_demand_and_again_after_a_failure(setup):
-    setup.proxy.fail_once("GET /web/herald_transfer.js", "502")
+def test_the_former_address_of_the_client_still_transfers_files(setup):
     with Driver() as driver:
         window = driver.open(f"{setup.address}/")
         window.find("[name=login]")
-        assert setup.proxy.count("GET /web/herald_transfer") == 0
         text = window.wait("""(window.started ??= import("/web/herald_lean.js").then(async ({ Herald }) => {
             const herald = new Herald();
             await herald.signIn(a[0], a[1]);
             const { id } = await herald.upload(new File(["contents"], "x"));
             return (await herald.download(id)).text();
         }).catch(String).then((result) => window.result = result)) && window.result""", *setup["ann"].user)
-    assert (text, setup.proxy.count("GET /web/herald_transfer")) == ("contents", 2)
+    assert text == "contents"

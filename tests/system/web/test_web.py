@@ -3,6 +3,7 @@
 import gzip
 import json
 import re
+import shutil
 import subprocess
 import sys
 from types import SimpleNamespace
@@ -13,7 +14,8 @@ from herald_harness.browser import Driver
 from herald_harness.http import Http, admin
 from herald_harness.server import ROOT
 
-FIRST_LOAD_MOST = 93_500  # The bytes of an admin's page and its files, as they are sent.
+FIRST_LOAD_MOST = 100_000  # The bytes of an admin's page and its files, as they are sent.
+PACK = [sys.executable, "-B", ROOT / "src/web/pack.py", "esbuild"]
 VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)")
 
 
@@ -146,13 +148,23 @@ def test_accept_encoding_decides_whether_a_file_is_compressed(http):
 
 def pack(folder, **edits):
     """Packs a copy of the web UI, after appending text to the named modules. Returns the process and the table."""
-    web = ROOT / "src" / "web"
+    for name in "src/web", "clients/javascript":
+        shutil.copytree(ROOT / name, folder / name, dirs_exist_ok=True)
+    web = folder / "src" / "web"
     sources = [web / name for name in re.findall(r"(?m)^    '(.*)',$", (web / "meson.build").read_text())]
     for source in sources:
-        (folder / source.name).write_bytes(source.read_bytes() + edits.get(source.name.removesuffix(".js"), "").encode())
-    done = subprocess.run([sys.executable, web / "pack.py", folder / "out.c", *(folder / source.name for source in sources)],
-                          capture_output=True, text=True, check=False)
+        source.write_bytes(source.read_bytes() + edits.get(source.name.removesuffix(".js"), "").encode())
+    done = subprocess.run([*PACK, folder / "out.c", *sources], capture_output=True, text=True, check=False)
     return done, (folder / "out.c").read_text() if done.returncode == 0 else ""
+
+
+def test_packing_changes_no_text_except_for_the_paths_of_packed_files(tmp_path):
+    texts = ['"../docs/help.html"', '"../docs/index.html"', "`first\n  // second\n\n/** third */\nif (a) {\n${location}`"]
+    _, table = pack(tmp_path, app=f'console.log({", ".join(texts)}, "./admin/health.js" + `#${{location}}`);\n')
+    for version in "", VERSION.pattern:
+        array = re.search(rf'\.name = "app{version}\.js".*?(bytes_\w+)', table)[1]
+        code = bytes.fromhex(re.search(rf'{array}\[\] = "(.*)"', table)[1].replace("\\x", "")).decode()
+        assert re.search(rf'{re.escape(",".join(texts))},["`]\./health{version}\.js', code), version
 
 
 @pytest.mark.long
@@ -169,12 +181,11 @@ def test_a_changed_file_gets_a_new_address_and_so_do_the_files_that_refer_to_it(
 @pytest.mark.long
 @pytest.mark.parametrize("edits, complaint", [
     ({"dom": "export let counter = 0;\n"}, "cannot join dom.js"),
-    ({"dom": 'import { gate } from "./signin.js";\n'}, "break the cycle"),
+    ({"dom": 'import { gate } from "./account/signin.js";\n'}, "break the cycle"),
     ({"health": 'import { nothing } from "./dom.js";\n'}, "dom.js does not export nothing"),
     ({"health": 'import("./dom.js");\n'}, "health.js refers to dom.js"),
     ({"passkey": 'import { make } from "./dom.js";\n'}, "would start the web UI"),
-    ({"session": "this.rooms();\n"}, "session.js calls rooms()"),
-    ({"herald": "this.rooms();\n"}, "herald.js calls rooms()"),
+    ({"health": "const = 1;\n"}, "health.js:"),
 ])
 def test_the_build_refuses_modules_that_it_cannot_join(tmp_path, edits, complaint):
     done, _ = pack(tmp_path, **edits)
@@ -191,7 +202,7 @@ def test_nothing_else_is_served(http):
 def test_the_build_refuses_two_files_that_would_have_the_same_address(tmp_path):
     (tmp_path / "chat.js").touch()
     web = ROOT / "src" / "web"
-    done = subprocess.run([sys.executable, web / "pack.py", tmp_path / "out.c", web / "chat" / "chat.js", tmp_path / "chat.js"],
+    done = subprocess.run([*PACK, tmp_path / "out.c", web / "chat" / "chat.js", tmp_path / "chat.js"],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 1 and str(tmp_path / "chat.js") in done.stderr and not (tmp_path / "out.c").exists()
 
