@@ -4775,13 +4775,52 @@ paths:
         "503":
           $ref: '#/components/responses/Problem'
   /v1/notify:
+    get:
+      operationId: getNotificationDefault
+      tags: [activities]
+      summary: Get the default notification level of a room
+      description: >-
+        Needs a member of the room or an admin.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NotificationDefault'}
+              example: {default: mentions}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
     put:
       operationId: setNotificationLevel
       tags: [activities]
       summary: Choose the notification level of a room
       description: >-
-        Selects which messages of the room notify the user. The default is `all` for a direct conversation, and otherwise `mentions`.
-      security: [{account: []}, {session: []}, {accessToken: []}]
+        `notify` selects which messages of the room notify the user, and null returns to the room's default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a moderator or an admin sets `default`.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: to
           in: query
@@ -8416,6 +8455,7 @@ components:
         archived: {type: boolean}
         topic: {type: string, description: Present only if the room has a topic.}
         notify: {enum: [all, mentions, none], description: Present only if the user has set it.}
+        notify_default: {enum: [all, mentions], description: Present only if it has been set.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
     Conversations:
       type: object
@@ -8434,9 +8474,15 @@ components:
     NotificationLevel:
       type: object
       additionalProperties: false
-      required: [notify]
+      oneOf: [{required: [notify]}, {required: [default]}]
       properties:
-        notify: {enum: [all, mentions, none]}
+        notify: {enum: [all, mentions, none, null]}
+        default: {enum: [all, mentions]}
+    NotificationDefault:
+      type: object
+      required: [default]
+      properties:
+        default: {enum: [all, mentions]}
     Blocks:
       type: object
       required: [blocks]

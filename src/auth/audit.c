@@ -453,8 +453,10 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: audit_user_room(AUDIT_room_member_removed, change, answer, what); break;
     case CHANGE_TOPIC_PUT: audit_group(AUDIT_topic_changed, change, answer, what); break;
+    case CHANGE_ROOM_NOTIFY_PUT: audit_group(AUDIT_notify_default_changed, change, answer, what); break;
     case CHANGE_AVATAR_PUT: audit_avatar(change, answer, what); break;
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
+    case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:

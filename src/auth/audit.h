@@ -63,6 +63,7 @@
     X(room_member_removed, "user room member removed")                                                       \
     X(room_name_released, "reserved room name released")                                                     \
     X(rooms_viewed, "private user rooms viewed by an admin")                                                 \
+    X(notify_default_changed, "default notification level changed")                                          \
     X(topic_changed, "topic changed")                                                                        \
     X(logo_changed, "logo changed")                                                                          \
     X(setting_changed, "setting changed")                                                                    \

@@ -135,7 +135,11 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
     if (store_notify_level(store, account, &room, &recipient->level, err) != 0 ||
         store_read_marker(store, account, &recipient->view, &recipient->read, err) != 0)
         return -1;
-    if (recipient->level == NOTIFY_DEFAULT) recipient->level = room.direct ? NOTIFY_ALL : NOTIFY_MENTIONS;
+    if (recipient->level == NOTIFY_DEFAULT) {
+        struct notify_default preset;
+        if (store_notify_default(store, &room, &preset, err) != 0) return -1;
+        recipient->level = preset.level;
+    }
     return recipient->level != NOTIFY_NONE;
 }
 

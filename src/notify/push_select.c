@@ -2,6 +2,7 @@
 //
 // A page is examined room by room. A room's candidates are the users that its due messages mention and those who want
 // all of its messages, so an ordinary message in a large room costs no lookups for the other members.
+// Every member with a subscription is a candidate after @all, or if the room notifies of all messages by default.
 #include "notify/push_select.h"
 
 #include <assert.h>
@@ -83,8 +84,12 @@ static int list_candidates(const struct selection *selection, const struct room_
         return buf_append(accounts, first->pair, sizeof first->pair) == 0
                    ? 0
                    : err_set(selection->err, ERR_MEMORY, "out of memory");
+    struct notify_default preset;
+    if (store_notify_default(selection->store, &(struct room_ref){.uuid = first->group}, &preset,
+                             selection->err) != 0)
+        return -1;
     for (size_t i = 0; i < room->due; i++)
-        if (room->messages[i].mentions_everyone)
+        if (preset.level == NOTIFY_ALL || room->messages[i].mentions_everyone)
             return store_push_accounts_in_room(selection->store, first->room, accounts, selection->err);
     for (size_t i = 0; i < room->due; i++)
         if (buf_append_str(accounts, buf_str(&room->messages[i].mentioned)) != 0)

@@ -105,6 +105,8 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: return apply_user_room;
     case CHANGE_TOPIC_PUT: return apply_topic_put;
+    case CHANGE_ROOM_NOTIFY_PUT: return apply_room_notify_put;
+    case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT: return apply_notify_put;
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: return apply_block;

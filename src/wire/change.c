@@ -433,6 +433,8 @@ static void code_kind_with_event(struct coder *coder, struct change *change, boo
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: user_room_change_code(coder, change); break;
     case CHANGE_TOPIC_PUT:
+    case CHANGE_ROOM_NOTIFY_PUT:
+    case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: preference_change_code(coder, change); break;

@@ -113,9 +113,11 @@
     X(ROOM_MEMBER_SET,    54, "room_member_set",    ROOM_MEMBER, 11, ACCOUNTS, NOBODY, PLAIN)                \
     X(ROOM_MEMBER_LEAVE,  55, "room_member_leave",  ROOM_MEMBER, 11, ACCOUNTS, NOBODY, PLAIN)                \
     X(ROOM_MEMBER_REMOVE, 56, "room_member_remove", ROOM_MEMBER, 11, ACCOUNTS, NOBODY, PLAIN)                \
-    /* preference_change.h describes the next four kinds. */                                                 \
+    /* preference_change.h describes the next six kinds. */                                                  \
     X(TOPIC_PUT,         42, "topic_put",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(NOTIFY_PUT,        43, "notify_put",        PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(NOTIFY_DELETE,    101, "notify_delete",     PREFERENCE, 22, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(ROOM_NOTIFY_PUT,  102, "room_notify_put",   PREFERENCE, 22, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(BLOCK_ADD,         44, "block_add",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(BLOCK_REMOVE,      45, "block_remove",      PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     /* file_change.h describes the next three kinds. */                                                      \
@@ -147,7 +149,7 @@ enum change_family {
     FAMILY_LOGIN,       // the former login of a renamed or deleted account
     FAMILY_USER_ROOM,   // a user room, or a name that was reserved for one
     FAMILY_ROOM_MEMBER, // the membership of a user room
-    FAMILY_PREFERENCE,  // a room's topic, or a user's notification level or block
+    FAMILY_PREFERENCE,  // a room's topic or default level, or a user's notification level or block
     FAMILY_AVATAR,      // an account's avatar, or the site's logo
     FAMILY_ERASURE,     // the data of a deleted account
     FAMILY_SIGNUP,      // a sign-up link, or a request that awaits approval

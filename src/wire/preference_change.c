@@ -30,9 +30,17 @@ struct str notify_choice_encode(const struct notify_choice *choice, char bytes[N
 bool notify_choice_decode(struct str value, struct notify_choice *choice) {
     if (value.len != NOTIFY_CHOICE_SIZE) return false;
     unsigned level = (unsigned char)value.ptr[0], direct = (unsigned char)value.ptr[1];
-    if (level < NOTIFY_ALL || level > NOTIFY_NONE || direct > 1) return false;
+    if (level > NOTIFY_NONE || direct > 1) return false;
     *choice = (struct notify_choice){.level = (enum notify_level)level, .direct = direct == 1};
     return true;
+}
+
+static bool has_valid_choice(const struct change *change) {
+    struct notify_choice choice;
+    if (!notify_choice_decode(change->value, &choice)) return false;
+    if (change->kind == CHANGE_ROOM_NOTIFY_PUT && (choice.direct || choice.level == NOTIFY_NONE))
+        return false;
+    return (choice.level == NOTIFY_DEFAULT) == (change->kind == CHANGE_NOTIFY_DELETE);
 }
 
 void preference_change_code(struct coder *coder, struct change *change) {
@@ -42,9 +50,8 @@ void preference_change_code(struct coder *coder, struct change *change) {
     if (change->kind == CHANGE_TOPIC_PUT) {
         code_value(coder, &change->value, TOPIC_MAX);
         coder_require(coder, coder->status != 0 || topic_is_valid(change->value));
-    } else if (change->kind == CHANGE_NOTIFY_PUT) {
+    } else if (change->kind != CHANGE_BLOCK_ADD && change->kind != CHANGE_BLOCK_REMOVE) {
         code_value(coder, &change->value, NOTIFY_CHOICE_SIZE);
-        coder_require(coder,
-                      coder->status != 0 || notify_choice_decode(change->value, &(struct notify_choice){0}));
+        coder_require(coder, coder->status != 0 || has_valid_choice(change));
     }
 }

@@ -1,4 +1,4 @@
-// The replicated changes behind topics, notification levels and blocked users. They need batch level 11. They are
+// The replicated changes behind topics, notification levels and blocked users. They are
 // quiet: they advance the database revision, so that subscribers receive `changed`, but the change feed omits them.
 //
 // `member` is the acting account, and `credential` is its credential version or 0. Each kind has the outcome
@@ -9,6 +9,9 @@
 //                 moderator, or the room is archived.
 //   NOTIFY_PUT    uuid (a room, or the other account of a direct room), value (see notify_choice_encode).
 //                 ABSENT: the member cannot read the room. FULL: NOTIFY_LEVELS_MAX.
+//   NOTIFY_DELETE  Like NOTIFY_PUT with the level NOTIFY_DEFAULT. The room's default then applies again.
+//   ROOM_NOTIFY_PUT  Sets a room's default to NOTIFY_ALL or NOTIFY_MENTIONS. It has the value of NOTIFY_PUT, and the
+//                 rooms, permissions and outcomes of TOPIC_PUT.
 //   BLOCK_ADD     uuid (the account to block). ABSENT: it does not exist. FULL: BLOCKS_MAX.
 //   BLOCK_REMOVE  uuid
 #pragma once
@@ -24,7 +27,7 @@ bool topic_is_valid(struct str topic);
 
 // The database stores these numbers.
 enum notify_level {
-    NOTIFY_DEFAULT, // The user has not chosen a level. No change can select it.
+    NOTIFY_DEFAULT, // No level has been chosen.
     NOTIFY_ALL,
     NOTIFY_MENTIONS,
     NOTIFY_NONE,
@@ -43,5 +46,5 @@ bool notify_choice_decode(struct str value, struct notify_choice *choice);
 
 struct change;
 struct coder;
-// For change.c: encodes or decodes the fields of the four kinds.
+// For change.c: encodes or decodes the fields of these kinds.
 void preference_change_code(struct coder *coder, struct change *change);

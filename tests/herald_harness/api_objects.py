@@ -195,7 +195,8 @@ VALUES: dict[str, Callable[[Objects], Any]] = {
 # The parameters and fields that replace or complete an operation's example. Some rows only create an object.
 ARGUMENTS: dict[str, Callable[[Objects], dict[str, Any]]] = {
     **dict.fromkeys(["createGroup", "modifyGroup", "createRoom"], lambda o: {"name": o.unused_name()}),
-    **dict.fromkeys(["postActivity", "setTopic", "setNotificationLevel", "announceTyping"], lambda o: {"to": o.group["name"]}),
+    **dict.fromkeys(["postActivity", "setTopic", "setNotificationLevel", "getNotificationDefault", "announceTyping"],
+                    lambda o: {"to": o.group["name"]}),
     **dict.fromkeys(["listMessages", "markRead"], lambda o: {"to": o.group["name"], "id": o.message["id"]}),
     **dict.fromkeys(["getAvatar", "removeAvatar"], lambda o: o.of_user("PUT", "avatar", png())),
     **dict.fromkeys(["getLogo", "removeLogo"], lambda o: o.once("PUT", "/v1/logo", png())),

@@ -185,6 +185,8 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE:
     case CHANGE_TOPIC_PUT:
+    case CHANGE_ROOM_NOTIFY_PUT:
+    case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:

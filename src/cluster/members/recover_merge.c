@@ -71,6 +71,8 @@ static int go_on(struct member_merge *merge, struct proposer *proposer, struct e
                            proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_INTEGRATIONS);
     merger_drop_leavers(merge->merger,
                         proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_LEAVERS);
+    merger_drop_notifications(merge->merger, proposer_knows_level(proposer) &&
+                                                 proposer_level(proposer) < BATCH_NOTIFICATIONS);
     merger_drop_last_active(merge->merger,
                             proposer_knows_level(proposer) && !proposer_may(proposer, CHANGE_LAST_ACTIVE));
     int more = merger_step(merge->merger, &wanted, err);

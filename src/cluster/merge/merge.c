@@ -414,6 +414,26 @@ static int advise_topic(const struct merge *merge, const struct logged *logged, 
     return MERGE_PROPOSE;
 }
 
+// A room's default notification level is merged like its topic.
+static int advise_notify_default(const struct merge *merge, const struct logged *logged,
+                                 struct change *change, struct buf *value, struct err *err) {
+    const struct room_ref room = {.uuid = logged->group};
+    struct notify_default had, has;
+    char bytes[NOTIFY_CHOICE_SIZE];
+    if (merge->drops_notifications || was_deleted(merge, &room.uuid)) return MERGE_NOTHING;
+    if (store_notify_default(merge->had, &room, &had, err) != 0 ||
+        store_notify_default(merge->has, &room, &has, err) != 0)
+        return -1;
+    if (had.version != logged->clock || had.level == has.level || has.version > merge->shared)
+        return MERGE_NOTHING;
+    if (buf_append_str(value, notify_choice_encode(&(struct notify_choice){.level = had.level}, bytes)) != 0)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    *change = (struct change){
+        .kind = CHANGE_ROOM_NOTIFY_PUT, .at_ms = logged->at_ms, .machine = true, .uuid = room.uuid};
+    change->value = buf_str(value);
+    return MERGE_PROPOSE;
+}
+
 static int advise_block(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct err *err) {
     if (was_deleted(merge, &logged->member) || was_deleted(merge, &logged->group)) return MERGE_NOTHING;
@@ -530,6 +550,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: return merge_advise_user_room(merge, logged, change, value, err);
     case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
+    case CHANGE_ROOM_NOTIFY_PUT: return advise_notify_default(merge, logged, change, value, err);
     case CHANGE_AVATAR_PUT: return merge_advise_avatar(merge, logged, change, value, err);
     case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
     case CHANGE_UNIX_ADD:
@@ -543,7 +564,8 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_SIGNUPS_END:
     case CHANGE_SIGNUP_USE:   // See rule 7.
     case CHANGE_BLOCK_REMOVE: // See rule 5.
-    case CHANGE_NOTIFY_PUT:   // Levels are not merged.
+    case CHANGE_NOTIFY_DELETE:
+    case CHANGE_NOTIFY_PUT: // Users' levels are not merged.
     // These kinds are not merged. The next sign-in renews a hash again, and the cluster has its own epoch.
     case CHANGE_RENEW:
     case CHANGE_EPOCH:

@@ -57,6 +57,7 @@ struct merge {
     bool drops_attributes; // A node of the cluster is too old for user attributes, so they become conflicts.
     bool
         drops_leavers; // The same holds for expiry dates, tokens with one, logout URLs and erased conversations.
+    bool drops_notifications; // The cluster is below BATCH_NOTIFICATIONS.
 };
 
 enum merge_advice { MERGE_NOTHING, MERGE_PROPOSE, MERGE_CONFLICT, MERGE_PARTLY };
@@ -87,7 +88,8 @@ int merger_step(struct merger *merger, struct proposal **wanted, struct err *err
 void merger_drop_attributes(struct merger *merger,
                             bool drops);                     // sets merge.drops_attributes for the next steps
 void merger_drop_leavers(struct merger *merger, bool drops); // the same for merge.drops_leavers
-void merger_drop_last_active(struct merger *merger, bool drops); // for a cluster that is too old for it
+void merger_drop_notifications(struct merger *merger, bool drops); // and for merge.drops_notifications
+void merger_drop_last_active(struct merger *merger, bool drops);   // for a cluster that is too old for it
 void merger_take(struct merger *merger, struct proposal *answered);
 bool merger_waits(const struct merger *merger); // true while proposals are outstanding
 

@@ -89,6 +89,10 @@ void merger_drop_leavers(struct merger *merger, bool drops) {
     merger->rolls.drops_leavers = drops;
 }
 
+void merger_drop_notifications(struct merger *merger, bool drops) {
+    merger->rolls.drops_notifications = drops;
+}
+
 void merger_drop_last_active(struct merger *merger, bool drops) {
     merger->drops_last_active = drops;
 }

@@ -1,4 +1,4 @@
-// The routes for a room's topic, a user's notification levels and the users whom a user has blocked.
+// The routes for a room's topic and default level, a user's notification levels and the users whom a user has blocked.
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/fields.h"
@@ -26,7 +26,7 @@ static bool begin_change(struct call *call, enum change_kind kind, const struct 
 static enum step_result step_respond(struct call *call) {
     const struct proposal *proposal = &call->edit->proposal;
     struct notify_choice choice = {0};
-    if (proposal->change.kind == CHANGE_NOTIFY_PUT)
+    if (proposal->change.kind == CHANGE_NOTIFY_PUT || proposal->change.kind == CHANGE_NOTIFY_DELETE)
         (void)notify_choice_decode(proposal->change.value, &choice);
     if (proposal->answer.outcome == OUTCOME_DONE || proposal->answer.outcome == OUTCOME_REPEATED) {
         struct answer done = proposal->answer;
@@ -58,16 +58,68 @@ static bool put_topic(struct call *call) {
     return false;
 }
 
-static bool put_level(struct call *call) {
-    struct field notify = {.name = "notify", .required = true};
+static bool put_own_level(struct call *call, const struct value *level) {
     struct room_view view;
     char bytes[NOTIFY_CHOICE_SIZE];
-    if (!room_name_resolve(call, false, &view) || !fields_read(call, &notify, 1)) return false;
-    struct notify_choice choice = {notify_level_named(value_text(notify.value)), view.ref.direct};
-    if (choice.level != NOTIFY_DEFAULT)
-        return begin_change(call, CHANGE_NOTIFY_PUT, &view.ref.uuid, notify_choice_encode(&choice, bytes));
-    call_problem(call, PROBLEM_FIELD, "notify must be \"all\", \"mentions\" or \"none\"", "notify");
+    if (call->asker != ASKER_ACCOUNT) {
+        call_problem(call, PROBLEM_FORBIDDEN, "send an account's login and password (Basic)",
+                     "Authorization");
+        return false;
+    }
+    if (!room_name_resolve(call, false, &view)) return false;
+    bool deletes = value_kind(level) == VALUE_NULL;
+    struct notify_choice choice = {deletes ? NOTIFY_DEFAULT : notify_level_named(value_text(level)),
+                                   view.ref.direct};
+    if (deletes || choice.level != NOTIFY_DEFAULT)
+        return begin_change(call, deletes ? CHANGE_NOTIFY_DELETE : CHANGE_NOTIFY_PUT, &view.ref.uuid,
+                            notify_choice_encode(&choice, bytes));
+    call_problem(call, PROBLEM_FIELD, "notify must be \"all\", \"mentions\", \"none\" or null", "notify");
     return false;
+}
+
+static bool put_default_level(struct call *call, const struct value *level) {
+    const struct notify_choice choice = {.level = notify_level_named(value_text(level))};
+    struct room_view view;
+    char bytes[NOTIFY_CHOICE_SIZE];
+    if (!room_name_resolve(call, call_is_admins(call), &view)) return false;
+    if (view.ref.direct)
+        call_problem(
+            call, PROBLEM_FIELD,
+            "the default of a direct conversation cannot be changed; choose your own level with notify",
+            "default");
+    else if (choice.level != NOTIFY_ALL && choice.level != NOTIFY_MENTIONS)
+        call_problem(call, PROBLEM_FIELD, "default must be \"all\" or \"mentions\"", "default");
+    else
+        return begin_change(call, CHANGE_ROOM_NOTIFY_PUT, &view.ref.uuid,
+                            notify_choice_encode(&choice, bytes));
+    return false;
+}
+
+static bool put_level(struct call *call) {
+    struct field body[] = {{.name = "notify", .nullable = true}, {.name = "default"}};
+    if (!fields_read(call, body, sizeof body / sizeof *body)) return false;
+    const struct value *own = body[0].value, *preset = body[1].value;
+    if ((own == NULL) != (preset == NULL))
+        return own != NULL ? put_own_level(call, own) : put_default_level(call, preset);
+    call_problem(call, PROBLEM_FIELD, "send either notify or default", "notify");
+    return false;
+}
+
+// An admin's list of rooms lacks the groups of which the admin is not a member.
+static void get_default_level(struct call *call) {
+    struct room_view view;
+    struct notify_default preset;
+    struct err err;
+    if (!call_saw_all(call) || !room_name_resolve(call, call_is_admins(call), &view)) return;
+    if (store_notify_default(worker_store(call->worker), &view.ref, &preset, &err) != 0) {
+        call_broken(call, &err);
+        return;
+    }
+    call_fresh(call);
+    struct json_writer json = json_begin(&call->worker->body);
+    json_put_text(&json, "default", notify_level_name(preset.level));
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, 200);
 }
 
 // --- blocks --------------------------------------------------------------------------------------------------
@@ -145,12 +197,17 @@ static const struct route routes[] = {
      .summary = "Set the topic of a room",
      .about = "Needs a moderator of the room or an admin. An empty topic removes it.", .body = "Topic",
      .gives = "204,403,404"},
-    {METHOD_PUT, "/v1/notify", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = put_level, .steps = write_steps,
+    {METHOD_GET, "/v1/notify", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = get_default_level,
+     .limited = true, .query = "to", .operation = "getNotificationDefault", .tag = "activities",
+     .summary = "Get the default notification level of a room",
+     .about = "Needs a member of the room or an admin.", .gives = "200 NotificationDefault,404"},
+    {METHOD_PUT, "/v1/notify", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_level, .steps = write_steps,
      .limited = true, .query = "to with", .operation = "setNotificationLevel", .tag = "activities",
      .summary = "Choose the notification level of a room",
-     .about = "Selects which messages of the room notify the user. The default is `all` for a direct "
-              "conversation, and otherwise `mentions`.",
-     .body = "NotificationLevel", .gives = "204,404,409"},
+     .about = "`notify` selects which messages of the room notify the user, and null returns to the room's "
+              "default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a "
+              "moderator or an admin sets `default`.",
+     .body = "NotificationLevel", .gives = "204,403,404,409"},
     {METHOD_GET, "/v1/blocks", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_blocks, .limited = true,
      .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",
      .about = "Returns the users whom the calling user has blocked.", .gives = "200 Blocks"},
@@ -175,9 +232,15 @@ static const char *const schemas[] = {
     "    NotificationLevel:",
     "      type: object",
     "      additionalProperties: false",
-    "      required: [notify]",
+    "      oneOf: [{required: [notify]}, {required: [default]}]",
     "      properties:",
-    "        notify: {enum: [all, mentions, none]}",
+    "        notify: {enum: [all, mentions, none, null]}",
+    "        default: {enum: [all, mentions]}",
+    "    NotificationDefault:",
+    "      type: object",
+    "      required: [default]",
+    "      properties:",
+    "        default: {enum: [all, mentions]}",
     "    Blocks:",
     "      type: object",
     "      required: [blocks]",
@@ -198,6 +261,7 @@ static const char *const schemas[] = {
 static const struct openapi_example examples[] = {
     {"Topic", NULL, "{topic: Lunch is at noon}"},
     {"NotificationLevel", NULL, "{notify: all}"},
+    {"NotificationDefault", NULL, "{default: mentions}"},
     {"Blocks", NULL, "{blocks: [{uuid: 6f1c2a94-0b7e-4d35-9a61-3c8e5d20f7b4, login: bob, name: ''}]}"},
     {0},
 };

@@ -58,11 +58,14 @@ static int write_preferences(struct room_list *list, const struct room_ref *room
     struct err *err = &list->request->job.err;
     struct room_topic topic = {0};
     enum notify_level level;
+    struct notify_default preset;
     int blocked = room->direct ? store_blocks(list->store, reader, &room->uuid, err) : 0;
     if (blocked < 0 || store_notify_level(list->store, reader, room, &level, err) != 0) return -1;
     if (!room->direct && store_room_topic(list->store, &room->uuid, &topic, err) != 0) return -1;
+    if (store_notify_default(list->store, room, &preset, err) != 0) return -1;
     if (topic.text[0] != '\0') json_put_text(&list->json, "topic", topic.text);
     if (level != NOTIFY_DEFAULT) json_put_text(&list->json, "notify", notify_level_name(level));
+    if (preset.version != 0) json_put_text(&list->json, "notify_default", notify_level_name(preset.level));
     if (blocked == 1) json_put_bool(&list->json, "blocked", true);
     return 0;
 }
@@ -254,6 +257,7 @@ static const char *const schemas[] = {
     "        archived: {type: boolean}",
     "        topic: {type: string, description: Present only if the room has a topic.}",
     "        notify: {enum: [all, mentions, none], description: Present only if the user has set it.}",
+    "        notify_default: {enum: [all, mentions], description: Present only if it has been set.}",
     "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
     "    Conversations:",
     "      type: object",

@@ -60,7 +60,7 @@ int room_set_options(struct store *store, const struct group *group, const struc
 
 // --- room_preferences.c --------------------------------------------------------------------------------------
 
-apply_function apply_topic_put, apply_notify_put, apply_block;
+apply_function apply_topic_put, apply_room_notify_put, apply_notify_put, apply_block;
 // Stores a topic, for which topic_is_valid must hold, as of the revision that the current change will have.
 int room_set_topic(struct store *store, const struct uuid *room, struct str topic, struct err *err);
 // These remove the rows of a room or an account that is being deleted.

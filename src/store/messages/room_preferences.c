@@ -62,29 +62,69 @@ int room_set_topic(struct store *store, const struct uuid *room, struct str topi
     return row_run(&row, err);
 }
 
-enum outcome apply_topic_put(struct store *store, const struct change *change, struct answer *answer,
-                             struct err *err) {
+// Checks the permission to change a room's topic or default level, and names the room for the audit log.
+static enum outcome may_configure(struct store *store, const struct change *change, struct answer *answer,
+                                  struct err *err) {
     struct room_access access;
-    struct room_topic before;
     bool admin = admin_allows(change);
     enum outcome outcome =
         find_room(store, change, &(struct room_ref){.uuid = change->uuid}, admin, &access, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (!admin && (!access.view.moderator || access.view.muted)) {
-        answer->refusal = "only an admin, or a moderator who is not muted, can change the topic of a room";
+        answer->refusal =
+            change->kind == CHANGE_TOPIC_PUT
+                ? "only an admin, or a moderator who is not muted, can change the topic of a room"
+                : "only an admin, or a moderator who is not muted, can change the default notification level "
+                  "of a room";
         return OUTCOME_FORBIDDEN;
     }
     if (access.view.archived && !change->machine) {
         answer->refusal = ROOM_IS_ARCHIVED;
         return OUTCOME_FORBIDDEN;
     }
+    (void)str_copy(str_of(access.view.name), answer->account.name, sizeof answer->account.name);
+    return OUTCOME_DONE;
+}
+
+enum outcome apply_topic_put(struct store *store, const struct change *change, struct answer *answer,
+                             struct err *err) {
+    struct room_topic before;
+    enum outcome outcome = may_configure(store, change, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     if (store_room_topic(store, &change->uuid, &before, err) != 0) return OUTCOME_FAILED;
     if (str_equal_text(change->value, before.text)) return OUTCOME_REPEATED;
-    (void)str_copy(str_of(access.view.name), answer->account.name, sizeof answer->account.name);
     return room_set_topic(store, &change->uuid, change->value, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 // --- notification levels -------------------------------------------------------------------------------------
+
+int store_notify_default(struct store *store, const struct room_ref *room, struct notify_default *preset,
+                         struct err *err) {
+    *preset = (struct notify_default){.level = room->direct ? NOTIFY_ALL : NOTIFY_MENTIONS};
+    if (room->direct) return 0;
+    struct row row = begin_with(store, STATEMENT_ROOM_NOTIFY, &room->uuid, NULL);
+    int found = row_next(&row, err);
+    if (found == 1 && row_natural(&row, 0) == NOTIFY_ALL) preset->level = NOTIFY_ALL;
+    if (found == 1) preset->version = row_natural(&row, 1);
+    row_end(&row);
+    return found < 0 ? -1 : 0;
+}
+
+enum outcome apply_room_notify_put(struct store *store, const struct change *change, struct answer *answer,
+                                   struct err *err) {
+    struct notify_choice choice = {0};
+    struct notify_default before;
+    (void)notify_choice_decode(change->value, &choice); // The encoding of the change guarantees it.
+    enum outcome outcome = may_configure(store, change, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    if (store_notify_default(store, &(struct room_ref){.uuid = change->uuid}, &before, err) != 0)
+        return OUTCOME_FAILED;
+    if (before.version != 0 && before.level == choice.level) return OUTCOME_REPEATED;
+    struct row row = begin_with(store, STATEMENT_ROOM_NOTIFY_PUT, &change->uuid, NULL);
+    row_put_number(&row, choice.level);
+    row_put_natural(&row, store->meta.clock + 1);
+    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
 
 int store_notify_level(struct store *store, const struct uuid *account, const struct room_ref *room,
                        enum notify_level *level, struct err *err) {
@@ -112,9 +152,11 @@ enum outcome apply_notify_put(struct store *store, const struct change *change, 
     if (outcome == OUTCOME_FULL)
         answer->refusal = "an account can choose a notification level for at most 10000 rooms";
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = begin_with(store, STATEMENT_NOTIFY_LEVEL_PUT, &change->member, &room.uuid);
+    bool deletes = change->kind == CHANGE_NOTIFY_DELETE;
+    struct row row = begin_with(store, deletes ? STATEMENT_NOTIFY_LEVEL_DELETE : STATEMENT_NOTIFY_LEVEL_PUT,
+                                &change->member, &room.uuid);
     row_put_number(&row, room.direct);
-    row_put_number(&row, choice.level);
+    if (!deletes) row_put_number(&row, choice.level);
     return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -174,6 +216,7 @@ enum outcome apply_block(struct store *store, const struct change *change, struc
 
 int preferences_drop_room(struct store *store, const struct uuid *room, struct err *err) {
     if (run_with(store, STATEMENT_TOPIC_DELETE, room, NULL, err) != 0) return -1;
+    if (run_with(store, STATEMENT_ROOM_NOTIFY_DELETE, room, NULL, err) != 0) return -1;
     return run_with(store, STATEMENT_NOTIFY_LEVELS_OF_ROOM_DELETE, room, NULL, err);
 }
 

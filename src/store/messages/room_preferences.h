@@ -18,6 +18,14 @@ struct room_topic {
 // does not exist. Returns 0 or -1.
 int store_room_topic(struct store *store, const struct uuid *room, struct room_topic *topic, struct err *err);
 
+struct notify_default {
+    enum notify_level level; // NOTIFY_ALL or NOTIFY_MENTIONS
+    uint64_t version;        // The revision of its last change, or 0 if it has never been set.
+};
+// Reads the level of the members who have chosen none, without checking permissions. Returns 0 or -1.
+int store_notify_default(struct store *store, const struct room_ref *room, struct notify_default *preset,
+                         struct err *err);
+
 // Reads the level that the account has chosen for a room, or NOTIFY_DEFAULT. Returns 0 or -1.
 int store_notify_level(struct store *store, const struct uuid *account, const struct room_ref *room,
                        enum notify_level *level, struct err *err);

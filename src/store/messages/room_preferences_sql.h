@@ -38,11 +38,16 @@
     X(TOPIC, true, "SELECT topic, version FROM topics WHERE room = ?1")                                      \
     X(TOPIC_PUT, false, "INSERT OR REPLACE INTO topics (room, topic, version) VALUES (?1, ?2, ?3)")          \
     X(TOPIC_DELETE, false, "DELETE FROM topics WHERE room = ?1")                                             \
+    X(ROOM_NOTIFY, true, "SELECT level, version FROM notify_defaults WHERE room = ?1")                       \
+    X(ROOM_NOTIFY_PUT, false, "INSERT OR REPLACE INTO notify_defaults VALUES (?1, ?2, ?3)")                  \
+    X(ROOM_NOTIFY_DELETE, false, "DELETE FROM notify_defaults WHERE room = ?1")                              \
     X(NOTIFY_LEVEL, true,                                                                                    \
       "SELECT level FROM notify_levels WHERE account = ?1 AND room = ?2 AND direct = ?3")                    \
     X(NOTIFY_LEVEL_COUNT, false, "SELECT count(*) FROM notify_levels WHERE account = ?1")                    \
     X(NOTIFY_LEVEL_PUT, false,                                                                               \
       "INSERT OR REPLACE INTO notify_levels (account, room, direct, level) VALUES (?1, ?2, ?3, ?4)")         \
+    X(NOTIFY_LEVEL_DELETE, false,                                                                            \
+      "DELETE FROM notify_levels WHERE account = ?1 AND room = ?2 AND direct = ?3")                          \
     X(NOTIFY_LEVELS_OF_ROOM_DELETE, false, "DELETE FROM notify_levels WHERE room = ?1 AND direct = 0")       \
     X(NOTIFY_LEVELS_OF_ACCOUNT_DELETE, false,                                                                \
       "DELETE FROM notify_levels WHERE account = ?1 OR (room = ?1 AND direct = 1)")                          \

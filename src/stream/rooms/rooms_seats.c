@@ -193,6 +193,7 @@ static void note_changed(struct seats *seats, struct person *person, uint64_t cl
 
 static void note_room_changed(struct seats *seats, const struct logged *logged) {
     const struct room *room = room_find(seats, &logged->group);
+    if (room_is_general(&logged->group)) seats->changed = seats->all_changed = logged->clock;
     for (const struct seat *seat = room != NULL ? room->seats : NULL; seat != NULL; seat = seat->next)
         note_changed(seats, seat->person, logged->clock);
 }
@@ -204,9 +205,11 @@ static void note_topic(struct seats *seats, const struct logged *logged) {
         seats->changed = seat->person->topic_changed = logged->clock;
 }
 
-// A topic concerns all members of its room. A level or a block concerns only the user who chose it.
+// A topic or a default level concerns all members of its room. A user's level or block concerns only that user.
 static void note_preference(struct seats *seats, const struct logged *logged) {
-    if (logged->kind != CHANGE_TOPIC_PUT)
+    if (logged->kind == CHANGE_ROOM_NOTIFY_PUT)
+        note_room_changed(seats, logged);
+    else if (logged->kind != CHANGE_TOPIC_PUT)
         note_changed(seats, seats_find(seats, &logged->member), logged->clock);
     else
         note_topic(seats, logged);
@@ -229,7 +232,6 @@ static bool note_change(const struct logged *logged, void *context) {
             seats->changed = seats->all_changed = logged->clock;
         break;
     case FAMILY_GROUP:
-        if (room_is_general(&logged->group)) seats->changed = seats->all_changed = logged->clock;
         if (logged->kind != CHANGE_GROUP_ADD) note_room_changed(seats, logged);
         break;
     case FAMILY_USER_ROOM: // The member of this event is the creator of a new room.

@@ -71,6 +71,43 @@ def test_the_topic_of_a_user_room_needs_an_unmuted_moderator_and_no_archive(star
     assert entry(school, "y", room.to)["topic"] == "Pizza"
 
 
+def set_level(school, login, query, **body):
+    return request(school, login, "PUT", f"/v1/notify?{query}", body, check=False)
+
+
+def test_moderators_and_admins_set_the_default_level_and_members_are_notified(start, school):
+    assert "notify_default" not in entry(school, "y", "to=7b")
+    assert school.ask("GET", "/v1/notify?to=7b") == {"default": "mentions"}
+    member, outsider = subscribe(start, school, "y"), subscribe(start, school, "z")
+    assert [set_level(school, login, "to=7b", default="all").status for login in "yzx"] == [403, 404, 204]
+    assert member.event() == ("changed", "rooms")
+    assert entry(school, "y", "to=7b")["notify_default"] == "all"
+    assert request(school, "y", "GET", "/v1/notify?to=7b").json == {"default": "all"}
+    assert request(school, "z", "GET", "/v1/notify?to=7b").code == "group_absent"
+
+    assert set_level(school, "x", "to=@general", default="all").code == "forbidden"
+    school.ask("PUT", "/v1/notify?to=@general", {"default": "all"})
+    assert outsider.event() == ("changed", "rooms")
+    assert school.server.wait_log("event=notify_default_changed.* token=").fields["group"] == "@general"
+
+    room = UserRoom.create(school, "x", "lunch", "y")
+    assert room.put("x", "y", moderator=True, muted=True).status == 204
+    assert "muted" in set_level(school, "y", room.to, default="all").json["detail"]
+    assert room.change("x", archived=True).status == 200
+    assert "archived" in set_level(school, "x", room.to, default="all").json["detail"]
+    for body in {}, {"default": "none"}, {"default": None}, {"default": "all", "notify": "all"}:
+        assert set_level(school, "x", "to=7b", **body).code == "field_invalid"
+    assert "direct conversation" in set_level(school, "x", "with=y", default="all").json["detail"]
+    assert request(school, None, "PUT", "/v1/notify?to=7b", {"notify": "all"}, token=school.token).code == "forbidden"
+
+
+def test_null_removes_only_the_users_own_level(school):
+    for query in "to=7b", "with=z":
+        for login, level in ("x", "none"), ("y", "mentions"), ("x", None), ("x", None):
+            assert set_level(school, login, query, notify=level).status == 204
+        assert [entry(school, login, query).get("notify") for login in "xy"] == [None, "mentions"]
+
+
 def test_limited_tokens_reach_neither_private_rooms_nor_blocks(school):
     private = UserRoom.create(school, "x", "secret", private=True).to
     backend = control(school.server, command="scoped_token_add", label="app", act_for="7b", scopes=["act-as"])["token"]

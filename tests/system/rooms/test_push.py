@@ -115,6 +115,20 @@ def test_a_push_goes_only_to_users_who_want_the_message_and_can_still_read_it(st
     assert metric(school.server, "push_sent_total") == 5
 
 
+def test_the_default_level_of_a_room_applies_to_members_without_a_choice(start, service):
+    members = ["ann", "undecided", "selective", "silent", "returned"]
+    school = School(start(push_origins=service.origin), {"team": members, "other": members}, "outsider")
+    phones = dict(zip([*members, "outsider"], subscribe(school, service, *members, "outsider"), strict=True))
+    for login, level in ("selective", "mentions"), ("silent", "none"), ("returned", "none"), ("returned", None):
+        act(school, login, "PUT", "/v1/notify?to=team", {"notify": level})
+    for room, level in ("team", "all"), ("other", "all"), ("other", "mentions"):
+        school.ask("PUT", f"/v1/notify?to={room}", {"default": level})
+    say(school, "ann", "to=other", "Unnoticed")
+    settle(school.server, say(school, "ann", "to=team", "Cancelled"))
+    assert {login: phone.texts() for login, phone in phones.items() if phone.requests()} == {
+        "undecided": ["Cancelled"], "returned": ["Cancelled"]}
+
+
 @pytest.mark.long
 def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service):
     logins = ["member", "outsider", "long", "signed_out", "revoked", "password", "disabled", "deleted"]

@@ -733,6 +733,8 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     upgraded = Site(cluster.members[0], ADDRESS)
     history = f"/v1/identities/{upgraded.add_user().uuid}/history"
     assert "runs Herald 0.3.0" in upgraded.request("GET", history, token=upgraded.admin).json["detail"]
+    default_level = "PUT", "/v1/notify?to=@general", {"default": "all"}
+    assert "runs Herald 0.3.0" in upgraded.request(*default_level, token=upgraded.admin).json["detail"]
     assert "account_history" in empty_tables(upgraded.server)
     assert "retired_secrets" in empty_tables(upgraded.server)
     site = Workspace(cluster.members[1], service, start.keep(Receiver()))
@@ -750,9 +752,11 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
     write_retired_secret(upgraded)
     write_logouts(upgraded)
+    upgraded.manage(*default_level)
     write_at(cluster, 0)
     assert "account_history" not in empty_tables(cluster.members[2])
     assert "retired_secrets" not in empty_tables(cluster.members[2])
+    assert "notify_defaults" not in empty_tables(cluster.members[2])
     restart(cluster, 1)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 

@@ -116,6 +116,32 @@ static void a_block_on_either_side_survives_the_merge(void **state) {
     assert_int_equal(blocks(split->cluster, BOB, ANN), 1);
 }
 
+static void set_default(struct store *store, unsigned room, enum notify_level level) {
+    char bytes[NOTIFY_CHOICE_SIZE];
+    struct str value = notify_choice_encode(&(struct notify_choice){.level = level}, bytes);
+    apply(store, from_machine(by(ANN, CHANGE_ROOM_NOTIFY_PUT, room, value)));
+}
+
+static enum notify_level default_of(struct store *store, unsigned room) {
+    struct notify_default preset;
+    assert_int_equal(store_notify_default(store, &(struct room_ref){.uuid = id_of(room)}, &preset, NULL), 0);
+    return preset.level;
+}
+
+static void a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_old(void **state) {
+    struct split *split = *state;
+    set_default(split->abandoned, TEAM, NOTIFY_ALL);
+    set_default(split->abandoned, CHOIR, NOTIFY_ALL);
+    set_default(split->cluster, CHOIR, NOTIFY_MENTIONS);
+    split->merge.drops_notifications = true;
+    merge(split);
+    assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_MENTIONS);
+    split->merge.drops_notifications = false;
+    merge(split);
+    assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_ALL);
+    assert_int_equal(default_of(split->cluster, CHOIR), NOTIFY_MENTIONS);
+}
+
 static void a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not(void **state) {
     struct split *split = *state;
     apply(split->abandoned, setting_topic(TEAM, "first"));
@@ -204,7 +230,9 @@ static void deleting_a_group_or_an_account_removes_its_rows(void **state) {
     apply(store, by(ANN, CHANGE_NOTIFY_PUT, BOB, STR("\3\1")));
     apply(store, by(BOB, CHANGE_NOTIFY_PUT, ANN, STR("\3\1")));
     apply(store, by(ANN, CHANGE_BLOCK_ADD, BOB, STR("")));
+    set_default(store, TEAM, NOTIFY_ALL);
     apply(store, change_of(CHANGE_GROUP_DELETE, TEAM));
+    assert_int_equal(default_of(store, TEAM), NOTIFY_MENTIONS);
     assert_topic(store, TEAM, "");
     assert_int_equal(level_of(store, ANN, TEAM, false), NOTIFY_DEFAULT);
     assert_int_equal(level_of(store, ANN, BOB, true), NOTIFY_NONE);
@@ -241,6 +269,7 @@ static void blocks_and_levels_stop_at_their_limits(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         SPLIT(a_block_on_either_side_survives_the_merge),
+        SPLIT(a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_old),
         SPLIT(a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not),
         SPLIT(an_avatar_is_merged_unless_the_cluster_has_changed_it),
         SPLIT(the_removal_of_an_avatar_is_merged_and_a_lost_image_is_not),
