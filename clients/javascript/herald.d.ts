@@ -197,10 +197,13 @@ export class Herald {
      */
     setTopic(room: Room, topic: string): Promise<any>;
     /**
-     * Chooses which messages of a room notify the user.
-     * @param {Room} room @param {"all" | "mentions" | "none"} notify
+     * Chooses which messages of a room notify the user. Null returns to the room's default, which a moderator or an admin sets
+     * with the option `default`.
+     * @param {Room} room @param {"all" | "mentions" | "none" | null} notify @param {{default?: boolean}} [options]
      */
-    setNotify(room: Room, notify: "all" | "mentions" | "none"): Promise<any>;
+    setNotify(room: Room, notify: "all" | "mentions" | "none" | null, options?: {
+        default?: boolean | undefined;
+    } | undefined): Promise<any>;
     /**
      * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
      * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.

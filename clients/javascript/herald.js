@@ -2040,11 +2040,12 @@ export class Herald {
   }
 
   /**
-   * Chooses which messages of a room notify the user.
-   * @param {Room} room @param {"all" | "mentions" | "none"} notify
+   * Chooses which messages of a room notify the user. Null returns to the room's default, which a moderator or an admin sets
+   * with the option `default`.
+   * @param {Room} room @param {"all" | "mentions" | "none" | null} notify @param {{default?: boolean}} [options]
    */
-  setNotify(room, notify) {
-    return this.request("PUT", `/v1/notify?${roomQuery(room)}`, { notify });
+  setNotify(room, notify, options = {}) {
+    return this.request("PUT", `/v1/notify?${roomQuery(room)}`, options.default ? { default: notify } : { notify });
   }
 
   // --- Files and avatars ---

@@ -839,10 +839,13 @@ class _Requests(_Client):
         """Sets a room's topic, as a moderator or an admin. An empty string removes it."""
         yield "PUT", "/v1/topic" + _query(to=to), {"topic": topic}
 
-    def set_notify(self, notify: Literal["all", "mentions", "none"], to: str | None = None, *,
-                   with_: str | None = None) -> _Steps[None]:
-        """Chooses which messages of a room notify the user."""
-        yield "PUT", "/v1/notify" + _query(to=to, with_=with_), {"notify": notify}
+    def set_notify(self, notify: Literal["all", "mentions", "none"] | None, to: str | None = None, *,
+                   with_: str | None = None, default: bool = False) -> _Steps[None]:
+        """Chooses which messages of a room notify the user. None returns to the room's default.
+
+        With `default`, a moderator or an admin sets that default instead.
+        """
+        yield "PUT", "/v1/notify" + _query(to=to, with_=with_), {"default" if default else "notify": notify}
 
     def blocks(self) -> _Steps[list[dict[str, str]]]:
         """Lists the users whom the user has blocked."""

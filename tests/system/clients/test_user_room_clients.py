@@ -73,6 +73,9 @@ def test_python_reacts_pins_types_and_blocks(setup, connect):
     ann.set_topic("Where?", "@lunch")
     bob.set_notify("none", "@lunch")
     assert [(room["topic"], room["notify"]) for room in bob.rooms() if room.get("to") == "@lunch"] == [("Where?", "none")]
+    bob.set_notify(None, "@lunch")
+    ann.set_notify("all", "@lunch", default=True)
+    assert [(room.get("notify"), room["notify_default"]) for room in bob.rooms() if room.get("to") == "@lunch"] == [(None, "all")]
     bob.block("ann")
     assert [user["login"] for user in bob.blocks()] == ["ann"]
     assert status_of(ann.publish, "Hello.", with_="bob") == (403, "blocked")
@@ -118,8 +121,9 @@ def test_javascript_manages_user_rooms(setup):
 
         await ann.setTopic({ to: "@lunch" }, "When?");
         await ann.setNotify({ to: "@lunch" }, "none");
-        const { topic, notify } = (await ann.rooms()).find(({ to }) => to === "@lunch");
-        assert.deepEqual([topic, notify], ["When?", "none"]);
+        await ann.setNotify({ to: "@lunch" }, "all", { default: true });
+        const { topic, notify, notify_default } = (await ann.rooms()).find(({ to }) => to === "@lunch");
+        assert.deepEqual([topic, notify, notify_default], ["When?", "none", "all"]);
         await ann.block("cat");
         assert.deepEqual(names(await ann.blocks()), ["cat"]);
         await ann.unblock("cat");
