@@ -539,7 +539,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session."
+          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -601,7 +601,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session."
+          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -734,7 +734,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session."
+          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4628,6 +4628,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The login or UUID of the other user of a direct conversation."
+        - name: Prefer
+          in: header
+          schema: {type: string}
+          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -8457,6 +8461,17 @@ components:
         notify: {enum: [all, mentions, none], description: Present only if the user has set it.}
         notify_default: {enum: [all, mentions], description: Present only if it has been set.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
+        participants:
+          description: The other members of a conversation of several users, if `Prefer` asks for them.
+          type: array
+          items:
+            type: object
+            required: [uuid, login, name]
+            properties:
+              uuid: {$ref: '#/components/schemas/Uuid'}
+              login: {type: string}
+              name: {type: string}
+              avatar: {$ref: '#/components/schemas/ImageVersion'}
     Conversations:
       type: object
       required: [general, direct, rooms]

@@ -6,6 +6,7 @@
 #include "http/cursor.h"
 #include "http/fields.h"
 #include "http/server_private.h"
+#include "http/signin/credentials.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -403,4 +404,12 @@ bool call_is_expected_account(const struct call *call) {
     struct str expected = call_header_text(call, "herald-account");
     struct uuid uuid;
     return expected.len == 0 || (uuid_parse(expected, &uuid) && uuid_equal(&uuid, &call->account.uuid));
+}
+
+bool call_prefers(const struct call *call, const char *preference) {
+    struct str name, list, entry;
+    for (size_t i = 0; http_header_at(call->request, i, &name, &list); i++)
+        while (http_is_token(name, "prefer") && credentials_next_entry(&list, &entry))
+            if (http_is_token(entry, preference)) return true;
+    return false;
 }

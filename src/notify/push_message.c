@@ -8,6 +8,7 @@
 #include "render/plain.h"
 #include "store/directory/directory.h"
 #include "store/files/files.h"
+#include "store/messages/participants.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -220,15 +221,31 @@ static int update_excerpt(struct naming *naming, struct push_reader *reader) {
     return rc;
 }
 
+// Names the further readers in a conversation of several users. A private directory hides the members of user rooms.
+static int name_participants(struct naming *naming, const struct push_recipient *recipient,
+                             struct buf *names) {
+    struct participants others;
+    if (naming->private_directory) return 0;
+    int rc = store_participants(naming->store, &recipient->account, &recipient->view, &others, &naming->err);
+    for (const struct account *user = others.accounts; rc == 0 && user < others.accounts + others.count;
+         user++)
+        if (!uuid_equal(&user->uuid, &naming->message->author))
+            rc = buf_printf(names, "%s%s", names->len > 0 ? ", " : "",
+                            user->name[0] != '\0' ? user->name : user->login);
+    return rc;
+}
+
 // Names the author and the room as the web UI does.
 static int write_title(struct buf *title, const struct language *language, const struct account *author,
-                       const struct room_view *view) {
+                       const struct room_view *view, struct str participants) {
     const char *name = author->name[0] != '\0' ? author->name : author->login;
     const char *room = room_is_general(&view->ref.uuid) ? GENERAL_NAME : view->name;
-    const struct placeholder values[] = {{"author", str_of(name)}, {"room", str_of(room)}, {0}};
-    int rc = view->ref.direct
-                 ? plain_append(title, str_of(name))
-                 : language_format(title, language, TRANSLATABLE("{author} in {room}"), values, plain_append);
+    const struct placeholder values[] = {
+        {"author", str_of(name)}, {"room", str_of(room)}, {"names", participants}, {0}};
+    const char *format = participants.len > 0 ? TRANSLATABLE("{author} to {names} and you")
+                                              : TRANSLATABLE("{author} in {room}");
+    int rc = view->ref.direct ? plain_append(title, str_of(name))
+                              : language_format(title, language, format, values, plain_append);
     return rc != 0 ? -1 : excerpt_shorten(title, TITLE_LENGTH);
 }
 
@@ -242,17 +259,19 @@ int push_payload_of_message(struct push_payload *out, struct store *store, struc
         store, &reader->message, settings->private_directory, {.code = ERR_MEMORY, .text = "out of memory"}};
     char uuid[UUID_TEXT_SIZE], url[URL_SIZE];
     struct account author;
-    struct buf title = {0};
+    struct buf title = {0}, participants = {0};
     const struct language *language = language_of_site(store);
     uuid_format(&room->uuid, uuid);
     (void)snprintf(out->tag, sizeof out->tag, "%s=%s", room->direct ? "with" : "room", uuid);
     (void)snprintf(url, sizeof url, "%s/#stream?%s", settings->address, out->tag);
     bool written =
         find_author(&naming, language, &author) == 0 &&
-        write_title(&title, language, &author, &recipient->view) == 0 &&
+        name_participants(&naming, recipient, &participants) == 0 &&
+        write_title(&title, language, &author, &recipient->view, buf_str(&participants)) == 0 &&
         update_excerpt(&naming, reader) == 0 &&
         write_payload(out, buf_str(&title), buf_str(&reader->excerpt), url, reader->message.id) == 0;
     buf_free(&title);
+    buf_free(&participants);
     return written ? 0 : err_set(err, naming.err.code, "%s", naming.err.text);
 }
 

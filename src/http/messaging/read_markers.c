@@ -2,11 +2,13 @@
 // read marker.
 #include "base/clock.h"
 #include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/json_entries.h"
 #include "http/messaging/history.h"
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
+#include "store/messages/participants.h"
 #include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/webhooks.h"
@@ -19,6 +21,7 @@
 struct list_request {
     struct history_job job;
     struct room_name name;
+    bool with_participants;
 };
 
 struct room_list {
@@ -93,6 +96,27 @@ static int write_webhooks(struct room_list *list, const struct room_view *view) 
     return count < 0 ? -1 : 0;
 }
 
+// Access check: as in the member list of a user room, names need access to the directory.
+static int write_participants(struct room_list *list, const struct room_view *view) {
+    struct list_request *request = list->request;
+    struct participants others;
+    if (!request->with_participants || !request->name.sees_directory) return 0;
+    if (store_participants(list->store, &request->name.reader, view, &others, &request->job.err) != 0)
+        return -1;
+    if (others.count == 0) return 0;
+    json_begin_array(&list->json, "participants");
+    for (const struct account *user = others.accounts; user < others.accounts + others.count; user++) {
+        json_begin_object(&list->json, NULL);
+        json_put_uuid(&list->json, "uuid", &user->uuid);
+        json_put_text(&list->json, "login", user->login);
+        json_put_text(&list->json, "name", user->name);
+        if (user->avatar != 0) json_put_int(&list->json, "avatar", (int64_t)user->avatar);
+        json_end_object(&list->json);
+    }
+    json_end_array(&list->json);
+    return 0;
+}
+
 static int write_room(struct room_list *list, const struct room_view *view) {
     const struct room_name *name = &list->request->name;
     struct json_writer *json = &list->json;
@@ -119,7 +143,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
         json_put_bool(json, "archived", view->archived);
     }
     room_options_write(json, &view->options);
-    if (write_webhooks(list, view) != 0) return -1;
+    if (write_webhooks(list, view) != 0 || write_participants(list, view) != 0) return -1;
     json_end_object(json);
     return 0;
 }
@@ -154,6 +178,7 @@ static int query_rooms(struct history_job *job, struct store *store) {
 static enum step_result step_list_request(struct call *call) {
     struct list_request *request = history_job_new(call, sizeof *request);
     if (request == NULL || !room_name_read(call, &request->name)) return STEP_OVER;
+    request->with_participants = call_prefers(call, "participants");
     request->job.query = query_rooms;
     request->job.lane = HISTORY_PAGES;
     request->job.direct = request->name.direct;
@@ -204,7 +229,7 @@ static bool prepare_marker(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .query = "to with", .operation = "listConversations", .tag = "activities",
+     .query = "to with", .headers = "Prefer", .operation = "listConversations", .tag = "activities",
      .summary = "List rooms with unread counts",
      .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
               "room.",
@@ -259,6 +284,17 @@ static const char *const schemas[] = {
     "        notify: {enum: [all, mentions, none], description: Present only if the user has set it.}",
     "        notify_default: {enum: [all, mentions], description: Present only if it has been set.}",
     "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
+    "        participants:",
+    "          description: The other members of a conversation of several users, if `Prefer` asks for them.",
+    "          type: array",
+    "          items:",
+    "            type: object",
+    "            required: [uuid, login, name]",
+    "            properties:",
+    "              uuid: {$ref: '#/components/schemas/Uuid'}",
+    "              login: {type: string}",
+    "              name: {type: string}",
+    "              avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "    Conversations:",
     "      type: object",
     "      required: [general, direct, rooms]",

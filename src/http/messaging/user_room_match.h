@@ -19,5 +19,6 @@ int room_match_list(struct store *store, const struct room_match *match, const s
                     user_room_callback *each, void *context, struct err *err);
 // Builds a name such as "@ann-bob-cy-402917". Any user can test whether a name is taken, so without the random number
 // the name would reveal who talks to whom. Returns 1, 0 if the name is invalid, or -1.
+// store/messages/participants.h and the web UI recognize this form.
 int room_match_free_name(struct store *store, const struct room_match *match, struct login *name,
                          struct err *err);

@@ -289,15 +289,6 @@ const struct step sign_in_steps[] = {
     STEP_GOTO(new_session_steps),
 };
 
-// This is a header and not a query parameter, because a node of an earlier release refuses unknown parameters.
-static bool wants_details(const struct call *call) {
-    struct str name, list, entry;
-    for (size_t i = 0; http_header_at(call->request, i, &name, &list); i++)
-        while (http_is_token(name, "prefer") && credentials_next_entry(&list, &entry))
-            if (http_is_token(entry, "session-details")) return true;
-    return false;
-}
-
 // Responds with call->session.
 static void give(struct call *call, unsigned status, const struct session_lifetimes *lifetimes) {
     struct json_writer json = json_begin(&call->worker->body);
@@ -306,7 +297,7 @@ static void give(struct call *call, unsigned status, const struct session_lifeti
     json_put_bool(&json, "admin", call->account.admin);
     if (call->lacks_factor) json_put_bool(&json, "needs_second_factor", true);
     json_put_time(&json, "until", session_ends_at(&call->session));
-    if (wants_details(call)) {
+    if (call_prefers(call, "session-details")) {
         json_put_uuid(&json, "id", &call->session.id);
         json_put_bool(&json, "kept", call->session.kept);
         json_begin_object(&json, "lifetimes");
@@ -428,7 +419,7 @@ static bool write_session(const struct stored_session *session, void *context) {
     json_put_time(json, "since", session->made_ms);
     json_put_time(json, "until", session_ends_at(session));
     json_put_bool(json, "self", is_own(listed->call, &session->id));
-    if (wants_details(listed->call)) {
+    if (call_prefers(listed->call, "session-details")) {
         json_put_bool(json, "kept", session->kept);
         if (session->used_ms > session->made_ms) json_put_time(json, "extended_at", session->used_ms);
     }

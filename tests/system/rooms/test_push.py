@@ -19,6 +19,7 @@ from herald_harness.receiver import HANG, refusal
 from herald_harness.room_delivery import request
 from herald_harness.rooms import School
 from herald_harness.survival import Surviving
+from herald_harness.user_rooms import ask_as
 
 ADDRESS = "https://chat.example.org"
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
@@ -127,6 +128,21 @@ def test_the_default_level_of_a_room_applies_to_members_without_a_choice(start, 
     settle(school.server, say(school, "ann", "to=team", "Cancelled"))
     assert {login: phone.texts() for login, phone in phones.items() if phone.requests()} == {
         "undecided": ["Cancelled"], "returned": ["Cancelled"]}
+
+
+@pytest.mark.parametrize("directory, title", [("public", "Ann Lee to Cy Roe and you"), ("admin", "ann in @ann-bo-123456")])
+def test_a_conversation_is_named_by_its_members_unless_the_directory_is_private(start, service, directory, title):
+    school = School(start("--directory", directory, push_origins=service.origin), {}, "ann", "bo", "cy")
+    school.change("ann", name="Ann Lee")
+    school.change("cy", name="Cy Roe")
+    [phone] = subscribe(school, service, "bo")
+    room = school.ask("POST", "/v1/rooms", {"name": "ann-bo-123456", "private": True})["uuid"]
+    for login in "ann", "bo", "cy":
+        school.ask("PUT", f"/v1/rooms/{room}/members/{school[login].uuid}", {})
+    say(school, "ann", f"to={room}", "@bo")
+    [listed] = ask_as(school, "bo", "GET", f"/v1/read?to={room}", headers={"Prefer": "participants"}).json["rooms"]
+    assert ("participants" in listed) == (directory != "admin")
+    assert phone.wait()[0]["title"] == title
 
 
 @pytest.mark.long

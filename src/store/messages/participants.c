@@ -1,0 +1,52 @@
+// Lists the participants of a conversation of several users. See participants.h.
+#include "store/messages/participants.h"
+
+#include "store/messages/user_rooms.h"
+
+#include <string.h>
+
+#define NUMBER_DIGITS 6
+
+struct listing {
+    const struct uuid *reader;
+    const char *room_name;
+    struct participants *others;
+    bool names_member, overflows;
+};
+
+static bool ends_with_number(const char *name) {
+    const char *hyphen = strrchr(name, '-');
+    return hyphen != NULL && strlen(hyphen + 1) == NUMBER_DIGITS &&
+           strspn(hyphen + 1, "0123456789") == NUMBER_DIGITS;
+}
+
+static bool has_part(const char *name, const char *part) {
+    size_t length = strlen(part);
+    for (const char *before = name; before != NULL; before = strchr(before + 1, '-'))
+        if (strncmp(before + 1, part, length) == 0 && before[1 + length] == '-') return true;
+    return false;
+}
+
+static bool add_member(const struct account *account, const struct membership *membership, void *context) {
+    struct listing *listing = context;
+    (void)membership;
+    listing->names_member |= has_part(listing->room_name, account->login);
+    if (uuid_equal(&account->uuid, listing->reader)) return true;
+    listing->overflows = listing->others->count == PARTICIPANTS_MAX;
+    if (!listing->overflows) listing->others->accounts[listing->others->count++] = *account;
+    return !listing->overflows;
+}
+
+int store_participants(struct store *store, const struct uuid *reader, const struct room_view *view,
+                       struct participants *others, struct err *err) {
+    others->count = 0;
+    if (!view->is_private || !ends_with_number(view->name)) return 0;
+    // The suggestion is "@room-402917" if no login fits into a name.
+    bool is_fallback = strlen(view->name) == strlen("@room-") + NUMBER_DIGITS && has_part(view->name, "room");
+    struct listing listing = {.reader = reader, .room_name = view->name, .others = others};
+    if (store_room_members(store, &view->ref.uuid, 0, PARTICIPANTS_MAX + 2, add_member, &listing, err) < 0)
+        return -1;
+    // One login tells the room from "@invoices-202612". The other users may have left, or have new logins.
+    if (!(listing.names_member || is_fallback) || listing.overflows || others->count < 2) others->count = 0;
+    return 0;
+}
