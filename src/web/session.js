@@ -20,6 +20,7 @@ const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 5000;
 const ATTEMPT_MS = 10_000;
 const DETAILS = { Prefer: "session-details" };
+export const PARTICIPANTS = { Prefer: "participants" };
 const NO_RESPONSE = t("The server is not responding.");
 
 // Returns whether a request can succeed later without any change.
@@ -257,7 +258,7 @@ export class SessionClient extends TranslatingClient {
 
   // Continues the session of the cookie, if there is one. It throws if the server does not respond.
   async resume() {
-    const rooms = this.attempt("GET", ROOMS).catch(() => null),
+    const rooms = this.attempt("GET", ROOMS, undefined, PARTICIPANTS).catch(() => null),
       owner = await this.#cookieOwner();
     if (!owner) return;
     this.#earlyRooms = rooms;
@@ -268,7 +269,7 @@ export class SessionClient extends TranslatingClient {
   async loadRooms() {
     const early = this.#earlyRooms;
     this.#earlyRooms = null;
-    return (early && (await early)) ?? this.attempt("GET", ROOMS);
+    return (early && (await early)) ?? this.attempt("GET", ROOMS, undefined, PARTICIPANTS);
   }
 
   /** @param {string} login @param {string} password @param {boolean} [keep] @param {string} [code] */

@@ -18,6 +18,12 @@ MENU_ITEMS = "Array.from(document.querySelectorAll('.menu:popover-open button:no
 LISTED = "Array.from(document.querySelectorAll('.sidebar .room-name'), (one) => one.textContent)"
 
 
+def title_of(*names: str) -> str:
+    """Returns the title of a conversation with two or more other users."""
+    *first, last = (f"\u2068{name}\u2069" for name in names)
+    return f"{', '.join(first)}{',' * (len(first) > 1)} and {last}"
+
+
 class RoomTeam(Team):
     """A team whose users create rooms. A user room can then be named wherever a group can."""
 

@@ -2,7 +2,7 @@
 import { box, button, closer, destructive, form, inRow, make, name, toast, when } from "../dom.js";
 import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
-import { confirmRemoval, historyForm, pastChoice } from "./room_options.js";
+import { confirmRemoval, historyForm, levelChoice, levelControl, pastChoice, saveEachChoice } from "./room_options.js";
 import { readText } from "./settings.js";
 import { unixSection } from "./unix.js";
 import { allGroups, marks } from "./users.js";
@@ -198,22 +198,6 @@ const clearButton = (herald, uuid, title) =>
 // Returns the control for the speakers of a group or of General, which saves each choice at once.
 /** @param {Entry} entry @param {Group[]} all @param {string} hint */
 function speakersChoice(entry, all, hint) {
-  const wrong = make("small", { className: "wrong", role: "alert" });
-  // Arrow keys fire changes in quick succession, so send the requests in order.
-  let last = Promise.resolve();
-  const choose = () =>
-    (last = last
-      .then(() => entry.change({ speakers: speakers.value || null }))
-      .then(
-        () => {
-          wrong.textContent = "";
-          toast("Saved.");
-        },
-        (why) => {
-          speakers.value = entry.now.speakers || "";
-          wrong.textContent = why.message;
-        },
-      ));
   // A group of speakers that has been deleted has the same effect as NO_GROUP.
   const nobody = entry.now.speakers && !all.some((one) => one.uuid === entry.now.speakers) ? entry.now.speakers : NO_GROUP;
   const choices = [
@@ -225,8 +209,13 @@ function speakersChoice(entry, all, hint) {
   ];
   const speakers = make(
     "select",
-    { onchange: choose },
+    {},
     ...choices.map(([value, text]) => make("option", { value, selected: value === entry.now.speakers }, text)),
+  );
+  const wrong = saveEachChoice(
+    speakers,
+    (value) => entry.change({ speakers: value || null }),
+    () => entry.now.speakers || "",
   );
   return make("label", {}, "Who can post", speakers, make("small", {}, hint), wrong);
 }
@@ -239,7 +228,9 @@ async function generalRoom({ herald }, close) {
     whole.append(make("p", {}, "General is off. You can turn it on in ", settings, "."));
   else {
     const entry = new Entry(herald, `/v1/groups/${GENERAL}`),
-      [all] = (await herald.supports("moderation")) ? await Promise.all([allGroups(herald), entry.read()]) : [];
+      [all, level] = (await herald.supports("moderation"))
+        ? await Promise.all([allGroups(herald), levelControl(herald, GENERAL), entry.read()])
+        : [];
     whole.append(
       make("p", {}, "Every user is in this room and can read its whole history. Its retention is set in ", settings, "."),
       make(
@@ -250,7 +241,7 @@ async function generalRoom({ herald }, close) {
         moderatorHint(),
       ),
       all
-        ? make("section", "form", speakersChoice(entry, all, "Everyone who can post here can notify all users with @all."))
+        ? make("section", "form", speakersChoice(entry, all, "Everyone who can post here can notify all users with @all."), level)
         : "",
       inRow(clearButton(herald, GENERAL, () => "General")),
     );
@@ -273,10 +264,11 @@ async function group(page, uuid, on) {
   const { herald } = page;
   const path = `/v1/groups/${uuid}`;
   const entry = new Entry(herald, path);
-  const [all, siteAge, unix] = await Promise.all([
+  const [all, siteAge, unix, level] = await Promise.all([
     allGroups(herald),
     readText(herald, "herald.history.age"),
     unixSection(herald, "group", uuid),
+    levelControl(herald, uuid),
     entry.read(),
   ]);
   const heading = name(entry.now.name);
@@ -331,6 +323,7 @@ async function group(page, uuid, on) {
       "form",
       make("h3", {}, "Room"),
       speakersChoice(entry, all, "Only members see the room in Chat, even among admins."),
+      level,
       historyForm(entry, siteAge),
     ),
     make(
@@ -347,17 +340,33 @@ async function group(page, uuid, on) {
 /** @param {Herald} herald @param {{name: string, past: string}} preset @param {(group: Group) => void} created */
 export function createGroup(herald, preset, created) {
   const past = pastChoice(preset.past),
+    level = levelChoice("all"),
     join = checkbox("Add me to the group", "Only members see its room in Chat.", { checked: true });
+  // If the request fails, the choice stays, so that it is either saved or reported as not saved.
+  const checked = herald.request("GET", "/v1/features").then(
+    ({ features }) => (level.whole.hidden = !features.includes("notifications")),
+    () => {},
+  );
   const dialog = box(
     "New group",
     form(
-      [{ name: "name", label: "Name", value: preset.name, hint: "For example, a team or a class" }, past.whole, join.whole],
+      [
+        { name: "name", label: "Name", value: preset.name, hint: "For example, a team or a class" },
+        past.whole,
+        level.whole,
+        join.whole,
+      ],
       "Create group",
       async (values) => {
         const group = await herald.request("POST", "/v1/groups", {
           name: values.name,
           ...(past.input.value === "all" && { past: "all" }),
         });
+        await checked;
+        if (!level.whole.hidden && level.input.value === "all")
+          await herald
+            .setNotify({ to: group.uuid }, "all", { default: true })
+            .catch((why) => toast(`The group was created, but it notifies only of mentions: ${why.message}`));
         if (join.input.checked)
           await herald
             .request("PUT", `/v1/groups/${group.uuid}/members/${herald.me?.uuid}`, {})

@@ -1,4 +1,4 @@
-// The controls for a room's history and retention, and the parts that the site's settings share with them.
+// The controls for a room's history, retention and notifications, and the parts that the site's settings share with them.
 import { form, make, toast, when } from "../dom.js";
 import { confirmAction, Edits } from "../panel.js";
 
@@ -53,6 +53,62 @@ export const pastChoice = (value) =>
     ],
     value,
   );
+
+// Creates the control for a room's default notification level.
+/** @param {string} value */
+export const levelChoice = (value) =>
+  dropDown(
+    "default",
+    "Notify members of",
+    [
+      ["all", "All messages"],
+      ["mentions", "Mentions"],
+    ],
+    value,
+    "Each member can choose another level.",
+  );
+
+/**
+ * Saves each choice of a drop-down list at once, and returns the element that shows a failure.
+ * @param {HTMLSelectElement} input @param {(value: string) => Promise<unknown>} save @param {() => string} saved
+ */
+export function saveEachChoice(input, save, saved) {
+  const wrong = make("small", { className: "wrong", role: "alert" });
+  // Arrow keys fire changes in quick succession, so send the requests in order.
+  let last = Promise.resolve();
+  input.onchange = () =>
+    (last = last
+      .then(() => save(input.value))
+      .then(
+        () => {
+          wrong.textContent = "";
+          toast("Saved.");
+        },
+        (why) => {
+          input.value = saved();
+          wrong.textContent = why.message;
+        },
+      ));
+  return wrong;
+}
+
+// Returns the control for the default level of an existing room, or an empty string while a node lacks the feature.
+/** @param {Herald} herald @param {string} uuid */
+export async function levelControl(herald, uuid) {
+  if (!(await herald.supports("notifications"))) return "";
+  const path = `/v1/notify?to=${uuid}`;
+  // The caller's own request explains that a room is gone.
+  let saved = await herald.request("GET", path).catch((why) => (why.status === 404 ? null : Promise.reject(why)));
+  if (!saved) return "";
+  const { input, whole } = levelChoice(saved.default);
+  /** @param {string} level */
+  const save = async (level) => {
+    await herald.request("PUT", path, { default: level });
+    saved = { default: level };
+  };
+  whole.append(saveEachChoice(input, save, () => saved.default));
+  return whole;
+}
 
 // Describes what users lose for good when they are removed from a group.
 /** @param {Partial<Group>} group */

@@ -5,6 +5,7 @@ import { box, button, closer, inRow, make, name, toast } from "../dom.js";
 import { address, list, rowButton, search } from "../list.js";
 import { columns, Entry, panel } from "../panel.js";
 import { membersOf } from "./groups.js";
+import { levelControl } from "./room_options.js";
 
 const PAGE_SIZE = 100;
 
@@ -51,7 +52,8 @@ async function roomPanel(herald, uuid, on) {
   const entry = new Entry(herald, `/v1/rooms/${uuid}`);
   /** @type {UserRoom & {creator?: ChatUser}} */
   const room = await herald.request("GET", (await herald.supports("moderation")) ? `${entry.path}?creator=true` : entry.path);
-  const { creator } = room;
+  const { creator } = room,
+    level = room.archived ? "" : await levelControl(herald, uuid);
   /** @param {string} label @param {import("../chat/chat_room_dialogs.js").RoomDialog} dialog */
   const action = (label, dialog) =>
     make("button", { onclick: () => (async () => dialog(herald, room, on.reload))().catch((why) => toast(why.message)) }, label);
@@ -72,6 +74,7 @@ async function roomPanel(herald, uuid, on) {
             action("Archive…", archive),
           ]),
     ),
+    level && make("section", "form", level),
     make(
       "section",
       {},

@@ -4,7 +4,7 @@
 //
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
 // &message=ID opens a room at that message. A link to a direct message has `with` twice, once for each user.
-import { loadNotificationDialogs, Notifier, showCountInIcon } from "./chat_alerts.js";
+import { Notifier, showCountInIcon } from "./chat_alerts.js";
 import { watchAttention } from "./chat_attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { RoomHeader } from "./chat_header.js";
@@ -12,7 +12,7 @@ import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
-import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
+import { loadLevels, loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar, unreadCount } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
@@ -198,7 +198,7 @@ class ChatView {
       {
         label: t("Notification preferences"),
         offered: ({ info }) => info && this.#state.features.has("rooms"),
-        run: async (room) => (await loadNotificationDialogs()).chooseLevel(this.#state, room),
+        run: async (room) => (await loadLevels()).chooseLevel(this.#state, room),
       },
     );
     this.#header.add(...roomMenuItems(this.#state));
@@ -606,7 +606,7 @@ class ChatView {
   #renderCounts() {
     const rooms = [...this.#state.rooms.values()].filter(({ unread, level }) => unread > 0 && level !== "none"),
       count = rooms.reduce((sum, { unread }) => sum + unread, 0);
-    const urgent = rooms.some((room) => (room.isDirect && room.level === "all") || room.unreadMentions > 0),
+    const urgent = rooms.some((room) => (room.isPersonal && room.level === "all") || room.unreadMentions > 0),
       label = count ? countLabel(count) : "";
     this.#page.setStatus(this.#open?.room.title ?? "", label, this.#state.use);
     showCountInIcon(count, urgent);

@@ -198,7 +198,15 @@ export class Notifier {
     // The notification may have been withdrawn meanwhile.
     if (!this.#due.delete(key) || isBlocked || this.#isCovered(room, message)) return;
     const author = displayName(people.authorOf(message)),
-      title = room.isDirect ? author : t("{author} in {room}", { author, room: room.title });
+      names = room.info?.participants
+        ?.filter(({ uuid }) => uuid !== message.author)
+        .map(displayName)
+        .join(", "),
+      title = room.isDirect
+        ? author
+        : names
+          ? t("{author} to {names} and you", { author, names })
+          : t("{author} in {room}", { author, room: room.title });
     const hash = id ? `${room.href}&message=${id}` : room.href,
       options = { body: messageExcerpt(message, people), icon: NOTIFICATION_ICON };
     // A room has one notification at a time.

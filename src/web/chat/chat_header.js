@@ -30,6 +30,7 @@ function detailsOf({ info, isDirect, isPublic }, about, presence) {
   if (isDirect) return [info.name && `@${info.with}`, PRESENCE_LABELS[presence], info.blocked && t("Blocked")];
   return [
     info.members && memberCount(info.members),
+    info.participants?.map(({ login }) => `\u2068@${login}\u2069`).join(", "),
     info.archived && t("Archived"),
     info.speakers && t("Read-only"),
     !info.history && t("No history"),

@@ -1,42 +1,13 @@
-// The dialogs in which users choose their notifications: for this device, and for one room on all devices.
+// The dialogs in which users choose their notifications for this device.
 import { reauthenticationForm } from "../account/signin.js";
 import { isEnabled, needsPush, permission, pushChoice, pushWorks } from "./chat_alerts.js";
 import { notificationObstacle, pushObstacle, turnPushOff, turnPushOn } from "./chat_push.js";
-import { box, closer, form, inRow, make, name } from "../dom.js";
+import { box, closer, inRow, make } from "../dom.js";
 import { t } from "../language.js";
 
-const LEVELS = [
-  ["all", t("All messages"), t("Every new message notifies you.")],
-  ["mentions", t("Mentions"), t("Only your name, @all and replies to you notify you.")],
-  ["none", t("Nothing"), t("Unread messages are counted only in the list of conversations.")],
-];
 const TEST_SENT = t("The test was sent. If it does not appear, check the notification settings of your device.");
 const LOST = t("This device has lost its registration with the push service, and could not renew it yet.");
 const NO_PUSH = t("This device needs push notifications, which are turned off on this server. Ask an admin to turn them on.");
-
-/** @param {ChatState} state @param {Room} room */
-export function chooseLevel(state, room) {
-  const inputs = LEVELS.map(([value]) => make("input", { type: "radio", name: "level", value, checked: value === room.level }));
-  const choices = make(
-    "div",
-    { className: "form levels", role: "radiogroup", "aria-label": t("Notify me about") },
-    ...LEVELS.map(([, label, hint], index) =>
-      make("label", "tick", inputs[index], make("span", {}, label, make("small", "soft", hint))),
-    ),
-  );
-  const save = async () => {
-    await state.herald.attempt("PUT", `/v1/notify?${room.query}`, { notify: inputs.find(({ checked }) => checked)?.value });
-    dialog.close();
-    // The room list omits a direct conversation without messages.
-    state.lookUp(room);
-  };
-  const dialog = box(
-    t("Notification preferences"),
-    make("p", "soft names", make("b", {}, name(room.title)), " · ", t("This choice applies on all your devices.")),
-    form([choices], t("Save"), save, closer(t("Cancel"))),
-  );
-  inputs.find(({ checked }) => checked)?.focus();
-}
 
 // Offers to replace the session with a kept session, which push needs. Resolves to whether the session is kept afterwards.
 /** @param {SessionClient} herald @returns {Promise<boolean>} */

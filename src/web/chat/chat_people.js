@@ -1,5 +1,5 @@
 // A cache of users' names. History pages and member lists fill it, and other users are looked up when they are first shown.
-import { locale } from "../language.js";
+import { language, locale } from "../language.js";
 
 // Lookups beyond this many at a time are dropped, so that a flood from many senders causes no flood of requests.
 const LOOKUPS_MAX = 50;
@@ -47,6 +47,9 @@ export const fold = (text) =>
 
 /** @param {ChatUser} user */
 export const displayName = ({ name, login }) => name || login;
+
+/** @param {ChatUser[]} users */
+export const listNames = (users) => new Intl.ListFormat(language).format(users.map((user) => `\u2068${displayName(user)}\u2069`));
 
 const collator = new Intl.Collator(locale, { numeric: true });
 /** @param {ChatUser} a @param {ChatUser} b */

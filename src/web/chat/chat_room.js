@@ -1,6 +1,7 @@
 // One conversation: General, a group's room, a user room, a direct conversation or the public stream. It knows its unread count
 // and its newest messages, but nothing about the DOM.
 import { isWordless, mentioningPart, read } from "./activity.js";
+import { listNames } from "./chat_people.js";
 import { t } from "../language.js";
 
 export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
@@ -11,6 +12,8 @@ export const NO_ROOM = "room=none";
 export const UNREAD_MAX = 100;
 // The server sends presence events only for rooms with at most this many members.
 export const SMALL_ROOM_MAX = 200;
+// A conversation of several users has at most this many members besides the user.
+export const PARTICIPANTS_MAX = 20;
 // The number of live messages that a room keeps. For the public stream and live-only rooms, they are the only history.
 const RECENT_MAX = 400;
 
@@ -68,6 +71,8 @@ export class Room {
   isOutdated = false;
   /** @type {Map<string, {value: unknown, at: number}>} The fields of `info` that events have set, with the time of each event. */
   #patches = new Map();
+  /** @type {string | undefined} */
+  #names;
   #me;
 
   /** @param {string} key @param {Me | null} me */
@@ -87,6 +92,7 @@ export class Room {
   /** @param {RoomInfo} info @param {number} requestedAt */
   describe(info, requestedAt) {
     this.info = info;
+    this.#names = undefined;
     this.read = Math.max(this.read, info.read);
     for (const [field, { value, at }] of this.#patches) if (at >= requestedAt) Object.assign(info, { [field]: value });
   }
@@ -98,6 +104,16 @@ export class Room {
     this.info &&= { ...this.info, [field]: value };
   }
 
+  // Whether the room is listed under "Direct messages".
+  get isPersonal() {
+    return this.isDirect || Boolean(this.info?.participants);
+  }
+
+  // Whether the room is a conversation of several users, or could become one when its members change.
+  get hasSuggestedName() {
+    return Boolean(this.info?.private && /-\d{6}$/.test(this.info.name));
+  }
+
   get isLarge() {
     return (this.info?.members ?? 0) > SMALL_ROOM_MAX;
   }
@@ -105,6 +121,7 @@ export class Room {
   get title() {
     if (this.isPublic) return t("Public stream");
     if (this.key === NO_ROOM) return t("Chat");
+    if (this.info?.participants) return (this.#names ??= listNames(this.info.participants));
     // The mark keeps a user room from passing for General or a group's room.
     if (this.info?.user_room) return `@${this.info.name}`;
     return this.info ? this.info.name || t("Deleted user") : this.knownName || t("Unavailable room");
@@ -128,7 +145,11 @@ export class Room {
 
   // Which messages notify the user.
   get level() {
-    return this.info?.notify ?? (this.isDirect ? "all" : "mentions");
+    return this.info?.notify ?? this.defaultLevel;
+  }
+
+  get defaultLevel() {
+    return this.info?.notify_default ?? (this.isDirect ? "all" : "mentions");
   }
 
   // The ID of the newest stored message.

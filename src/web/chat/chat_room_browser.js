@@ -1,18 +1,17 @@
 // Finding, creating, joining and leaving user rooms.
 import { draftOf } from "./chat_composer.js";
 import { formatTopic, memberCount } from "./chat_header.js";
-import { displayName } from "./chat_people.js";
+import { listNames } from "./chat_people.js";
+import { PARTICIPANTS_MAX } from "./chat_room.js";
 import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
 import { statusSymbol } from "./chat_sidebar.js";
 import { box, closer, fill, form, inRow, make, name, reopen, toast } from "../dom.js";
-import { language, t } from "../language.js";
+import { t } from "../language.js";
 import { list, rowButton, search } from "../list.js";
 import { confirmAction } from "../panel.js";
 import { tabStorage } from "../session.js";
 
 const PAGE_SIZE = 50;
-// Each user of a new conversation needs two requests.
-const SELECTED_MAX = 20;
 
 // Opens a room that the user has just joined or created. Its description is loaded first, so that it does not appear unavailable.
 /** @param {ChatState} state @param {string} uuid @param {HTMLDialogElement} [dialog] */
@@ -49,28 +48,35 @@ export function create(state, suggested = "") {
   const dialog = box(t("Create a room"), form(fields, t("Create room"), send, closer(t("Cancel"))));
 }
 
-/** @param {ChatUser[]} users */
-const listNames = (users) => new Intl.ListFormat(language).format(users.map((user) => `\u2068${displayName(user)}\u2069`));
-
 /** @param {ChatState} state @param {ChatUser[]} users @param {string} suggested */
 function createWith(state, users, suggested) {
-  const { herald } = state;
+  const { herald } = state,
+    hasDefaults = state.features.has("notifications");
+  const onlyMentions = t("By default, a room notifies its members only of mentions. Write @all to notify everyone."),
+    hint = t("Without a name, it is listed under “Direct messages”."),
+    optionalName = { name: "name", label: t("Name (optional)"), required: false, hint };
   /** @param {Record<string, string>} values */
   const send = async (values) => {
-    const { uuid } = await herald.createRoom(cleanName(values.name), { topic: values.topic.trim(), private: true });
+    const { uuid } = await herald.createRoom(cleanName(values.name) || suggested, { topic: values.topic.trim(), private: true });
+    const notifiesAll =
+      hasDefaults &&
+      (await herald.setNotify({ to: uuid }, "all", { default: true }).then(
+        () => true,
+        () => void toast(onlyMentions),
+      ));
     for (const user of users)
       await herald
         .addRoomMember(uuid, user.uuid)
         .catch((why) => toast(t("{name} was not added: {reason}", { name: listNames([user]), reason: why.message })));
-    draftOf(herald, state.room(`room=${uuid}`)).set({ text: "@all " });
+    if (!notifiesAll) draftOf(herald, state.room(`room=${uuid}`)).set({ text: "@all " });
     await enter(state, uuid, dialog);
   };
   const dialog = box(
     t("Create a private room"),
     make("p", "names", t("You will talk to {names} in a private room.", { names: listNames(users) })),
     make("p", "soft", t("Admins can join it. They and any later members can read its whole history.")),
-    make("p", "soft", t("By default, a room notifies its members only of mentions. Write @all to notify everyone.")),
-    form([nameField(suggested), topicField("")], t("Create room"), send, closer(t("Cancel"))),
+    !hasDefaults && make("p", "soft", onlyMentions),
+    form([suggested ? optionalName : nameField(""), topicField("")], t("Create room"), send, closer(t("Cancel"))),
   );
   dialog.querySelector("input")?.select();
 }
@@ -82,13 +88,15 @@ function createWith(state, users, suggested) {
  */
 export async function talkTo(state, users, dialog) {
   const { herald } = state;
-  if (users.length > SELECTED_MAX)
-    throw new Error(t("Select at most {number} users. You can add others to the room later.", { number: SELECTED_MAX }));
+  if (users.length > PARTICIPANTS_MAX)
+    throw new Error(t("Select at most {number} users. You can add others to the room later.", { number: PARTICIPANTS_MAX }));
   /** @type {{rooms: UserRoom[], can_create: boolean, free_name?: string}} */
   const found = await herald.request("GET", `/v1/rooms?members=${users.map(({ uuid }) => uuid).join("+")}`).catch((why) => {
     throw why.status === 400 ? new Error(t("This server has not been upgraded yet. Use “Create a room” instead.")) : why;
   });
-  const [latest] = found.rooms.map(({ uuid }) => state.room(`room=${uuid}`)).sort((a, b) => b.last - a.last);
+  const [latest] = found.rooms
+    .map(({ uuid }) => state.room(`room=${uuid}`))
+    .sort((a, b) => Number(b.isPersonal) - Number(a.isPersonal) || b.last - a.last);
   if (!dialog.open) return;
   if (latest) return enter(state, latest.uuid, dialog);
   if (!found.can_create) throw new Error(t("You have no room with exactly these users. Ask an admin to create one."));

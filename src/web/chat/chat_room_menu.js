@@ -4,6 +4,7 @@ import { t } from "../language.js";
 
 export const loadRoomDialogs = () => import("./chat_room_dialogs.js").catch(explainImport);
 export const loadRoomBrowser = () => import("./chat_room_browser.js").catch(explainImport);
+export const loadLevels = () => import("./chat_levels.js").catch(explainImport);
 export const loadBlocks = () => import("../account/blocked_users.js").catch(explainImport);
 
 /** @param {ChatState} state @returns {import("./chat_header.js").MenuItem[]} */
@@ -32,6 +33,11 @@ export function roomMenuItems(state) {
     item(t("Room details"), (_, room) => !room.isDirect, open("showDetails")),
     item(t("Add people…"), (info) => info.user_room && !info.archived, open("addPeople")),
     item(t("Edit topic…"), (info, room) => room.isModerator && !info.archived, open("editTopic")),
+    item(
+      t("Default notifications…"),
+      (info, room) => room.isModerator && !info.archived && state.features.has("notifications"),
+      async (room) => (await loadLevels()).chooseDefaultLevel(state, room),
+    ),
     item(t("Rename…"), manages, open("rename")),
     item(t("Make private…"), (info, room) => manages(info, room) && !info.private, open("makePrivate")),
     item(t("Archive…"), manages, open("archive")),

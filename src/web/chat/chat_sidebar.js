@@ -37,14 +37,19 @@ export function statusSymbol(room) {
 
 /** @param {Room} room */
 export function roomSymbol({ isPublic, isDirect, info }) {
+  // A long name can push the other names out of sight, but not this number.
+  if (info?.participants) {
+    const label = tn("{count} member", "{count} members", info.members ?? 0);
+    return make("span", { className: "room-status head-count", role: "img", "aria-label": label }, `${info.members}`);
+  }
   if (!isDirect) return isPublic ? icon("globe") : statusSymbol(info);
   return avatarOf({ ...info, uuid: info?.peer ?? "", login: info?.name ? (info.with ?? "") : "anonymous" });
 }
 
-// Marks a room whose notification level is not the default.
+// Marks a room whose notification level is not its default. Users expect every direct message to notify them.
 /** @param {Room} room */
-function levelMark({ level, isDirect }) {
-  if (level === (isDirect ? "all" : "mentions")) return null;
+function levelMark({ level, defaultLevel, isPersonal }) {
+  if (level === (isPersonal ? "all" : defaultLevel)) return null;
   const title = { all: t("Notifies of all messages"), mentions: t("Notifies of mentions"), none: t("Notifications are off") }[
     level
   ];
@@ -137,10 +142,13 @@ export class Sidebar {
         room.key !== NO_ROOM &&
         (room === current || hasUnsent(room) || (room.info && (room.isDirect ? room.last : !room.info.archived || room.unread))),
     );
-    const groups = listed.filter((room) => !room.isDirect).sort((a, b) => rank(a) - rank(b) || byName(a.title, b.title));
+    const groups = listed.filter((room) => !room.isPersonal).sort((a, b) => rank(a) - rank(b) || byName(a.title, b.title));
+    // An empty conversation of several users stays listed, so it is at the top only while it is new or open.
+    /** @param {Room} room */
+    const recency = (room) => room.last || (room.isDirect || room === current || room.hasActivity ? Infinity : 0);
     const direct = listed
-      .filter((room) => room.isDirect)
-      .sort((a, b) => (b.last || Infinity) - (a.last || Infinity))
+      .filter((room) => room.isPersonal)
+      .sort((a, b) => recency(b) - recency(a))
       .filter((room, index) => index < DIRECT_LISTED_MAX || room.unread > 0 || room === current);
     const stream = [this.#state.room(PUBLIC)].filter((room) => this.#state.publicStream || hasUnsent(room));
     for (const [list, members] of /** @type {const} */ ([
@@ -174,6 +182,8 @@ export class Sidebar {
         room.info?.private,
         room.info?.archived,
         room.info?.avatar,
+        room.isPersonal && room.info?.members,
+        room.defaultLevel,
         unread,
         mentions,
         hasActivity,
@@ -193,7 +203,8 @@ export class Sidebar {
       levelMark(room),
       mentions > 0 &&
         make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", t("mentions you"))),
-      unread > 0 && make("span", room.isDirect && level === "all" ? "badge count urgent" : "badge count", ...unreadCount(unread)),
+      unread > 0 &&
+        make("span", room.isPersonal && level === "all" ? "badge count urgent" : "badge count", ...unreadCount(unread)),
       !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", t("new activity"))),
     );
     return entry.item;
@@ -236,9 +247,10 @@ export function findConversation(state, usersOnly) {
       .sort((a, b) => b.unread - a.unread)
       .map((room) => ({
         // A group precedes a user room with the same name.
-        exact: [`@${fold(text)}`, fold(text)].indexOf(fold(room.title)) + 1,
+        exact: !room.isPersonal && [`@${fold(text)}`, fold(text)].indexOf(fold(room.title)) + 1,
         content: [roomSymbol(room), make("b", "cut-short", name(room.title))],
         choose: go(room.href),
+        followsUsers: room.hasSuggestedName,
       }));
     const users = people.all
       .filter(
@@ -250,7 +262,13 @@ export function findConversation(state, usersOnly) {
         content: userChoice(user),
         choose: finder?.selector(user) ?? go(`#stream?with=${user.uuid}`),
       }));
-    const choices = [...rooms, ...users, ...(finder?.openRooms(go) ?? [])].sort((a, b) => Number(b.exact) - Number(a.exact));
+    // A name and Enter must lead to that user, and not to a conversation that others read too.
+    const choices = [
+      ...rooms.filter((room) => !room.followsUsers),
+      ...users,
+      ...rooms.filter((room) => room.followsUsers),
+      ...(finder?.openRooms(go) ?? []),
+    ].sort((a, b) => Number(b.exact) - Number(a.exact));
     suggestions.show(choices.slice(0, CHOICES_MAX));
     field.ariaExpanded = `${choices.length > 0}`;
     status.textContent =

@@ -5,11 +5,11 @@ import { mentions } from "./chat_format.js";
 import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
 import { People } from "./chat_people.js";
-import { GENERAL, merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
+import { GENERAL, merge, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
 import { t, tn } from "../language.js";
-import { tabStorage } from "../session.js";
+import { tabStorage, PARTICIPANTS } from "../session.js";
 
 // The number of message keys that are remembered to drop duplicates and deleted messages.
 const KEYS_MAX = 5000;
@@ -297,7 +297,9 @@ export class ChatState {
     [this.general, this.direct, this.publicStream] = [general, direct, publicStream];
     if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
     const memberships = JSON.stringify(
-      rooms.filter(({ group }) => group).map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0, topic: undefined })),
+      rooms
+        .filter(({ group }) => group)
+        .map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0, topic: undefined, participants: undefined })),
     );
     if (this.loaded && memberships !== this.#memberships) this.#accountChanged();
     this.#memberships = memberships;
@@ -344,7 +346,7 @@ export class ChatState {
     room.isOutdated = false;
     return this.#persist(async () => {
       const requestedAt = performance.now();
-      const { rooms } = await this.herald.attempt("GET", `/v1/read?${room.query}`);
+      const { rooms } = await this.herald.attempt("GET", `/v1/read?${room.query}`, undefined, PARTICIPANTS);
       for (const info of rooms) this.#describe(info, requestedAt);
       this.#observer.changed();
     });
@@ -355,6 +357,7 @@ export class ChatState {
     const room = this.room(roomKey(info));
     if (this.loaded && !room.info && info.group) room.hasActivity = true;
     room.describe(info, requestedAt);
+    for (const user of info.participants ?? []) this.people.learn(user);
     if (info.peer && info.with && info.name)
       this.people.learn({
         uuid: info.peer,
@@ -575,6 +578,7 @@ export class ChatState {
       this.room(roomKey(details)).patch("members", members);
       this.room(roomKey(details)).patch("topic", topic);
     }
+    if (this.#changesParticipants(details)) this.refresh();
     // The event does not say from which other rooms a deleted user is gone.
     if (deleted) for (const room of this.rooms.values()) room.isOutdated ||= !room.isGeneral && Boolean(room.info?.group);
     if (this.directory ? member !== undefined && group === GENERAL : member || deleted) {
@@ -585,6 +589,16 @@ export class ChatState {
     this.#observer.details(details);
     // Most events are about presence in rooms that are not open.
     if (details.online === undefined) this.#observer.changed();
+  }
+
+  /** @param {DetailsEvent} details */
+  #changesParticipants({ group, user, member, members = Infinity, deleted }) {
+    if (deleted) return [...this.rooms.values()].some(({ info }) => info?.participants?.some(({ uuid }) => uuid === user));
+    if (!group || member === undefined) return false;
+    const room = this.room(`room=${group}`),
+      isSmall = (room.info?.members ?? members) <= PARTICIPANTS_MAX + 1;
+    // The first description of a new room may be on its way, and older than this event.
+    return room.isPersonal || (isSmall && (!room.info || room.hasSuggestedName));
   }
 
   // Reloads the members and names on the screen after a random delay.

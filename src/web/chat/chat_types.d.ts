@@ -46,6 +46,9 @@ interface RoomInfo extends RoomFields {
   past: string;
   max_age: string | null;
   notify?: "all" | "mentions" | "none";
+  notify_default?: "all" | "mentions";
+  // The other members of a conversation of several users.
+  participants?: ChatUser[];
   user_room?: true;
   private?: boolean;
   archived?: boolean;

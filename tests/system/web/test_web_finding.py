@@ -110,9 +110,9 @@ def test_the_keyboard_alone_writes_to_several_users(team, chat):
     chat.find("dialog [name=name]:focus")
     check_dialog(chat, "private-room")
     chat.keys("Enter")
-    chat.find(f"{FIELD}[placeholder^='Message @ann-bob-mara-']:focus")
+    chat.find(f"{FIELD}[placeholder*='Bob Stone'][placeholder*='Mara Keller']:focus")
     chat.reads("3 members")
-    chat.find(".chat-title [aria-label=Private]")
+    chat.find(".chat-title [aria-label='3 members']")
 
 
 def test_writing_to_several_users_respects_blocks_and_settings(team, chat):

@@ -163,7 +163,8 @@ def test_the_dialogs_of_a_room(page, chat):
     page.press("Room menu")
     page.check("room-menu", "Leave room…")
     page.dialog("Add people…", text="Mara Keller")
-    for label in "Room details", "Edit topic…", "Make private…", "Archive…", "Leave room…", "Notification preferences":
+    for label in ("Room details", "Edit topic…", "Make private…", "Archive…", "Leave room…", "Notification preferences",
+                  "Default notifications…"):
         page.dialog("Room menu", label)
     page.press("Room menu", "Rename…")
     page.submit(name="chess")

@@ -5,12 +5,12 @@ from urllib.parse import urlsplit
 import pytest
 from herald_harness import Http, control, eventually
 from herald_harness.chat_page import FIELD
-from herald_harness.user_room_page import ADD_MENU, LISTED, ROOM_MENU, SCREENS, RoomChat, RoomTeam, chat, driver, team
+from herald_harness.user_room_page import ADD_MENU, LISTED, ROOM_MENU, SCREENS, RoomChat, RoomTeam, chat, driver, team, title_of
 
 __all__ = ["chat", "driver", "team"]
 
 ROWS = "Array.from(document.querySelectorAll('.choices a'), (one) => one.textContent)"
-MANAGING = {"Edit topic…", "Rename…", "Make private…", "Archive…"}
+MANAGING = {"Edit topic…", "Default notifications…", "Rename…", "Make private…", "Archive…"}
 
 
 @pytest.mark.quick
@@ -35,17 +35,16 @@ def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
 
     chat.select_users("bob", "mara")
     chat.reads("later members can read its whole history")
-    chat.reads("notifies its members only of mentions")
-    suggested = chat.run("return document.querySelector('dialog [name=name]').value")
-    assert suggested.startswith("ann-bob-mara-")
     chat.confirm()
-    chat.is_in(f"@{suggested}")
+    chat.is_in(title_of("Bob Stone", "Mara Keller"))
     chat.reads("3 members")
     chat.send("Lunch?")
-    chat.shows("@all Lunch?")
+    chat.shows("Lunch?")
+    rooms = team.request("mara", "GET", "/v1/read")["rooms"]
+    assert [room.get("notify_default") for room in rooms if room.get("private")] == ["all"]
     chat.enter("7b")
     chat.select_users("mara", "bob")
-    chat.is_in(f"@{suggested}")
+    chat.is_in(title_of("Bob Stone", "Mara Keller"))
     assert chat.draft() == ""
 
 
