@@ -131,7 +131,7 @@ static const char *check_authenticator_data(const struct webauthn_response *resp
     if (data.len < HEADER_SIZE) return "the passkey's authenticator data is too short";
     secret_sha256(str_of(party->id), &party_hash);
     if (memcmp(data.ptr, party_hash.bytes, sizeof party_hash.bytes) != 0)
-        return "the passkey belongs to another host name";
+        return TRANSLATABLE("the passkey belongs to another host name");
     unsigned flags = (uint8_t)data.ptr[FLAGS_AT];
     if ((flags & FLAG_USER_PRESENT) == 0 || (flags & FLAG_USER_VERIFIED) == 0)
         return TRANSLATABLE(
@@ -143,7 +143,7 @@ static const char *check_authenticator_data(const struct webauthn_response *resp
         !str_equal(prefixed_bytes(data, HEADER_SIZE + AAGUID_SIZE), buf_str(&response->id)))
         return "the passkey's ID differs from the ID in its authenticator data";
     if (!signature_key_supported(buf_str(&response->public_key)))
-        return "the passkey's algorithm is not supported; use ES256, RS256 or Ed25519";
+        return TRANSLATABLE("the passkey's algorithm is not supported; use ES256, RS256 or Ed25519");
     return NULL;
 }
 

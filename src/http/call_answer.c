@@ -252,7 +252,7 @@ static void answer_group(struct call *call, const struct answer *answer) {
             call_broken(call, &err);
         else
             call_problem(call, PROBLEM_NO_GROUP,
-                         "the group was deleted while the request was being processed", NULL);
+                         TRANSLATABLE("the group was deleted while the request was being processed"), NULL);
         return;
     }
     call_begin_answer(call, answer);
@@ -380,7 +380,7 @@ void call_changed(struct call *call, const struct answer *answer) {
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
                      call->asker == ASKER_ADMIN
                          ? "the admin token expired or was revoked during the request; use another token"
-                         : "the password was changed during the request; send the new password",
+                         : TRANSLATABLE("the password was changed during the request; send the new password"),
                      "Authorization");
         break;
     case OUTCOME_MUTED: // Only room messages have these two outcomes, and their routes answer them.

@@ -239,7 +239,8 @@ static int name_participants(struct naming *naming, const struct push_recipient 
 static int write_title(struct buf *title, const struct language *language, const struct account *author,
                        const struct room_view *view, struct str participants) {
     const char *name = author->name[0] != '\0' ? author->name : author->login;
-    const char *room = room_is_general(&view->ref.uuid) ? GENERAL_NAME : view->name;
+    const char *room =
+        room_is_general(&view->ref.uuid) ? language_text(language, TRANSLATABLE("General")) : view->name;
     const struct placeholder values[] = {
         {"author", str_of(name)}, {"room", str_of(room)}, {"names", participants}, {0}};
     const char *format = participants.len > 0 ? TRANSLATABLE("{author} to {names} and you")

@@ -1,4 +1,5 @@
 // Dispatches clients' requests, and publishes and deletes public messages. See publish.h.
+#include "base/translatable.h"
 #include "stream/publish_private.h"
 
 #include "base/clock.h"
@@ -21,7 +22,7 @@ static const struct {
     const char *code, *reason;
 } STATUSES[] = {
     [PUBLISH_TOO_LONG] = {NULL, "the line is longer than max_message"},
-    [PUBLISH_REVOKED] = {NULL, "your account or token was changed or removed; sign in again"},
+    [PUBLISH_REVOKED] = {NULL, TRANSLATABLE("your account or token was changed or removed; sign in again")},
     [PUBLISH_NO_MEMORY] = {NULL, "the server is out of memory; try again later"},
     [PUBLISH_IN_DOUBT] = {NULL, "the message may or may not be stored; send a key with each message "
                                 "to make retries safe"},

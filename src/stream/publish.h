@@ -36,16 +36,20 @@ struct stream;
           "the message is not yours, was published on another server, was already deleted or is too old"))   \
     X(MISADDRESSED, "field_invalid",                                                                         \
       "ACTIVITY_MESSAGE is public and has no `to` or `with` field; send ROOM_MESSAGE to publish to a room")  \
-    X(FORBIDDEN, "forbidden", "your credentials do not allow this; sign in with an account that may do it")  \
+    X(FORBIDDEN, "forbidden",                                                                                \
+      TRANSLATABLE("your credentials do not allow this; sign in with an account that may do it"))            \
     X(NO_DIRECT, "forbidden",                                                                                \
       "these credentials do not cover direct messages; sign in with the account's password")                 \
     X(KEY_REUSED, "idempotency_key_reused",                                                                  \
       "this key belongs to another message; use a new key for each message")                                 \
-    X(TOO_MANY_ROOMS, "full", "you have started the maximum of 10,000 direct conversations; use a group")    \
-    X(TOO_LARGE, "body_too_large", "a stored message is at most 1 MiB; send a shorter one")                  \
+    X(TOO_MANY_ROOMS, "full",                                                                                \
+      TRANSLATABLE("you have started the maximum of 10,000 direct conversations; use a group"))              \
+    X(TOO_LARGE, "body_too_large", TRANSLATABLE("a stored message is at most 1 MiB; send a shorter one"))    \
     X(BAD_FILES, "field_invalid",                                                                            \
-      "files can be attached only to a new message in a room or conversation that keeps history")            \
-    X(TOO_MANY_FILES, "full", "a message can have at most 20 files; send the others in another message")     \
+      TRANSLATABLE(                                                                                          \
+          "files can be attached only to a new message in a room or conversation that keeps history"))       \
+    X(TOO_MANY_FILES, "full",                                                                                \
+      TRANSLATABLE("a message can have at most 20 files; send the others in another message"))               \
     X(UNAVAILABLE, "storage_unavailable", TRANSLATABLE("nothing was stored; try again later"))               \
     X(UNKNOWN, "outcome_unknown",                                                                            \
       "the request may or may not have been applied; to find out, repeat it with the same key")

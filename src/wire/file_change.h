@@ -23,12 +23,14 @@
 #pragma once
 
 #include "base/text.h"
+#include "base/translatable.h"
 
 #define FILE_CHUNK_MAX     ((size_t)64 * 1024)
 #define FILE_NAME_MAX      255                 // bytes
 #define FILE_SIZE_MAX      (UINT64_C(1) << 40) // No setting can allow a larger file.
 #define FILE_DELETIONS_MAX 256                 // files of one user that one change deletes
-#define FILE_NAME_RULE     "a file name must be one line of 1 to 255 bytes, without control characters"
+#define FILE_NAME_RULE                                                                                       \
+    TRANSLATABLE("a file name must be one line of 1 to 255 bytes, without control characters")
 
 // A name is only ever shown. It may contain slashes and markup.
 bool file_name_is_valid(struct str name);

@@ -17,10 +17,12 @@
 #pragma once
 
 #include "base/text.h"
+#include "base/translatable.h"
 
 #define TOPIC_MAX          255 // bytes
 #define NOTIFY_CHOICE_SIZE 2   // bytes
-#define TOPIC_RULE         "a topic must be one line of at most 255 bytes, without control characters"
+
+#define TOPIC_RULE TRANSLATABLE("a topic must be one line of at most 255 bytes, without control characters")
 
 // Returns whether the text is UTF-8 of at most TOPIC_MAX bytes without control characters.
 bool topic_is_valid(struct str topic);

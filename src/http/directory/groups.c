@@ -1,6 +1,7 @@
 // The routes for groups. Only members and admins can see a group. Other users get 404, as if it did not
 // exist.
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -59,7 +60,8 @@ int group_write(struct buf *out, const struct group *group) {
 
 static void refuse(struct call *call) {
     if (call_saw_all(call))
-        call_problem(call, PROBLEM_NO_GROUP, "the group may have been renamed or deleted", NULL);
+        call_problem(call, PROBLEM_NO_GROUP, TRANSLATABLE("the group may have been renamed or deleted"),
+                     NULL);
 }
 
 // Returns true if the group exists and the client may see it. Otherwise it sends an error response.
@@ -138,7 +140,8 @@ void groups_of(struct call *call) {
     else if (found == 1)
         give_groups_of(call, &call->target);
     else if (call_saw_all(call))
-        call_problem(call, PROBLEM_NO_IDENTITY, "check the UUID; the account may have been deleted", NULL);
+        call_problem(call, PROBLEM_NO_IDENTITY,
+                     TRANSLATABLE("check the UUID; the account may have been deleted"), NULL);
 }
 
 void groups_list(struct call *call) {
@@ -171,7 +174,7 @@ static bool see_general(struct call *call) {
         refuse(call);
     else if (!permit_readers(&call->worker->settings, call->asker, admin))
         call_problem(call, PROBLEM_FORBIDDEN,
-                     "only admins can list all users on this server (option directory)", NULL);
+                     TRANSLATABLE("only admins can list all users on this server (option directory)"), NULL);
     else
         return true;
     return false;

@@ -1,5 +1,6 @@
 // The routes that look up, search and list accounts.
 #include "base/clock.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -101,7 +102,7 @@ static void respond_lookup(struct call *call, int found, const struct account *a
         respond_account(call, account, fields);
     else if (call_saw_all(call))
         call_problem(call, PROBLEM_NO_IDENTITY,
-                     "check the spelling; the account may have been renamed or deleted", NULL);
+                     TRANSLATABLE("check the spelling; the account may have been renamed or deleted"), NULL);
 }
 
 void identities_get(struct call *call) {

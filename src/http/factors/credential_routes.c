@@ -1,6 +1,7 @@
 // Lists and removes credentials, and describes the routes for second factors. See credential_routes.h.
 #include "http/factors/credential_routes.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/factors/challenges.h"
@@ -132,11 +133,12 @@ bool credentials_changed(struct call *call, const struct answer *answer) {
         enrolment_respond(call, answer);
     else if (kind == CHANGE_CREDENTIAL_ADD && answer->outcome == OUTCOME_TAKEN)
         call_problem(call, PROBLEM_CREDENTIAL_TAKEN,
-                     answer->refusal != NULL ? answer->refusal : "this challenge has been used; start again",
+                     answer->refusal != NULL ? answer->refusal
+                                             : TRANSLATABLE("this challenge has been used; start again"),
                      NULL);
     else if (kind == CHANGE_CREDENTIAL_REMOVE && answer->outcome == OUTCOME_ABSENT)
-        call_problem(call, PROBLEM_NO_CREDENTIAL, "the user has no such credential; it may have been removed",
-                     NULL);
+        call_problem(call, PROBLEM_NO_CREDENTIAL,
+                     TRANSLATABLE("the user has no such credential; it may have been removed"), NULL);
     else
         return false;
     return true;

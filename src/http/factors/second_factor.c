@@ -68,7 +68,8 @@ static enum step_result refuse(struct call *call, const char *detail) {
                (struct audit){
                    .login = str_of(call->account.login),
                    .details = {L_STR("factor", field),
-                               L_STR("reason", call->account.disabled ? "the user is disabled" : detail)}});
+                               L_STR("reason", call->account.disabled ? TRANSLATABLE("the user is disabled")
+                                                                      : detail)}});
     call_problem(call, PROBLEM_CREDENTIALS_WRONG, detail, field);
     return STEP_OVER;
 }
@@ -80,7 +81,8 @@ static enum step_result fail(struct call *call, const struct err *err) {
 
 void second_factor_refuse_reuse(struct call *call) {
     const struct presented *presented = call->kept;
-    (void)refuse(call, presented->has_passkey ? "this challenge has been used; try the passkey again"
+    (void)refuse(call, presented->has_passkey
+                           ? TRANSLATABLE("this challenge has been used; try the passkey again")
                        : presented->code.kind == OTP_TOTP
                            ? TRANSLATABLE("this code has been used; wait for the next one")
                            : TRANSLATABLE("this recovery code has been used; enter another one"));
@@ -155,7 +157,8 @@ enum step_result step_accept_passkey(struct call *call) {
     const struct presented *presented = call->kept;
     // The login may have passed to another account while the password was being verified.
     if (!uuid_equal(&call->account.uuid, &presented->passkey_owner))
-        return refuse(call, "the account was renamed during the request; try the passkey again");
+        return refuse(call,
+                      TRANSLATABLE("the account was renamed during the request; try the passkey again"));
     call->asker = ASKER_ACCOUNT;
     call->principal = principal_of_account(PRINCIPAL_SESSION, &call->account, call->worker->held_clock);
     return accept_factor(call, FACTOR_PASSKEY, &presented->challenge);

@@ -275,7 +275,7 @@ static void refuse_missing(struct call *call) {
 
 static void refuse_unreadable(struct call *call, const struct download *download) {
     if (!report_failure(download))
-        call_problem(call, PROBLEM_NO_FILE, "the file has just been deleted", NULL);
+        call_problem(call, PROBLEM_NO_FILE, TRANSLATABLE("the file has just been deleted"), NULL);
     else if (download->result != READ_FAILED)
         refuse_missing(call);
     else if (call->worker->draining)

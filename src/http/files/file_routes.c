@@ -1,11 +1,14 @@
 // The table of the routes of uploaded files, with their part of the OpenAPI document.
 #include "http/files/file_routes.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 
 void file_refuse_absent(struct call *call) {
-    call_problem(call, PROBLEM_NO_FILE,
-                 "you have no access to a file with this ID; it may have been deleted or have expired", NULL);
+    call_problem(
+        call, PROBLEM_NO_FILE,
+        TRANSLATABLE("you have no access to a file with this ID; it may have been deleted or have expired"),
+        NULL);
 }
 
 // The nil ID names no file. In a FILE_DELETE, it would stand for all files of the user.

@@ -263,9 +263,10 @@ static enum step_result step_respond_received(struct call *call) {
     const struct upload *upload = call->kept;
     // A node acknowledges only bytes that it holds, because all other nodes may have skipped them too.
     if (missing_files_has(&call->target)) {
-        call_problem(call, PROBLEM_FILE_MISSING,
-                     "this server lacks a part of the upload; repeat the request, or start a new upload",
-                     NULL);
+        call_problem(
+            call, PROBLEM_FILE_MISSING,
+            TRANSLATABLE("this server lacks a part of the upload; repeat the request, or start a new upload"),
+            NULL);
         return STEP_OVER;
     }
     call_begin_answer(call, &(struct answer){.outcome = OUTCOME_DONE});

@@ -41,7 +41,7 @@ bool verifications_create(struct call *call) {
 // Returns why the account cannot get the e-mail, or NULL.
 static const char *unreachable(const struct account *account, enum email_kind kind) {
     if (account->disabled) return "the account is disabled; enable it first";
-    if (account->email[0] == '\0') return "the account has no e-mail address; add one first";
+    if (account->email[0] == '\0') return TRANSLATABLE("the account has no e-mail address; add one first");
     if (!mime_address_is_safe(account->email)) return MAIL_ADDRESS_UNSAFE;
     if (kind == EMAIL_VERIFICATION && account->verified)
         return TRANSLATABLE("the e-mail address is already verified");

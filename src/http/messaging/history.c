@@ -54,7 +54,8 @@ static bool read_target(struct call *call, const char *parameter, bool *given, s
         call_problem(call, PROBLEM_NO_IDENTITY,
                      "no user has this login; for a deleted account, send its UUID", parameter);
     else if (found == 0)
-        call_problem(call, PROBLEM_NO_GROUP, "no room has this name or UUID; check the spelling", parameter);
+        call_problem(call, PROBLEM_NO_GROUP,
+                     TRANSLATABLE("no room has this name or UUID; check the spelling"), parameter);
     return found == 1;
 }
 

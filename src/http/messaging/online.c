@@ -1,6 +1,7 @@
 // Prepares a request for the members of a room that are online. See online.h.
 #include "http/messaging/online.h"
 
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "store/messages/rooms.h"
@@ -29,10 +30,12 @@ static bool permit_member(struct call *call, const char *parameter) {
                                        &(struct room_ref){.uuid = call->target}, &view, &err);
     if (member < 0) call_broken(call, &err);
     if (member == 0)
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "only the members of a room can see who is online; ask an admin to add you to a group, "
-                     "or join a user room",
-                     parameter);
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            TRANSLATABLE(
+                "only the members of a room can see who is online; ask an admin to add you to a group, "
+                "or join a user room"),
+            parameter);
     return member == 1;
 }
 

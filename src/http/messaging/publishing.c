@@ -85,7 +85,8 @@ static void respond(const struct publication *publication) {
                               TRANSLATABLE(
                                   "the message and its envelope exceed max_message; send a shorter message")},
         [PUBLISH_REVOKED] = {PROBLEM_CREDENTIALS_WRONG, "Authorization",
-                             "the account was changed during the request; send its new credentials"},
+                             TRANSLATABLE(
+                                 "the account was changed during the request; send its new credentials")},
         [PUBLISH_NO_MEMORY] = {PROBLEM_BUSY, NULL, NULL},
         // Clients retry after 503, which would publish a message without a key twice.
         [PUBLISH_IN_DOUBT] = {PROBLEM_IN_DOUBT, NULL, NULL},

@@ -275,7 +275,8 @@ static void respond_test(struct call *call) {
     if (test->busy) {
         call_problem_wait(
             call, PROBLEM_WAIT,
-            "a user can have 1 test notification in progress, and a server 32; try again in a moment",
+            TRANSLATABLE(
+                "a user can have 1 test notification in progress, and a server 32; try again in a moment"),
             TEST_WAIT_MS);
         return;
     }

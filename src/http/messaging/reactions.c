@@ -14,8 +14,9 @@
 #define UPDATE_BYTES 256u // what publish_limit charges for an `updated` event
 
 #define NO_SUCH_MESSAGE                                                                                      \
-    "you cannot read a stored room message with this ID; it may have been deleted, or belong to the public " \
-    "stream"
+    TRANSLATABLE("you cannot read a stored room message with this ID; it may have been deleted, or belong "  \
+                 "to the public "                                                                            \
+                 "stream")
 
 // --- requests ----------------------------------------------------------------------------------------------
 

@@ -1,5 +1,6 @@
 // Responds with user rooms, their members and their reserved names. Everybody who is signed in can see an open room.
 // Only its members and admins can see a private room.
+#include "base/translatable.h"
 #include "http/messaging/user_room_routes.h"
 
 #include "http/call_answer.h"
@@ -75,9 +76,10 @@ struct seen_room {
 };
 
 void user_room_refuse(struct call *call) {
-    call_problem(call, PROBLEM_NO_GROUP,
-                 "the room does not exist, or it is private; check the UUID, or ask a member to add you",
-                 NULL);
+    call_problem(
+        call, PROBLEM_NO_GROUP,
+        TRANSLATABLE("the room does not exist, or it is private; check the UUID, or ask a member to add you"),
+        NULL);
 }
 
 static bool needs_admin(const struct seen_room *seen) {
@@ -138,8 +140,8 @@ void user_room_respond(struct call *call, const struct answer *answer) {
 
 static bool permit_members_and_admins(struct call *call, const struct seen_room *seen) {
     if (seen->member.joined == 0 && !call_is_admins(call)) {
-        call_problem(call, PROBLEM_FORBIDDEN, "only members can list the members of a room; join it first",
-                     NULL);
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     TRANSLATABLE("only members can list the members of a room; join it first"), NULL);
         return false;
     }
     audit_if_admin_only(call, seen);
@@ -150,9 +152,10 @@ static bool permit_member_list(struct call *call) {
     struct seen_room seen;
     if (!see_room(call, &call->target, &seen)) return false;
     if (!sees_directory(call)) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "only admins can list the members of a user room on this server (option directory)",
-                     NULL);
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            TRANSLATABLE("only admins can list the members of a user room on this server (option directory)"),
+            NULL);
         return false;
     }
     return permit_members_and_admins(call, &seen);
@@ -204,7 +207,8 @@ static bool read_members(struct call *call, const struct user_room_query *query,
     else if (match->count > 0 && !sees_directory(call))
         call_problem(
             call, PROBLEM_FORBIDDEN,
-            "only admins can find a room by its members on this server (option directory); ask an admin",
+            TRANSLATABLE(
+                "only admins can find a room by its members on this server (option directory); ask an admin"),
             "members");
     else
         return true;

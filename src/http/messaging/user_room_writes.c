@@ -177,10 +177,11 @@ static enum step_result step_respond(struct call *call) {
     if (done && (answer->kind == CHANGE_USER_ROOM_ADD || answer->kind == CHANGE_USER_ROOM_MODIFY))
         user_room_respond(call, answer);
     else if (done && answer->ban_lifted)
-        call_problem(call, PROBLEM_NO_IDENTITY,
-                     "the user is no longer banned, but was not added, because the user does not accept "
-                     "direct messages from you",
-                     NULL);
+        call_problem(
+            call, PROBLEM_NO_IDENTITY,
+            TRANSLATABLE("the user is no longer banned, but was not added, because the user does not accept "
+                         "direct messages from you"),
+            NULL);
     else if (answer->outcome == OUTCOME_ABSENT)
         respond_absent(call, answer);
     else if (answer->outcome == OUTCOME_TAKEN)

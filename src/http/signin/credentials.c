@@ -236,9 +236,11 @@ bool credentials_hold(struct call *call) {
     if (found == 1 && call->asker == ASKER_ACCOUNT)
         found = now.admin == call->account.admin && strcmp(now.login, call->account.login) == 0;
     if (found == 0) {
-        call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                     "the credentials were changed or revoked during the request; send the new credentials",
-                     "Authorization");
+        call_problem(
+            call, PROBLEM_CREDENTIALS_WRONG,
+            TRANSLATABLE(
+                "the credentials were changed or revoked during the request; send the new credentials"),
+            "Authorization");
         return false;
     }
     call->principal.as_of = call->worker->held_clock;
@@ -337,8 +339,9 @@ static bool may(const struct call *call) {
 }
 
 #define LACKS_FACTOR                                                                                         \
-    "this server requires a second factor for admins; set up an authenticator app or a passkey, and sign "   \
-    "in with it"
+    TRANSLATABLE("this server requires a second factor for admins; set up an authenticator app or a "        \
+                 "passkey, and sign "                                                                        \
+                 "in with it")
 
 #define NEEDS_TOKEN                                                                                          \
     "send an admin token (Bearer); to create one, run on the server: herald admin token add LABEL"

@@ -1,4 +1,5 @@
 // Groups and their members. See directory.h.
+#include "base/translatable.h"
 #include "store/directory/account_history.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
@@ -320,7 +321,8 @@ static enum outcome moderator_may(struct store *store, const struct change *chan
     found = room_find_readable(store, &actor, &(struct room_ref){.uuid = change->uuid}, &access, err);
     if (found < 0) return OUTCOME_FAILED;
     if (found == 0 || !access.view.moderator || before->moderator) {
-        answer->refusal = "a moderator can mute only members who are not moderators; ask an admin";
+        answer->refusal =
+            TRANSLATABLE("a moderator can mute only members who are not moderators; ask an admin");
         return OUTCOME_FORBIDDEN;
     }
     if (change->moderation.enforced && access.view.muted)

@@ -118,7 +118,7 @@ static enum outcome permit_upload(struct store *store, const struct stored_file 
                                           "message; delete some of them"));
     if (usage.count >= ACCOUNT_FILES_MAX)
         return answer_refuse(answer, OUTCOME_FULL,
-                             "an account can have at most 100,000 files; delete some of yours");
+                             TRANSLATABLE("an account can have at most 100,000 files; delete some of yours"));
     return OUTCOME_DONE;
 }
 
@@ -156,7 +156,7 @@ enum outcome apply_file_write(struct store *store, const struct change *change, 
     answer->received = file.received;
     if (end > file.size)
         return answer_refuse(answer, OUTCOME_FORBIDDEN,
-                             "these bytes end beyond the size that the upload has declared");
+                             TRANSLATABLE("these bytes end beyond the size that the upload has declared"));
     if (change->file_offset > file.received) return OUTCOME_VERSION;
     if (end <= file.received) return OUTCOME_REPEATED;
     size_t fresh = (size_t)(end - file.received);
@@ -186,11 +186,12 @@ enum outcome files_permit_attaching(struct store *store, const struct message_ch
                 TRANSLATABLE(
                     "one of the files is not yours, or was deleted or has expired; upload it again"));
         if (file.role == FILE_ATTACHED || is_listed_before(&message->files, i))
-            return answer_refuse(answer, OUTCOME_TAKEN,
-                                 "a file can be attached only once, to one message; upload it again");
+            return answer_refuse(
+                answer, OUTCOME_TAKEN,
+                TRANSLATABLE("a file can be attached only once, to one message; upload it again"));
         if (file.received < file.size)
             return answer_refuse(answer, OUTCOME_TAKEN,
-                                 "one of the files is incomplete; finish its upload first");
+                                 TRANSLATABLE("one of the files is incomplete; finish its upload first"));
     }
     return OUTCOME_DONE;
 }

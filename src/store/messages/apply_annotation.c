@@ -37,7 +37,8 @@ static enum outcome permit_reaction(struct store *store, const struct change *ch
         if (allowed != 0) return allowed < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
         return answer_refuse(
             answer, OUTCOME_MUTED,
-            "you cannot react here, because this user no longer accepts direct messages from you");
+            TRANSLATABLE(
+                "you cannot react here, because this user no longer accepts direct messages from you"));
     }
     int blocked = store_blocks(store, &target->message.author, &target->user.uuid, err);
     if (blocked != 1) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
@@ -56,9 +57,9 @@ static enum outcome permit(struct store *store, const struct change *change, con
     if (moderates && admin_allows(change) && !view->ref.direct) return OUTCOME_DONE;
     if (view->archived) return answer_refuse(answer, OUTCOME_MUTED, ROOM_IS_ARCHIVED);
     if (kind == CHANGE_EMOJI_CLEAR && (!view->moderator || view->muted))
-        return answer_refuse(
-            answer, OUTCOME_MUTED,
-            "only an admin, or a moderator who is not muted, can remove other users' reactions in a room");
+        return answer_refuse(answer, OUTCOME_MUTED,
+                             TRANSLATABLE("only an admin, or a moderator who is not muted, can remove other "
+                                          "users' reactions in a room"));
     if (kind == CHANGE_UNREACT || kind == CHANGE_EMOJI_CLEAR) return OUTCOME_DONE;
     int blocked = view->ref.direct ? store_blocks(store, &view->ref.uuid, account, err) : 0;
     if (blocked != 0) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_FORBIDDEN;
@@ -67,7 +68,8 @@ static enum outcome permit(struct store *store, const struct change *change, con
     if (allowed == 0 && view->ref.direct)
         return answer_refuse(
             answer, OUTCOME_MUTED,
-            "you cannot change pins here, because this user no longer accepts direct messages from you");
+            TRANSLATABLE(
+                "you cannot change pins here, because this user no longer accepts direct messages from you"));
     return allowed < 0 ? OUTCOME_FAILED : allowed == 1 ? OUTCOME_DONE : OUTCOME_MUTED;
 }
 
@@ -131,8 +133,9 @@ static enum outcome add_reaction(struct store *store, const struct change *chang
             answer, OUTCOME_FULL,
             TRANSLATABLE("a message can have at most 20 different emoji; choose one of those"));
     if (total >= ACCOUNT_REACTIONS_MAX)
-        return answer_refuse(answer, OUTCOME_FULL,
-                             "an account can have at most 100,000 reactions; remove some of yours");
+        return answer_refuse(
+            answer, OUTCOME_FULL,
+            TRANSLATABLE("an account can have at most 100,000 reactions; remove some of yours"));
     if (annotations_renew_notice(store, change, reaction->message, err) != 0) return OUTCOME_FAILED;
     return insert_reaction(store, reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

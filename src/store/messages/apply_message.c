@@ -1,4 +1,5 @@
 // Applies the changes that post, edit and delete a room message. See wire/message_change.h.
+#include "base/translatable.h"
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"
 #include "store/messages/moderation.h"
@@ -215,7 +216,8 @@ static enum outcome may_erase(struct store *store, const struct change *change, 
     if (!change->moderation.enforced) return OUTCOME_DONE;
     if (access.view.muted) return answer_refuse(answer, OUTCOME_FORBIDDEN, MODERATOR_IS_MUTED);
     if (answer->account.admin)
-        return answer_refuse(answer, OUTCOME_FORBIDDEN, "only an admin can delete an admin's message");
+        return answer_refuse(answer, OUTCOME_FORBIDDEN,
+                             TRANSLATABLE("only an admin can delete an admin's message"));
     return moderation_permit_unpinning(store, target->id, &(int64_t){0}, answer, err);
 }
 

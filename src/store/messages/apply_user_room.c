@@ -92,7 +92,7 @@ static bool only_joins_or_leaves(const struct room_edit *edit) {
 
 #define NO_SUCH_USER                                                                                         \
     TRANSLATABLE("no user with that UUID accepts direct messages from you, so you cannot add the user")
-#define NOT_A_MEMBER "the user is not a member of this room"
+#define NOT_A_MEMBER TRANSLATABLE("the user is not a member of this room")
 
 static enum outcome find_account(struct room_edit *edit, const char *refusal) {
     const struct change *change = edit->change;
@@ -166,9 +166,10 @@ static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool re
 
 static enum outcome check_space_for_member(struct room_edit *edit) {
     if (edit->room.members >= ROOM_MEMBERS_MAX)
-        return refuse(edit, OUTCOME_FULL, "a room can have at most 100000 members");
-    return check_limit(edit, STATEMENT_ROOM_MEMBER_COUNT, edit->account.created, JOINED_ROOMS_MAX,
-                       "an account can be a member of at most 1000 user rooms; leave a room first");
+        return refuse(edit, OUTCOME_FULL, TRANSLATABLE("a room can have at most 100000 members"));
+    return check_limit(
+        edit, STATEMENT_ROOM_MEMBER_COUNT, edit->account.created, JOINED_ROOMS_MAX,
+        TRANSLATABLE("an account can be a member of at most 1000 user rooms; leave a room first"));
 }
 
 // Returns 1 if the actor could send a direct message to the account, 0 if not, or -1.
@@ -187,7 +188,7 @@ static enum outcome permit_addition(struct room_edit *edit) {
             edit, OUTCOME_FORBIDDEN,
             is_about_actor(edit)
                 ? TRANSLATABLE("an admin has removed you from this room; ask an admin to add you again")
-                : "an admin has removed the user from this room; ask an admin to add the user");
+                : TRANSLATABLE("an admin has removed the user from this room; ask an admin to add the user"));
     if (edit->of_account.removed && !moderates(edit))
         return refuse(
             edit, OUTCOME_FORBIDDEN,
@@ -211,10 +212,12 @@ static enum outcome set_member(struct room_edit *edit) {
     unsigned sets = edit->fields.sets;
     if (sets & (USER_ROOM_SETS_MUTED | USER_ROOM_SETS_MODERATOR) && !moderates(edit))
         return refuse(edit, OUTCOME_FORBIDDEN,
-                      "only a moderator of the room or an admin can mute and promote members");
+                      TRANSLATABLE("only a moderator of the room or an admin can mute and promote members"));
     if (!edit->admin && edit->of_actor.joined == 0 && !is_about_actor(edit))
-        return refuse(edit, OUTCOME_FORBIDDEN, "only members can add users to a room; join it first");
-    enum outcome outcome = find_account(edit, edit->admin ? "no user has this UUID" : NO_SUCH_USER);
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      TRANSLATABLE("only members can add users to a room; join it first"));
+    enum outcome outcome =
+        find_account(edit, edit->admin ? TRANSLATABLE("no user has this UUID") : NO_SUCH_USER);
     if (outcome != OUTCOME_DONE) return outcome;
     if (edit->of_account.joined != 0 || !(sets & USER_ROOM_JOINS))
         return save_member(edit, edit->of_account.joined, edit->of_account.removed);
@@ -238,7 +241,8 @@ static enum outcome leave(struct room_edit *edit) {
 // Users cannot evade their removal from an open room by leaving it first. A merge repeats any removal.
 static enum outcome remove_member(struct room_edit *edit) {
     if (!moderates(edit))
-        return refuse(edit, OUTCOME_FORBIDDEN, "only a moderator of the room or an admin can remove members");
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      TRANSLATABLE("only a moderator of the room or an admin can remove members"));
     enum outcome outcome = find_account(edit, NOT_A_MEMBER);
     if (outcome != OUTCOME_DONE) return outcome;
     bool could_join = edit->room.private_since == 0 && !edit->of_account.removed;
@@ -297,9 +301,9 @@ static enum outcome exchange_names(struct room_edit *edit) {
     bool is_own = false;
     enum outcome outcome = check_name(edit, &is_own);
     if (outcome == OUTCOME_DONE && !is_own)
-        outcome =
-            check_limit(edit, STATEMENT_ROOM_NAME_COUNT, edit->room.created, FORMER_ROOM_NAMES_MAX,
-                        "a room can have at most 20 reserved former names; ask an admin to release one");
+        outcome = check_limit(
+            edit, STATEMENT_ROOM_NAME_COUNT, edit->room.created, FORMER_ROOM_NAMES_MAX,
+            TRANSLATABLE("a room can have at most 20 reserved former names; ask an admin to release one"));
     if (outcome != OUTCOME_DONE) return outcome;
     note_name(edit, edit->fields.name.name);
     // If only the case changes, the second step undoes the first.
@@ -343,8 +347,9 @@ static enum outcome add_room(struct room_edit *edit) {
     enum outcome outcome = check_name(edit, &is_own);
     if (outcome == OUTCOME_DONE) outcome = check_creator(edit);
     if (outcome == OUTCOME_DONE)
-        outcome = check_limit(edit, STATEMENT_USER_ROOM_COUNT, 0, USER_ROOMS_MAX,
-                              "a server can have at most 100000 user rooms; ask an admin to delete some");
+        outcome = check_limit(
+            edit, STATEMENT_USER_ROOM_COUNT, 0, USER_ROOMS_MAX,
+            TRANSLATABLE("a server can have at most 100000 user rooms; ask an admin to delete some"));
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(edit->store, STATEMENT_USER_ROOM_ADD);
     row_put_natural(&row, edit->room.created);
@@ -356,7 +361,8 @@ static enum outcome add_room(struct room_edit *edit) {
     row_put_natural(&row, edit->account.created);
     row_put_number(&row, room_locks(edit, 0, fields->archived));
     if (row_run(&row, edit->err) != 0) return OUTCOME_FAILED;
-    if (sqlite3_changes(edit->store->db) == 0) return refuse(edit, OUTCOME_TAKEN, "a room has this UUID");
+    if (sqlite3_changes(edit->store->db) == 0)
+        return refuse(edit, OUTCOME_TAKEN, TRANSLATABLE("a room has this UUID"));
     if (run_with_number(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, (int64_t)edit->room.created,
                         edit->err) != 0 ||
         (fields->topic[0] != '\0' &&
@@ -372,13 +378,14 @@ static enum outcome modify_room(struct room_edit *edit) {
     bool renames = fields->sets & USER_ROOM_SETS_NAME, sets_private = fields->sets & USER_ROOM_SETS_PRIVATE;
     struct user_room *room = &edit->room;
     if (!moderates(edit))
-        return refuse(edit, OUTCOME_FORBIDDEN, "only a moderator of the room or an admin can change it");
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      TRANSLATABLE("only a moderator of the room or an admin can change it"));
     bool archived = fields->sets & USER_ROOM_SETS_ARCHIVED ? fields->archived : room->archived;
     unsigned decided = fields->sets & USER_ROOM_SETS_ARCHIVED ? LOCK_ARCHIVED : 0;
     if (renames && strcmp(fields->name.name, room->name) != 0) decided |= LOCK_RENAMED;
     if (is_locked(edit, decided & LOCK_RENAMED))
         return refuse(edit, OUTCOME_FORBIDDEN,
-                      "an admin has renamed this room, so only an admin can rename it again");
+                      TRANSLATABLE("an admin has renamed this room, so only an admin can rename it again"));
     if (sets_private && !fields->is_private && room->private_since != 0) return OUTCOME_VERSION;
     if (sets_private && fields->is_private && room->private_since == 0)
         room->private_since = next_revision(edit);
@@ -399,7 +406,8 @@ static enum outcome delete_room(struct room_edit *edit) {
     struct store *store = edit->store;
     int64_t room = (int64_t)edit->room.created;
     if (!edit->admin)
-        return refuse(edit, OUTCOME_FORBIDDEN, "only admins can delete a room; a moderator can archive it");
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      TRANSLATABLE("only admins can delete a room; a moderator can archive it"));
     if (reserve_current_name(edit) != 0 ||
         run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, room, edit->err) != 0 ||
         run_with_number(store, STATEMENT_ROOM_JOINS_OF_ROOM_DELETE, room, edit->err) != 0 ||

@@ -19,11 +19,13 @@ static const char *refusal_of(const struct account *account, const struct room_m
                      (before->moderator && !after->moderator);
     if (restricts && account->admin) return TRANSLATABLE("only an admin can mute, demote or remove an admin");
     if (restricts && before->locks & LOCK_PROMOTED)
-        return "an admin has appointed this moderator, so only an admin can mute, demote or remove the user";
+        return TRANSLATABLE(
+            "an admin has appointed this moderator, so only an admin can mute, demote or remove the user");
     if (before->locks & LOCK_MUTED && !after->muted)
-        return "an admin has muted this user, so only an admin can unmute the user";
+        return TRANSLATABLE("an admin has muted this user, so only an admin can unmute the user");
     if (before->locks & LOCK_DEMOTED && after->moderator)
-        return "an admin has demoted this user, so only an admin can make the user a moderator again";
+        return TRANSLATABLE(
+            "an admin has demoted this user, so only an admin can make the user a moderator again");
     return NULL;
 }
 
@@ -52,7 +54,7 @@ enum outcome moderation_permit_unpinning(struct store *store, uint64_t message, 
     if (row_take_number(&row, pinner, err) < 0) return OUTCOME_FAILED;
     if (*pinner != PINNER_ADMIN) return OUTCOME_DONE;
     return answer_refuse(answer, OUTCOME_FORBIDDEN,
-                         "an admin has pinned this message; ask an admin to unpin it");
+                         TRANSLATABLE("an admin has pinned this message; ask an admin to unpin it"));
 }
 
 int moderation_find_author(struct store *store, const struct uuid *author, struct answer *answer,

@@ -2,11 +2,12 @@
 // The functions that permit something return DONE, FAILED, or FORBIDDEN with answer.refusal.
 #pragma once
 
+#include "base/translatable.h"
 #include "store/messages/user_rooms.h"
 
 #define ARCHIVED_BY_ADMIN                                                                                    \
-    "an admin has archived this room, so only admins can change or delete anything in it"
-#define MODERATOR_IS_MUTED "you cannot moderate this room while you are muted; ask an admin"
+    TRANSLATABLE("an admin has archived this room, so only admins can change or delete anything in it")
+#define MODERATOR_IS_MUTED TRANSLATABLE("you cannot moderate this room while you are muted; ask an admin")
 #define PINNER_ADMIN       (-1)
 
 // Returns whether the rules apply to the change, and no admin has allowed it.

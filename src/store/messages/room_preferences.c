@@ -1,6 +1,7 @@
 // Reads and changes topics, notification levels and blocks. See room_preferences.h.
 #include "store/messages/room_preferences.h"
 
+#include "base/translatable.h"
 #include "store/messages/messages_private.h"
 
 // Begins a statement whose first values are one or two UUIDs. `second` may be NULL.
@@ -73,9 +74,11 @@ static enum outcome may_configure(struct store *store, const struct change *chan
     if (!admin && (!access.view.moderator || access.view.muted)) {
         answer->refusal =
             change->kind == CHANGE_TOPIC_PUT
-                ? "only an admin, or a moderator who is not muted, can change the topic of a room"
-                : "only an admin, or a moderator who is not muted, can change the default notification level "
-                  "of a room";
+                ? TRANSLATABLE(
+                      "only an admin, or a moderator who is not muted, can change the topic of a room")
+                : TRANSLATABLE("only an admin, or a moderator who is not muted, can change the default "
+                               "notification level "
+                               "of a room");
         return OUTCOME_FORBIDDEN;
     }
     if (access.view.archived && !change->machine) {
@@ -150,7 +153,7 @@ enum outcome apply_notify_put(struct store *store, const struct change *change, 
     if (before == NOTIFY_DEFAULT)
         outcome = check_limit(store, STATEMENT_NOTIFY_LEVEL_COUNT, &change->member, NOTIFY_LEVELS_MAX, err);
     if (outcome == OUTCOME_FULL)
-        answer->refusal = "an account can choose a notification level for at most 10000 rooms";
+        answer->refusal = TRANSLATABLE("an account can choose a notification level for at most 10000 rooms");
     if (outcome != OUTCOME_DONE) return outcome;
     bool deletes = change->kind == CHANGE_NOTIFY_DELETE;
     struct row row = begin_with(store, deletes ? STATEMENT_NOTIFY_LEVEL_DELETE : STATEMENT_NOTIFY_LEVEL_PUT,
@@ -186,7 +189,7 @@ static enum outcome may_block(struct store *store, const struct change *change, 
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     enum outcome outcome = check_limit(store, STATEMENT_BLOCK_COUNT, &change->member, BLOCKS_MAX, err);
     if (outcome == OUTCOME_FULL)
-        answer->refusal = "an account can block at most 1000 users; unblock another user first";
+        answer->refusal = TRANSLATABLE("an account can block at most 1000 users; unblock another user first");
     return outcome;
 }
 

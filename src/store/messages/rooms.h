@@ -5,6 +5,7 @@
 // from several calls, make them between store_hold and store_release.
 #pragma once
 
+#include "base/translatable.h"
 #include "store/store.h"
 
 #define DIRECT_ROOMS_MAX 10000 // direct conversations that one account can start
@@ -59,7 +60,8 @@ struct room_view {
 #define ROOM_GENERAL 0
 #define ROOM_UNUSED  INT64_MIN
 // The answer.refusal of a change that is refused for this reason.
-#define ROOM_IS_ARCHIVED "this room is archived and read-only; ask a moderator or an admin to unarchive it"
+#define ROOM_IS_ARCHIVED                                                                                     \
+    TRANSLATABLE("this room is archived and read-only; ask a moderator or an admin to unarchive it")
 
 // Resolves the value of `to`: the UUID or name of a group or a user room, or General's UUID or alias. A group that
 // got the alias as its name in an earlier release keeps it. This checks no permission, and finds General even if it is off.

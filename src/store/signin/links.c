@@ -11,6 +11,7 @@
 // A mailed link also ends when the address changes or stops being verified.
 //
 // Links of earlier releases name no issuer, so they end when any token or admin is revoked in these ways.
+#include "base/translatable.h"
 #include "store/signin/signin_private.h"
 #include "store/signin/user_credentials.h"
 
@@ -81,7 +82,8 @@ enum outcome link_permit(struct store *store, const struct change *change, const
     if (change->session == SESSION_VERIFY && !change->signin.mailed) return OUTCOME_FORBIDDEN;
     if (change->signin.mailed &&
         (account->email[0] == '\0' || strcmp(change->email.text, account->email) != 0))
-        return refuse_with(answer, OUTCOME_FORBIDDEN, "the account's e-mail address has changed; try again");
+        return refuse_with(answer, OUTCOME_FORBIDDEN,
+                           TRANSLATABLE("the account's e-mail address has changed; try again"));
     if (!link_is_forgotten_password(change)) return OUTCOME_DONE;
     if (!account->verified || account->admin) return OUTCOME_FORBIDDEN;
     struct row row = row_begin(store, STATEMENT_LINK_RECENT);

@@ -371,7 +371,7 @@ static enum outcome has_room(struct store *store, const struct change *change, s
                            "the account already has an authenticator app; remove it first");
     if (only_codes && counts.of[CREDENTIAL_TOTP] == 0)
         return refuse_with(answer, OUTCOME_FORBIDDEN,
-                           "recovery codes need an authenticator app; add one first");
+                           TRANSLATABLE("recovery codes need an authenticator app; add one first"));
     unsigned kept = only_codes ? counts.all - counts.of[CREDENTIAL_RECOVERY_CODE] : counts.all + 1;
     if (kept + signin->recovery_codes <= ACCOUNT_CREDENTIALS_MOST) return OUTCOME_DONE;
     return refuse_with(
@@ -389,7 +389,7 @@ static enum outcome check_app(struct store *store, const struct change *change, 
     if (found < 0) return OUTCOME_FAILED;
     if (found == 0)
         return refuse_with(answer, OUTCOME_FORBIDDEN,
-                           "the application has been deleted; choose another site");
+                           TRANSLATABLE("the application has been deleted; choose another site"));
     (void)str_copy(str_of(app.name), answer->app, sizeof answer->app);
     return OUTCOME_DONE;
 }

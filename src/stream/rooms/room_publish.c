@@ -2,6 +2,7 @@
 //
 // Applying a change decides whether it is allowed. The checks here only save the log from requests that are
 // certain to fail, except for messages that are not stored, for which they are the only checks.
+#include "base/translatable.h"
 #include "stream/publish_private.h"
 
 #include "auth/audit.h"
@@ -15,7 +16,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define NOW_LIVE_ONLY "the room has just stopped keeping history; send the message again"
+#define NOW_LIVE_ONLY TRANSLATABLE("the room has just stopped keeping history; send the message again")
 #define UPGRADING     "rooms are paused until every node of the cluster is upgraded; try again later"
 
 // --- outstanding requests ----------------------------------------------------------------------------------
