@@ -17,6 +17,7 @@ from xml.sax.saxutils import escape, quoteattr
 import checkers
 import closed_pipe
 import javascript
+import refusals
 from sources import CODE, NAMED, ROOT, files, includes, is_named, lines, uncommitted
 
 # The layer of each folder. A folder may include only its own headers and those of lower layers.
@@ -234,6 +235,13 @@ def translated():
     """Each translation belongs to a text of the source, and has its placeholders."""
     sys.path.append(str(ROOT / "src" / "languages"))
     yield from importlib.import_module("translations").problems()
+
+
+@rule
+def marked_refusals():
+    """The refusals of messages and files can be translated. Only admins and programs get those of webhooks."""
+    sources = files(["src/store/messages", "src/store/files"], ".c", ".h")
+    yield from refusals.unmarked([path for path in sources if path.stem != "webhooks"])
 
 
 @rule
