@@ -1,6 +1,7 @@
-"""generate_emoji.py [ROOT]: rewrites chat/chat_emoji_data.js, which is committed so that the build needs no emoji data.
+"""generate_emoji.py [ROOT]: rewrites chat/chat_emoji_data.js, and chat/chat_emoji_LANGUAGE.json for each language.
 
-It reads the Debian packages unicode-data, unicode-cldr-core and python3-emoji, which are installed or unpacked in ROOT.
+These files are committed, so that the build needs no emoji data. List a new language's file in meson.build and chat_emoji.js.
+The script reads the Debian packages unicode-data, unicode-cldr-core and python3-emoji, which are installed or unpacked in ROOT.
 The license notices are copied from packaging/debian/copyright."""
 
 import dataclasses
@@ -43,12 +44,29 @@ def row(emoji: Emoji, aliases: list[str], keywords: str) -> str:
     return "|".join([emoji.text, emoji.name, short_names, further, " ".join(emoji.skin_tones)]).rstrip("|")
 
 
+def write_translation(cldr: pathlib.Path, language: str, all_emoji: list[Emoji]) -> None:
+    """Writes a catalog for language.js, in which an emoji is the key of its name and its further keywords."""
+    found = {(one.get("cp"), one.get("type")): one.text or "" for folder in ("annotations", "annotationsDerived")
+             for one in ElementTree.parse(cldr / folder / f"{language}.xml").iter("annotation")}
+    rows = []
+    for emoji in all_emoji:
+        key = emoji.text.replace("\ufe0f", "")
+        if name := found.get((key, "tts")):
+            further = " ".join(sorted(words(found.get((key, None), "")) - words(name)))
+            rows.append(f'"{emoji.text}":' + json.dumps([name, further], ensure_ascii=False, separators=(",", ":")))
+    notice = "Extracted from CLDR by generate_emoji.py. Copyright Unicode, Inc. The license is in chat_emoji_data.js."
+    (WEB / f"chat/chat_emoji_{language}.json").write_text(
+        f'{{"notice":"{notice}",\n"language":"{language}","texts":{{\n' + ",\n".join(rows) + "\n}}\n", encoding="utf-8")
+
+
 def main() -> None:
     usr = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "/") / "usr"
     try:
         listing = (usr / "share/unicode/emoji/emoji-test.txt").read_text(encoding="utf-8")
         annotations = ElementTree.parse(usr / "share/unicode/cldr/common/annotations/en.xml")
         details = json.loads((usr / "lib/python3/dist-packages/emoji/unicode_codes/emoji.json").read_bytes())
+        for catalog in (WEB.parent / "languages").glob("*.po"):
+            write_translation(usr / "share/unicode/cldr/common", catalog.stem.split("_")[0], read_emoji(listing))
     except FileNotFoundError as error:
         sys.exit(f"generate_emoji.py: {error.filename} is missing; install unicode-data, unicode-cldr-core and python3-emoji")
     keywords = {one.get("cp"): one.text or "" for one in annotations.iter("annotation") if not one.get("type")}

@@ -1,12 +1,18 @@
-// Finds emoji by their English names, for the reaction picker and the message field.
+// Finds emoji by their names in English and in the page's language, for the reaction picker and the message field.
 import { format, FORMATTED_MAX } from "./chat_format.js";
 import { fold } from "./chat_people.js";
 import { QUICK_EMOJI } from "./chat_reactions.js";
 import { make } from "../dom.js";
+import { language, loadCatalog } from "../language.js";
+
+/** @type {Record<string, string>} generate_emoji.py writes these files. */
+const TRANSLATIONS = { de: "./chat_emoji_de.json", es: "./chat_emoji_es.json", fr: "./chat_emoji_fr.json" };
+const loading = loadCatalog(TRANSLATIONS[language] ?? "");
 
 // After a retry, this module's address has a fragment, which makes the browser request the data again too.
 /** @type {typeof import("./chat_emoji_data.js")} */
 const { EMOJI_ROWS } = await import("./chat_emoji_data.js" + new URL(import.meta.url).hash);
+const { texts: translated } = await loading;
 
 // The most common reactions precede the others, which are in Unicode's order.
 const COMMON = [...QUICK_EMOJI, "❤️", "😂", "🎉", "🙏", "👎"];
@@ -38,6 +44,7 @@ const toCode = (name) =>
   (
     fold(name)
       .replaceAll("'", "")
+      .replaceAll("œ", "oe")
       .match(/(?<![^:])[+-][^\s:_]*|[\p{L}\p{N}#*]+/gu) ?? []
   ).join("_");
 
@@ -51,8 +58,10 @@ const toned = [];
 for (const row of EMOJI_ROWS) {
   const [text, name, shortNames, keywords = "", variants] = row.split("|"),
     codes = [...(shortNames ? shortNames.split(" ") : []), name].map(toCode),
-    words = toCode(keywords);
-  plain.push(entry(text, name, codes, words));
+    [ownName = "", ownKeywords = ""] = translated[text] ?? [],
+    // The French "clin d’œil" must also be found by "œil".
+    words = toCode(`${keywords} ${ownName} ${ownName.split("’").slice(1)} ${ownKeywords}`);
+  plain.push(entry(text, ownName || name, codes, words));
   for (const variant of variants?.split(" ") ?? []) {
     const tones = `${[...new Set(variant)].flatMap((character) => SKIN_TONES[character] ?? []).join(" and ")} skin tone`,
       suffix = tones.replace(/\W/g, "_");
@@ -87,13 +96,18 @@ export function findEmoji(text) {
   /** @param {Emoji} emoji */
   const matches = ({ words }) => starts.every((start) => words.includes(start));
   /** @param {Emoji} emoji */
-  const rank = (emoji) =>
-    [
+  const rank = (emoji) => {
+    const names = [...emoji.codes, toCode(emoji.name)];
+    // Whole words precede parts of words, so that "Herz" lists all hearts before Herzegovina.
+    return [
       byCode.get(code) === emoji,
-      emoji.codes.some((one) => one.startsWith(code)),
-      `${emoji.words}_`.includes(`_${code}_`),
+      names.includes(code),
+      `_${names.join("_")}_`.includes(`_${code}_`),
+      starts.every((start) => `${emoji.words}_`.includes(`${start}_`)),
+      names.some((one) => one.startsWith(code)),
       true,
     ].indexOf(true);
+  };
   // The variants would crowd out other matches, so they appear only if the text matches nothing without a skin tone.
   return (plain.some(matches) ? plain : toned)
     .filter(matches)

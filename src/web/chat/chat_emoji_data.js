@@ -1,8 +1,8 @@
 // The emoji of Unicode 15.1. src/web/generate_emoji.py generates this file.
 /*
-The emoji names in src/web/chat/chat_emoji_data.js are a modified extract of two sources.
+The emoji names in src/web/chat/chat_emoji_data.js and chat_emoji_LANGUAGE.json are a modified extract of two sources.
 
-Names and keywords: Unicode's emoji-test.txt and the English annotations of CLDR.
+Names and keywords: Unicode's emoji-test.txt and the annotations of CLDR.
 Copyright 1991-2024 Unicode, Inc. Unicode License V3:
 
  NOTICE TO USER: Carefully read the following legal agreement. BY
