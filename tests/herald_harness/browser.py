@@ -157,6 +157,11 @@ class Window:
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.tell("Emulation.setEmulatedMedia", features=[scheme])
 
+    def prefer_language(self, tag):
+        """Sets the browser's language for the pages that load afterwards."""
+        self.tell("Page.addScriptToEvaluateOnNewDocument",
+                  source=f"Object.defineProperty(navigator, 'languages', {{ value: [{tag!r}], configurable: true }})")
+
     def go(self, address):
         self.ask("POST", "/url", {"url": address})
 

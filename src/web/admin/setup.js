@@ -2,12 +2,14 @@
 // server's state. The setting herald.setup holds only the skipped steps and the words "started" and "finished".
 import { isSecondFactor } from "../account/account_section.js";
 import { button, fill, form, inRow, loadFailure, make, name, reopen } from "../dom.js";
+import { language } from "../language.js";
+import { languageChoices } from "../language_menu.js";
 import { checkbox, confirmAction } from "../panel.js";
 import { tabStorage } from "../session.js";
 import { FORCED, leftovers, loadPrivacy, OPEN_MEANS, PRIVATE_MEANS, setPrivate } from "./privacy.js";
 import { differs, FINISHED, hasAddedUsers, SETUP } from "./problems.js";
 import { readText, writeText } from "./settings.js";
-import { siteNameField } from "./site.js";
+import { siteLanguageField, siteNameField } from "./site.js";
 
 /**
  * @typedef {object} SetupStep
@@ -20,26 +22,63 @@ import { siteNameField } from "./site.js";
 
 // This step concerns the admin's own account. Visitors may read herald.setup, and must not learn there that the step was skipped.
 const FACTOR = "factor";
+const LANGUAGE = "herald.language";
+const MISSED = "herald.mail.missed";
+const MISSED_PER_DAY = "200";
 
 /** @param {string} href @param {string} text */
 const go = (href, text) => make("a", { href }, text);
 
-/** @param {AppPage} page @param {() => Promise<void>} next @returns {SetupStep} */
-function nameStep({ herald, about: { site_name: saved } }, next) {
+/** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
+async function nameStep({ herald, about: { site_name: saved = "" } }, next) {
+  // English needs no setting, so only an admin with another language has a choice left after naming the site elsewhere.
+  const chosen = (await readText(herald, LANGUAGE)) || (language === "en" ? language : ""),
+    done = Boolean(saved && chosen);
   const ask = (/** @type {HTMLElement | null} */ skip) => {
-    const field = siteNameField("");
+    const field = siteNameField(saved),
+      menu = siteLanguageField(chosen || language);
     Object.assign(field.input, { required: true, pattern: ".*\\S.*" });
-    const save = () => writeText(herald, "herald.name", field.input.value.trim()).then(next);
-    return form([field.whole], "Save name", save, skip);
+    const save = async () => {
+      await writeText(herald, LANGUAGE, menu.input.value);
+      await writeText(herald, "herald.name", field.input.value.trim());
+      await next();
+    };
+    return form([field.whole, menu.whole], "Save both", save, skip);
   };
+  const result = () =>
+    make(
+      "p",
+      {},
+      name(saved),
+      ` · ${new Map(languageChoices()).get(chosen) ?? chosen} · `,
+      go("#settings", "Change name or language"),
+    );
   return {
     id: "name",
-    title: "Name the site",
-    done: Boolean(saved),
-    inputs: saved,
+    title: "Choose a name and a language",
+    done,
+    inputs: [saved, chosen],
+    content: (skip) => [done ? result() : ask(skip)],
+  };
+}
+
+/** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
+async function missedStep({ herald }, next) {
+  const limit = Number(await readText(herald, MISSED)),
+    turnOn = () => writeText(herald, MISSED, MISSED_PER_DAY).then(next);
+  return {
+    id: "missed",
+    title: "E-mail users about missed messages",
+    done: limit > 0,
+    inputs: limit,
     content: (skip) => [
-      saved ? make("p", {}, name(saved), " · ", go("#settings", "Change the name")) : ask(skip),
-      make("p", "soft", "E-mails and printouts use the ", go("#settings", "site language"), "."),
+      make(
+        "p",
+        "soft",
+        "Users without push notifications get at most one e-mail a day, without the text of any message. ",
+        `The site’s daily limit is ${limit || MISSED_PER_DAY}.`,
+      ),
+      limit > 0 ? make("p", {}, go("#health", "Change the limit")) : form([], "Turn on e-mails", turnOn, skip),
     ],
   };
 }
@@ -101,7 +140,7 @@ async function loadSteps(page, next) {
     herald.loadAbout(),
   ]);
   return [
-    nameStep(page, next),
+    await nameStep(page, next),
     accessStep(page, privacy, next),
     linkStep(
       "users",
@@ -112,6 +151,7 @@ async function loadSteps(page, next) {
       go("#people", "Go to Users"),
       go("#import", "Import a list"),
     ),
+    ...(page.about.mail && (await herald.supports("notifications")) ? [await missedStep(page, next)] : []),
     linkStep(
       "application",
       "Connect an application",

@@ -132,6 +132,16 @@ export function siteNameField(value) {
   return { input, whole: make("label", {}, "Site name", input, hint) };
 }
 
+/** @param {string} value */
+export const siteLanguageField = (value) =>
+  dropDown(
+    "language",
+    "Site language",
+    languageChoices(),
+    value,
+    "Used for e-mails, push notifications and printouts, and for browsers whose language Herald lacks. The admin tabs stay English.",
+  );
+
 /** @param {ServerStatus["history"]} history */
 const usage = ({ bytes, limit, expired }) =>
   usageMeter(
@@ -148,13 +158,7 @@ const usage = ({ bytes, limit, expired }) =>
  */
 function settingsForm(saved, status, logo, save) {
   const title = siteNameField(saved.name);
-  const language = dropDown(
-    "language",
-    "Site language",
-    languageChoices(),
-    saved.language,
-    "Used for e-mails, push notifications and printouts, and for browsers whose language Herald lacks. The admin tabs stay English.",
-  );
+  const language = siteLanguageField(saved.language);
   const general = checkbox("General", "A room for all users. While registration is open, anyone can join and read it.", {
     name: "general",
     checked: saved.general === "on",

@@ -5,10 +5,11 @@ from contextlib import closing
 
 import pytest
 from herald_harness import Http, admin, control, eventually
-from herald_harness.admin_page import ADMIN, ask, fits, look, show, sign_in, with_admin
+from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, sign_in, with_admin
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
 from herald_harness.factors import Authenticator
+from herald_harness.mail_server import MailServer
 
 STATES = "Array.from(document.querySelectorAll('[data-step]'), (one) => one.dataset.state).join(' ')"
 REMINDER = "The setup is not finished."
@@ -76,6 +77,37 @@ def test_the_first_admin_names_the_site_and_makes_it_private_by_keyboard(window,
     assert register(server, "stranger") in (401, 403)
     window.press("office")
     window.reads("1 user matching “office”")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_named", [False, True])
+def test_the_first_step_saves_the_browsers_language_for_the_poster(window, start, is_named):
+    server = start()
+    window.prefer_language("de-AT")
+    use_admin_link(window, server)
+    steps(window, "open open open open open")
+    if is_named:
+        ask(server, "PUT", "/v1/settings/herald.name", b"Chor")
+        window.reload()
+    else:
+        window.type("[name=name]", "Chor")
+    window.press("Save both")
+    window.reads("Chor · Deutsch")
+    window.press("Create a sign-up link")
+    window.press("Create link")
+    window.wait("document.querySelector('.poster:lang(de) h1').textContent.includes('Chor')")
+
+
+@pytest.mark.long
+def test_a_server_with_mail_offers_emails_about_missed_messages(window, start, tmp_path):
+    server = start(**start.keep(MailServer(tmp_path)).options())
+    window.go(f"http://127.0.0.1:{with_admin(server).http_port}/#setup")
+    sign_in(window)
+    window.find("[data-step=missed][data-state=open]")
+    check_screen(window, "setup-mail")
+    window.press("Turn on e-mails")
+    window.find("[data-step=missed][data-state=done]")
+    assert ask(server, "GET", "/v1/mail")["missed"]["limit"] == 200
 
 
 @pytest.mark.long
