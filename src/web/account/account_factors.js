@@ -217,7 +217,13 @@ export function passkeys(state) {
     ),
     hasPasskeys(page.about)
       ? inRow(make("button", { onclick: create }, t("Add passkey")))
-      : make("p", "soft", t("Passkeys work only over HTTPS, at the host name that is set in the server option “address”.")),
+      : make(
+          "p",
+          "soft",
+          page.herald.me?.admin
+            ? t("Passkeys work only over HTTPS, at the host name that is set in the server option “address”.")
+            : t("Passkeys work only over HTTPS, at this site’s main address. Ask an admin."),
+        ),
   );
 }
 

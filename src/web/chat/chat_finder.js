@@ -1,7 +1,7 @@
 // The parts of "Go to" and "New direct message" that need the server: further users, open rooms, and writing to several users.
 import { displayName, fold, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
-import { statusSymbol } from "./chat_sidebar.js";
+import { roomName, statusSymbol, userRoomSymbol } from "./chat_sidebar.js";
 import { searchUsers } from "./chat_user_search.js";
 import { icon, make, name } from "../dom.js";
 import { t } from "../language.js";
@@ -86,7 +86,12 @@ export class Finder {
       .filter((room) => text && fold(room.name).includes(text))
       .map((room) => ({
         exact: fold(room.name) === text,
-        content: [statusSymbol(room), make("b", "cut-short", name(room.to)), make("span", "soft cut-short", t("Not joined"))],
+        content: [
+          userRoomSymbol(),
+          make("b", "cut-short", ...roomName(room.to, { user_room: true })),
+          statusSymbol(room),
+          make("span", "soft cut-short", t("Not joined")),
+        ],
         choose: go(`#stream?room=${room.uuid}`),
       }));
   }

@@ -3,7 +3,7 @@ import { formatInline } from "./chat_format.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
-import { roomSymbol } from "./chat_sidebar.js";
+import { roomName, roomSymbol, statusSymbol } from "./chat_sidebar.js";
 import { fill, icon, make, name } from "../dom.js";
 import { t, tn } from "../language.js";
 
@@ -117,8 +117,8 @@ export class RoomHeader {
     if (look === this.#look) return;
     this.#look = look;
     for (const entry of this.#items) for (const control of entry.controls) control.hidden = !offered.includes(entry);
-    const label = make("span", "cut-short", name(title));
-    fill(this.#opener, label, icon("expand"));
+    const label = make("span", "cut-short", ...roomName(title, info));
+    fill(this.#opener, label, statusSymbol(info), icon("expand"));
     // Inserting the button again would take the focus from it.
     if (offered.length === 0) fill(this.#heading, label);
     else if (!this.#opener.isConnected) fill(this.#heading, this.#opener);

@@ -122,6 +122,7 @@ export class Room {
     if (this.isPublic) return t("Public stream");
     if (this.key === NO_ROOM) return t("Chat");
     if (this.info?.participants) return (this.#names ??= listNames(this.info.participants));
+    if (this.isGeneral && this.info) return t("General");
     // The mark keeps a user room from passing for General or a group's room.
     if (this.info?.user_room) return `@${this.info.name}`;
     return this.info ? this.info.name || t("Deleted user") : this.knownName || t("Unavailable room");

@@ -4,7 +4,7 @@ import { formatTopic, memberCount } from "./chat_header.js";
 import { listNames } from "./chat_people.js";
 import { PARTICIPANTS_MAX } from "./chat_room.js";
 import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
-import { statusSymbol } from "./chat_sidebar.js";
+import { statusSymbol, userRoomSymbol } from "./chat_sidebar.js";
 import { box, closer, fill, form, inRow, make, name, reopen, toast } from "../dom.js";
 import { t } from "../language.js";
 import { list, rowButton, search } from "../list.js";
@@ -142,13 +142,14 @@ export function browse(state) {
     make(
       "li",
       {},
-      statusSymbol(room),
+      userRoomSymbol(),
       make(
         "div",
         "grow",
         make("a", { href: `#stream?room=${room.uuid}`, onclick: () => dialog.close() }, name(room.name)),
         make("p", "soft small", ...summary(room)),
       ),
+      statusSymbol(room),
       room.joined ? make("span", "soft", t("Joined")) : rowButton(t("Join"), room.name, () => join(state, room.uuid, dialog)),
     );
   const rooms = list(rows, page, row, (count) => [
@@ -177,7 +178,7 @@ export function browse(state) {
  */
 export function offerToJoin(state, room, place, wasMember) {
   /** @param {Content} content */
-  const show = (...content) => fill(place, make("h2", {}, name(room.name)), make("p", "soft", ...summary(room)), ...content);
+  const show = (...content) => fill(place, make("h2", {}, name(room.to)), make("p", "soft", ...summary(room)), ...content);
   const send = () =>
     join(state, room.uuid).catch((why) => {
       if (why.status !== 403) throw why;

@@ -29,10 +29,25 @@ export const unreadCount = (count) => {
   return [before && make("span", "unseen", before), countLabel(count), after && make("span", "unseen", after)];
 };
 
-/** @param {{private?: boolean, archived?: boolean} | null} room */
+/** @param {string} symbol @param {string} label */
+const labelledIcon = (symbol, label) =>
+  make("span", { className: "room-status", role: "img", "aria-label": label }, icon(symbol));
+
+export const userRoomSymbol = () => labelledIcon("at", t("User room"));
+
+// Returns a title that follows the room's symbol. That symbol replaces the @ of a user room, except for screen readers,
+// which also read a heading on its own.
+/** @param {string} title @param {{user_room?: boolean, participants?: unknown} | null} info */
+export const roomName = (title, info) =>
+  info?.user_room && !info.participants ? [make("span", "unseen", "@"), name(title.slice(1))] : [name(title)];
+
+// This follows the name. In place of the @, it would let a private user room pass for a group's room.
+/** @param {{private?: boolean, archived?: boolean, participants?: unknown} | null} room */
 export function statusSymbol(room) {
-  const [symbol, label] = room?.archived ? ["archive", t("Archived")] : ["lock", room?.private && t("Private")];
-  return label ? make("span", { className: "room-status", role: "img", "aria-label": label }, icon(symbol)) : icon("hash");
+  const [symbol, label] = room?.archived
+    ? ["archive", t("Archived")]
+    : ["lock", room?.private && !room.participants && t("Private")];
+  return label ? labelledIcon(symbol, label) : null;
 }
 
 /** @param {Room} room */
@@ -42,7 +57,7 @@ export function roomSymbol({ isPublic, isDirect, info }) {
     const label = tn("{count} member", "{count} members", info.members ?? 0);
     return make("span", { className: "room-status head-count", role: "img", "aria-label": label }, `${info.members}`);
   }
-  if (!isDirect) return isPublic ? icon("globe") : statusSymbol(info);
+  if (!isDirect) return info?.user_room ? userRoomSymbol() : icon(isPublic ? "globe" : info ? "hash" : "stream");
   return avatarOf({ ...info, uuid: info?.peer ?? "", login: info?.name ? (info.with ?? "") : "anonymous" });
 }
 
@@ -179,6 +194,7 @@ export class Sidebar {
     const { title, unread, unreadMentions: mentions, hasActivity, level } = room,
       look = JSON.stringify([
         title,
+        room.info?.user_room,
         room.info?.private,
         room.info?.archived,
         room.info?.avatar,
@@ -198,7 +214,8 @@ export class Sidebar {
     fill(
       entry.link,
       roomSymbol(room),
-      make("span", "room-name grow cut-short", name(title)),
+      make("span", "room-name grow cut-short", ...roomName(title, room.info)),
+      statusSymbol(room.info),
       unsent && make("span", { title: t("Draft") }, icon("edit"), make("span", "unseen", t("draft"))),
       levelMark(room),
       mentions > 0 &&
@@ -236,19 +253,19 @@ export function findConversation(state, usersOnly) {
   };
   const draw = () => {
     const text = field.value.trim().replace(/^[@#]/, "");
+    // General is also found by its address, @general, in every language.
+    /** @param {Room} room */
+    const titleOf = (room) => (room.isGeneral && "general".startsWith(fold(text)) ? "general" : fold(room.title));
     const rooms = [...state.rooms.values()]
       .filter(
         (room) =>
-          !usersOnly &&
-          !room.isDirect &&
-          (room.isPublic ? state.publicStream : room.info) &&
-          fold(room.title).includes(fold(text)),
+          !usersOnly && !room.isDirect && (room.isPublic ? state.publicStream : room.info) && titleOf(room).includes(fold(text)),
       )
       .sort((a, b) => b.unread - a.unread)
       .map((room) => ({
         // A group precedes a user room with the same name.
-        exact: !room.isPersonal && [`@${fold(text)}`, fold(text)].indexOf(fold(room.title)) + 1,
-        content: [roomSymbol(room), make("b", "cut-short", name(room.title))],
+        exact: !room.isPersonal && [`@${fold(text)}`, fold(text)].indexOf(titleOf(room)) + 1,
+        content: [roomSymbol(room), make("b", "cut-short", ...roomName(room.title, room.info)), statusSymbol(room.info)],
         choose: go(room.href),
         followsUsers: room.hasSuggestedName,
       }));

@@ -123,12 +123,12 @@ def test_a_message_push_translates_its_title_and_leaves_users_text_alone(start):
     put(Provider(school.server), "de")
     school.change("ann", name="{room}" + "ö" * 100)
     phone = service.subscribe(school.server, school["bo"].user)
-    for login, room in ("ann", "team"), ("cy", "choir"):
+    for login, room in ("ann", "team"), ("cy", "@general"):
         note = {"type": "Note", "content": "@bo Grüße {author}"}
         assert request(school, login, "POST", f"/v1/activities?to={room}", note).status == 202
     school.ask("DELETE", f"/v1/identities/{school['cy'].uuid}")
     service.status = 201
-    assert {push["title"] for push in phone.wait(2)} == {"Gelöschter Benutzer in choir", "{room}" + "ö" * 94 + "…"}
+    assert {push["title"] for push in phone.wait(2)} == {"Gelöschter Benutzer in Allgemein", "{room}" + "ö" * 94 + "…"}
     assert phone.texts() == ["@bo Grüße {author}"] * 2
 
 

@@ -564,7 +564,7 @@ def test_failures_of_the_push_service_are_explained_and_can_be_retried(team, ann
 def test_an_endpoint_that_the_server_refuses_is_explained(start, service, window):
     other = start.keep(PushService())
     ann = Browser(window, new_team(start, service, push_origins=other.origin)).permit().visit("ann", "7b", keep=True)
-    ann.switch_on("The server has refused this device:").reads("push_origins")
+    ann.switch_on("The server has refused this device:").reads("does not support your browser’s push service")
     assert ann.run("return calls.at(-1)") == "unsubscribe"
 
 

@@ -24,7 +24,7 @@ import translations  # noqa: E402
 
 LANGUAGE = os.environ.get("HERALD_WALK", PSEUDO_TAG)
 EMAIL, PASSWORD = "ann@example.org", "correct horse battery"
-DATA = [*NAMES, *NAMES.values(), EMAIL, "Herald", "General", "7b", "10a", "Wiki", "wiki.example", "Chrome, Linux", "Laptop",
+DATA = [*NAMES, *NAMES.values(), EMAIL, "Herald", "7b", "10a", "Wiki", "wiki.example", "Chrome, Linux", "Laptop",
         "lunch", "chess", "Ahoy", "Pizza", "boat", ".png", ".txt", "@all", "a test"]
 
 
