@@ -97,13 +97,14 @@ export function findEmoji(text) {
   const matches = ({ words }) => starts.every((start) => words.includes(start));
   /** @param {Emoji} emoji */
   const rank = (emoji) => {
-    const names = [...emoji.codes, toCode(emoji.name)];
+    const names = [...emoji.codes, toCode(emoji.name)],
+      hasWholeWords = starts.every((start) => `${emoji.words}_`.includes(`${start}_`));
     // Whole words precede parts of words, so that "Herz" lists all hearts before Herzegovina.
     return [
       byCode.get(code) === emoji,
-      names.includes(code),
+      names.includes(code) || (hasWholeWords && COMMON.includes(emoji.text)),
       `_${names.join("_")}_`.includes(`_${code}_`),
-      starts.every((start) => `${emoji.words}_`.includes(`${start}_`)),
+      hasWholeWords,
       names.some((one) => one.startsWith(code)),
       true,
     ].indexOf(true);

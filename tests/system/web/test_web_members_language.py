@@ -78,8 +78,7 @@ def test_the_picker_searches_in_english_if_the_translated_names_do_not_load(team
     for fault, word, title in ("502", "heart", "red heart"), ("pass", "Herz", "rotes Herz"):
         team.proxy.rule = lambda request, fault=fault: fault if "chat_emoji_de" in request else "pass"
         chat.reload()
-        chat.click(".message-text")
-        chat.click("[title='Reaktion hinzufügen']")
+        chat.ready().act("Hallo", "Reagieren")
         chat.type(".emoji-picker input", word)
         chat.wait("document.querySelector('.emoji-grid button').title === a[0]", title)
     chat.check_screen("emoji-de")
