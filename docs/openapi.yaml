@@ -7427,6 +7427,91 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/notify/email:
+    get:
+      operationId: getEmailNotifications
+      tags: [activities]
+      summary: Get the switch for e-mails about missed messages
+      description: >-
+        The switch starts as on. The e-mails also need a verified address.
+      security: [{account: []}, {session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EmailNotifications'}
+              example: {enabled: true, available: true}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: setEmailNotifications
+      tags: [activities]
+      summary: Turn e-mails about missed messages on or off
+      description: >-
+        Needs the feature `notifications`.
+      security: [{account: []}, {session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/EmailNotificationsChoice'}
+            example: {enabled: false}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8317,6 +8402,15 @@ components:
         sent: {type: integer, format: int64}
         failed: {type: integer, format: int64, description: E-mails that were rejected or given up.}
         trouble: {type: string, description: Why e-mails are waiting.}
+        missed:
+          description: E-mails about missed messages in the last 24 hours, while they are turned on.
+          type: object
+          required: [limit, sent, dropped]
+          properties:
+            limit: {type: integer, format: int32, description: The setting `herald.mail.missed`.}
+            sent: {type: integer, format: int32}
+            dropped: {type: integer, format: int32}
+            trouble: {type: string, description: Why the setting does not work on this node.}
         last_failure:
           type: object
           required: [at, to, error]
@@ -9121,6 +9215,18 @@ components:
               created_at: {type: string, format: date-time}
               expires_at: {type: string, format: date-time, description: Absent if it never expires.}
         next: {type: [string, 'null']}
+    EmailNotifications:
+      type: object
+      required: [enabled, available]
+      properties:
+        enabled: {type: boolean}
+        available: {type: boolean, description: Whether the site sends such e-mails.}
+    EmailNotificationsChoice:
+      type: object
+      additionalProperties: false
+      required: [enabled]
+      properties:
+        enabled: {type: boolean}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

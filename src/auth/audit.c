@@ -389,6 +389,8 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_FILE_ADD:
     case CHANGE_FILE_WRITE:
     case CHANGE_FILE_DELETE:
+    case CHANGE_MISSED_MAIL:
+    case CHANGE_MISSED_DROP:
     case CHANGE_LAST_ACTIVE:
     case CHANGE_LOGOUTS_FINISH:
     case CHANGE_SEND_PROGRESS:
@@ -458,6 +460,8 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
     case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT:
+    case CHANGE_MISSED_OFF:
+    case CHANGE_MISSED_ON:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_RENEW:

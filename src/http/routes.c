@@ -14,6 +14,7 @@
 #include "http/forward/forward_routes.h"
 #include "http/handlers.h"
 #include "http/mail/mail_routes.h"
+#include "http/mail/missed_routes.h"
 #include "http/messaging/features.h"
 #include "http/messaging/history.h"
 #include "http/messaging/push_routes.h"
@@ -307,7 +308,7 @@ static const struct api_section *const sections[] = {
     &mail_api,      &history_api, &user_rooms_api,      &read_markers_api, &preferences_api, &features_api,
     &reactions_api, &typing_api,  &status_api,          &privacy_api,      &forward_api,     &webhooks_api,
     &incoming_api,  &push_api,    &files_api,           &download_api,     &avatars_api,     &erasure_api,
-    &signups_api,   &unix_api,    &account_history_api, &leavers_api,
+    &signups_api,   &unix_api,    &account_history_api, &leavers_api,      &missed_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -11,6 +11,7 @@
 #include "http/internal/control.h"
 #include "http/internal/node_port.h"
 #include "http/mail/invitations.h"
+#include "http/mail/missed_routes.h"
 #include "http/ops/load_history.h"
 #include "http/ops/privacy.h"
 #include "http/ops/problem_monitor.h"
@@ -82,13 +83,14 @@ static void on_member(void *context, int fd, const struct address *from) {
 
 // --- startup ----------------------------------------------------------------------------------------------
 
-static void configure_push(struct http_server *server) {
+static void configure_notifications(struct http_server *server) {
     struct push_settings settings = {.private_directory = server->settings.directory == DIRECTORY_ADMIN};
     char home[HTTP_HOME_SIZE];
     http_server_home(server, home);
     str_copy(str_of(home), settings.address, sizeof settings.address);
     str_copy(str_of(server->settings.push_origins), settings.origins, sizeof settings.origins);
     push_configure(server->push, &settings);
+    missed_configure(server->missed, server->settings.web == WEB_YES ? home : "");
 }
 
 static int start_sender(struct http_server *server, struct err *err) {
@@ -100,7 +102,10 @@ static int start_sender(struct http_server *server, struct err *err) {
     if (server->push == NULL) return -1;
     server->logouts = logout_transport_open(server->sender, err);
     if (server->logouts == NULL) return -1;
-    configure_push(server);
+    server->missed = missed_open(server->sender, server->on.proposer, server->push, server->mailer,
+                                 missed_email_write, err);
+    if (server->missed == NULL) return -1;
+    configure_notifications(server);
     return sender_start(server->sender, err);
 }
 
@@ -180,7 +185,9 @@ void http_server_add_metrics(struct http_server *server, int (*write)(void *cont
 
 int http_server_configure_mail(struct http_server *server, const struct smtp_settings *settings,
                                struct err *err) {
-    return mailer_configure(server->mailer, settings, err);
+    int rc = mailer_configure(server->mailer, settings, err);
+    sender_recheck_use(server->sender);
+    return rc;
 }
 
 static void name_listener(struct http_server *server) {
@@ -199,7 +206,7 @@ int http_server_listen(struct http_server *server, struct listener *opened, stru
         opened != NULL ? opened : listener_open(server->on.loop, &settings->listen, on_accepted, server, err);
     if (server->listener == NULL) return -1;
     name_listener(server);
-    configure_push(server);
+    configure_notifications(server);
     if (opened == NULL)
         return listener_trust(server->listener, &settings->proxy_from, settings->request_timeout_ms, err);
     listener_redirect(opened, on_accepted, server);
@@ -237,7 +244,7 @@ void http_server_reload(struct http_server *server, const struct http_settings *
     member_note_url(server->member, settings->address);
     problem_monitor_reload(server->monitor);
     http_server_send_logouts(server);
-    configure_push(server);
+    configure_notifications(server);
     for (unsigned i = 0; i < server->workers_open; i++) worker_reload(&server->workers[i], &server->settings);
 }
 
@@ -297,8 +304,9 @@ void http_server_close(struct http_server *server) {
     second_factors_fini(&server->second_factors);
     if (server->mailbox != NULL) mailbox_close(server->mailbox);
     invitations_close(server->invitations);
+    sender_close(server->sender); // Its last results can still submit an e-mail.
     mailer_close(server->mailer);
-    sender_close(server->sender);
+    missed_close(server->missed);
     webhook_transport_close(server->webhooks);
     logout_transport_close(server->logouts);
     push_close(server->push);

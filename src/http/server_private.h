@@ -42,6 +42,7 @@ struct http_server {
     struct webhook_transport *webhooks;
     struct logout_transport *logouts;
     struct push *push;
+    struct missed *missed;
     struct invitations *invitations;
     struct mail_limits *mail_limits;
     struct rate_table *webhook_posts;   // limits the posts of each incoming webhook

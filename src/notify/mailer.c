@@ -30,6 +30,8 @@ struct mailer {
     struct mailer_status status;
     uint64_t resume_ms; // The queue pauses until this time.
     unsigned pause_ms;
+    uint64_t missed_resume_ms; // The same two fields for EMAIL_MISSED, which observes both pauses.
+    unsigned missed_pause_ms;
     bool urgent_turn;                       // See take_next.
     const struct outgoing_email *postponed; // the latest e-mail that failed after RCPT, while it is queued
     struct log_backoff logged;
@@ -49,7 +51,8 @@ const char *email_kind_name(enum email_kind kind) {
                                         [EMAIL_NOTICE] = "notice",
                                         [EMAIL_PROBLEM] = "problem",
                                         [EMAIL_VERIFICATION] = "verification",
-                                        [EMAIL_INVITATION] = "invitation"};
+                                        [EMAIL_INVITATION] = "invitation",
+                                        [EMAIL_MISSED] = "missed"};
     return names[kind];
 }
 
@@ -91,9 +94,15 @@ static void note_failure(struct mailer *mailer, struct outgoing_email *email, co
 // e-mails therefore cannot use every turn, and untried invitations cannot starve a deferred password reset.
 static struct outgoing_email *take_next(struct mailer *mailer, uint64_t now_ms, uint64_t *wake_ms) {
     struct outgoing_email *email, *next = NULL;
+    bool reset_waits = false;
     *wake_ms = NEVER;
     DL_FOREACH(mailer->queue, email) {
         uint64_t due_ms = email->due_ms > mailer->resume_ms ? email->due_ms : mailer->resume_ms;
+        // The mail server may have deferred a reset at a rate limit, which missed messages must not use up again.
+        reset_waits |= email->kind == EMAIL_RESET && email->pause_ms < 2 * SERVER_PAUSE_MAX_MS;
+        if (email->kind == EMAIL_MISSED && (next != NULL || reset_waits)) break;
+        if (email->kind == EMAIL_MISSED && due_ms < mailer->missed_resume_ms)
+            due_ms = mailer->missed_resume_ms;
         bool at_once = email->home != NULL || email->expires_ms <= now_ms;
         if (at_once || (due_ms <= now_ms && (next == NULL || email->pause_ms < next->pause_ms))) {
             next = email;
@@ -109,6 +118,13 @@ static struct outgoing_email *take_next(struct mailer *mailer, uint64_t now_ms, 
 // queue's pause, unless they are the retries of a single e-mail.
 static void pause_queue(struct mailer *mailer, const struct outgoing_email *email, enum smtp_result result,
                         uint64_t now_ms) {
+    if (email->kind == EMAIL_MISSED) {
+        bool finished = result == SMTP_SENT || result == SMTP_REJECTED;
+        mailer->missed_pause_ms =
+            finished ? 0 : clock_backoff(mailer->missed_pause_ms, PAUSE_FIRST_MS, SERVER_PAUSE_MAX_MS);
+        mailer->missed_resume_ms = now_ms + mailer->missed_pause_ms;
+        if (!finished) return;
+    }
     if (mailer->pause_ms > 0) mailer->urgent_turn = !mailer->urgent_turn;
     if (result == SMTP_SENT || result == SMTP_REJECTED)
         mailer->pause_ms = 0;
@@ -269,6 +285,7 @@ int mailer_configure(struct mailer *mailer, const struct smtp_settings *settings
     pthread_mutex_lock(&mailer->lock);
     mailer->settings = *settings;
     mailer->resume_ms = mailer->pause_ms = 0;
+    mailer->missed_resume_ms = mailer->missed_pause_ms = 0;
     for (struct outgoing_email *email = mailer->queue; email != NULL; email = email->next) email->due_ms = 0;
     status->enabled = enabled;
     if (!enabled) status->trouble[0] = '\0';

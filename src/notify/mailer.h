@@ -22,7 +22,8 @@ enum email_kind {
     EMAIL_NOTICE,
     EMAIL_PROBLEM,
     EMAIL_VERIFICATION,
-    EMAIL_INVITATION
+    EMAIL_INVITATION,
+    EMAIL_MISSED // Its failures pause only the e-mails of this kind.
 };
 
 // An e-mail stays EMAIL_UNSENT if it is outdated or the server stops. Its creator may withdraw it before submitting it.

@@ -51,6 +51,22 @@ const char *push_remedy(struct push *push, const char *error) {
     return remedy;
 }
 
+struct device_search {
+    const struct push_queue *queue;
+    bool found;
+};
+
+static bool check_device(const struct push_subscription *subscription, void *context) {
+    struct device_search *search = context;
+    search->found = push_queue_reaches(search->queue, subscription);
+    return !search->found;
+}
+
+int push_reaches(struct push *push, struct store *store, const struct uuid *account, struct err *err) {
+    struct device_search search = {.queue = &push->queue};
+    return store_push_of_account(store, account, check_device, &search, err) < 0 ? -1 : search.found;
+}
+
 // --- the transport ------------------------------------------------------------------------------------------
 
 static int is_used(void *context, struct store *store, struct err *err) {

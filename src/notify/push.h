@@ -22,6 +22,11 @@ int push_write_metrics(struct push *push, struct buf *out);
 // Returns the remedy for the error in the cursor of push notifications. Any thread may call this.
 const char *push_remedy(struct push *push, const char *error);
 
+// Returns 1 if the account has a working subscription, 0 if not, and -1 on error. A subscription does not work if its
+// session has expired, push_origins excludes it, or its service currently fails for all devices or for this device.
+// Only the step of a transport that was added later may call this.
+int push_reaches(struct push *push, struct store *store, const struct uuid *account, struct err *err);
+
 // A test notification. Any node sends it at once, even before a Retry-After, and does not retry it.
 struct push_test {
     // The caller sets these fields and zeroes the others. `done` is posted to `home` with the result.

@@ -12,6 +12,7 @@
 #include "wire/json_writer.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define TITLE_LENGTH 100 // characters
 
@@ -27,6 +28,16 @@ struct push_message push_message_of(const struct stored_message *stored) {
 
 bool push_message_is_direct(const struct push_message *message) {
     return message->room < ROOM_GENERAL;
+}
+
+static int compare_by_room(const void *left, const void *right) {
+    const struct push_message *a = left, *b = right;
+    if (a->room != b->room) return a->room < b->room ? -1 : 1;
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+void push_messages_sort_by_room(struct push_message *messages, size_t count) {
+    if (count > 0) qsort(messages, count, sizeof *messages, compare_by_room);
 }
 
 static bool is_mentioned(const struct push_message *message, const struct uuid *account) {
@@ -113,6 +124,16 @@ int push_reader_read(struct push_reader *reader, struct store *store, uint64_t i
     return err_set(err, why.code, "%s", why.text);
 }
 
+int push_message_find_mentions(struct push_message *message, struct push_reader *reader, struct store *store,
+                               struct err *err) {
+    int found = push_reader_read(reader, store, message->id, err);
+    if (found != 1) return found;
+    message->mentions_everyone = reader->message.mentions_everyone;
+    return buf_append_str(&message->mentioned, buf_str(&reader->message.mentioned)) == 0
+               ? 0
+               : err_set(err, ERR_MEMORY, "out of memory");
+}
+
 void push_reader_fini(struct push_reader *reader) {
     parser_close(reader->parser);
     buf_free(&reader->message.mentioned);
@@ -124,6 +145,41 @@ void push_reader_fini(struct push_reader *reader) {
 }
 
 // --- recipients ---------------------------------------------------------------------------------------------
+
+static int compare_uuids(const void *a, const void *b) {
+    return memcmp(a, b, sizeof(struct uuid));
+}
+
+static void remove_repetitions(struct buf *list) {
+    struct uuid *uuids = (struct uuid *)list->data;
+    size_t count = list->len / sizeof *uuids, kept = 1;
+    if (count == 0) return;
+    qsort(uuids, count, sizeof *uuids, compare_uuids);
+    for (size_t i = 1; i < count; i++)
+        if (!uuid_equal(&uuids[i], &uuids[kept - 1])) uuids[kept++] = uuids[i];
+    buf_truncate(list, kept * sizeof *uuids);
+}
+
+int push_list_candidates(struct store *store, const struct push_audience *audience,
+                         const struct push_message *messages, size_t count, struct buf *accounts,
+                         struct err *err) {
+    struct notify_default preset;
+    if (push_message_is_direct(messages))
+        return buf_append(accounts, messages->pair, sizeof messages->pair) == 0
+                   ? 0
+                   : err_set(err, ERR_MEMORY, "out of memory");
+    if (store_notify_default(store, &(struct room_ref){.uuid = messages->group}, &preset, err) != 0)
+        return -1;
+    for (size_t i = 0; i < count; i++)
+        if (preset.level == NOTIFY_ALL || messages[i].mentions_everyone)
+            return audience->in_room(store, messages->room, accounts, err);
+    for (size_t i = 0; i < count; i++)
+        if (buf_append_str(accounts, buf_str(&messages[i].mentioned)) != 0)
+            return err_set(err, ERR_MEMORY, "out of memory");
+    if (audience->wanting_all(store, &messages->group, accounts, err) != 0) return -1;
+    remove_repetitions(accounts);
+    return 0;
+}
 
 int push_recipient_find(struct push_recipient *recipient, struct store *store, const struct uuid *account,
                         const struct push_message *message, struct err *err) {

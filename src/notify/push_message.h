@@ -21,6 +21,7 @@ struct push_message {
 // Returns the message without its mentions.
 struct push_message push_message_of(const struct stored_message *stored);
 bool push_message_is_direct(const struct push_message *message);
+void push_messages_sort_by_room(struct push_message *messages, size_t count); // and then by ID
 
 // Keeps the message that was read last, so that it is parsed only once for all of its recipients. It starts as zeros.
 struct push_reader {
@@ -37,6 +38,20 @@ struct push_reader {
 void push_reader_fini(struct push_reader *reader); // The reader stays usable.
 // Reads the current version of a message into reader->message and reader->text. Returns 0 if it was deleted.
 int push_reader_read(struct push_reader *reader, struct store *store, uint64_t id, struct err *err);
+// Adds the mentions to a result of push_message_of. Returns 0 or -1.
+int push_message_find_mentions(struct push_message *message, struct push_reader *reader, struct store *store,
+                               struct err *err);
+
+// The functions that list the accounts which a transport may reach, as in store/signin/push_subscriptions.h.
+struct push_audience {
+    int (*in_room)(struct store *store, int64_t room, struct buf *accounts, struct err *err);
+    int (*wanting_all)(struct store *store, const struct uuid *room, struct buf *accounts, struct err *err);
+};
+// Fills an empty buffer with the UUIDs of the accounts that one or more messages of a single room may concern.
+// Returns 0 or -1.
+int push_list_candidates(struct store *store, const struct push_audience *audience,
+                         const struct push_message *messages, size_t count, struct buf *accounts,
+                         struct err *err);
 
 // An account's state in one room.
 struct push_recipient {

@@ -355,6 +355,16 @@ void push_queue_note_recovery(struct push_queue *queue, const char *endpoint) {
     if (service != NULL) push_health_forget_failures(&service->health);
 }
 
+bool push_queue_reaches(const struct push_queue *queue, const struct push_subscription *subscription) {
+    struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
+    struct push_service *service = NULL;
+    if (origin.len == 0 || has_lapsed(subscription)) return false;
+    HASH_FIND(hh, queue->services, origin.ptr, origin.len, service);
+    if (service == NULL || service->health.failures == 0) return true;
+    const struct push_health *health = &service->health;
+    return !(health->reported && health->widespread) && !uuid_equal(&health->subscription, &subscription->id);
+}
+
 void push_queue_clear(struct push_queue *queue) {
     struct push_entry *entry, *next_entry;
     struct push_service *service, *next_service;

@@ -46,3 +46,5 @@ void push_queue_report(const struct push_queue *queue, struct send_cursor *curso
 // Forgets the failures of an endpoint's service, which has accepted a test notification.
 void push_queue_note_recovery(struct push_queue *queue, const char *endpoint);
 void push_queue_clear(struct push_queue *queue); // Cancels all requests and frees all entries.
+// Returns whether a subscription works, as push_reaches (push.h) defines it.
+bool push_queue_reaches(const struct push_queue *queue, const struct push_subscription *subscription);

@@ -62,45 +62,6 @@ static bool may_search(const struct selection *selection) {
     return selection->reader->lookups < selection->lookups_end;
 }
 
-static int find_mentions(struct selection *selection, struct push_message *message) {
-    const struct push_message *parsed = &selection->reader->message;
-    int found = push_reader_read(selection->reader, selection->store, message->id, selection->err);
-    if (found != 1) return found;
-    message->mentions_everyone = parsed->mentions_everyone;
-    return buf_append_str(&message->mentioned, buf_str(&parsed->mentioned)) == 0
-               ? 0
-               : err_set(selection->err, ERR_MEMORY, "out of memory");
-}
-
-static int compare_uuids(const void *a, const void *b) {
-    return memcmp(a, b, sizeof(struct uuid));
-}
-
-// Fills `accounts` with UUIDs. Equal UUIDs are adjacent.
-static int list_candidates(const struct selection *selection, const struct room_page *room,
-                           struct buf *accounts) {
-    const struct push_message *first = room->messages;
-    if (push_message_is_direct(first))
-        return buf_append(accounts, first->pair, sizeof first->pair) == 0
-                   ? 0
-                   : err_set(selection->err, ERR_MEMORY, "out of memory");
-    struct notify_default preset;
-    if (store_notify_default(selection->store, &(struct room_ref){.uuid = first->group}, &preset,
-                             selection->err) != 0)
-        return -1;
-    for (size_t i = 0; i < room->due; i++)
-        if (preset.level == NOTIFY_ALL || room->messages[i].mentions_everyone)
-            return store_push_accounts_in_room(selection->store, first->room, accounts, selection->err);
-    for (size_t i = 0; i < room->due; i++)
-        if (buf_append_str(accounts, buf_str(&room->messages[i].mentioned)) != 0)
-            return err_set(selection->err, ERR_MEMORY, "out of memory");
-    if (store_push_accounts_wanting_all(selection->store, &first->group, accounts, selection->err) != 0)
-        return -1;
-    if (accounts->len > 0)
-        qsort(accounts->data, accounts->len / sizeof(struct uuid), sizeof(struct uuid), compare_uuids);
-    return 0;
-}
-
 // Sets *id to the newest of the messages from index `from` to `to` that the recipient wants. Returns 1, 0 or -1.
 static int find_newest(const struct selection *selection, const struct push_recipient *recipient,
                        const struct room_page *room, size_t from, size_t to, uint64_t *id) {
@@ -127,7 +88,9 @@ static int select_account(struct selection *selection, struct room_page *room, c
     offer->room = room->messages[0].room;
     offer->newest_id = offer->due_id;
     while (room->parsed < room->count && may_search(selection))
-        if (find_mentions(selection, &room->messages[room->parsed++]) != 0) return -1;
+        if (push_message_find_mentions(&room->messages[room->parsed++], selection->reader, selection->store,
+                                       selection->err) != 0)
+            return -1;
     if (find_newest(selection, &recipient, room, room->due, room->count, &offer->newest_id) < 0) return -1;
     return store_push_of_account(selection->store, account, make_offer, selection, selection->err) < 0 ? -1
                                                                                                        : 0;
@@ -135,11 +98,13 @@ static int select_account(struct selection *selection, struct room_page *room, c
 
 static int select_room(struct selection *selection, struct room_page *room) {
     struct buf list = {0};
-    int rc = list_candidates(selection, room, &list);
+    static const struct push_audience audience = {store_push_accounts_in_room,
+                                                  store_push_accounts_wanting_all};
+    int rc =
+        push_list_candidates(selection->store, &audience, room->messages, room->due, &list, selection->err);
     const struct uuid *accounts = (const struct uuid *)list.data;
     for (size_t i = 0; rc == 0 && i < list.len / sizeof *accounts; i++)
-        if (i == 0 || !uuid_equal(&accounts[i], &accounts[i - 1]))
-            rc = select_account(selection, room, &accounts[i]);
+        rc = select_account(selection, room, &accounts[i]);
     buf_free(&list);
     return rc;
 }
@@ -156,20 +121,16 @@ static bool add_to_page(const struct stored_message *stored, void *context) {
 // Lowers *due_id if the remaining due messages must wait for the next page.
 static int search_due_messages(struct selection *selection, uint64_t *due_id) {
     for (size_t i = 0; i < selection->count && selection->page[i].id <= *due_id; i++) {
-        if (find_mentions(selection, &selection->page[i]) != 0) return -1;
+        if (push_message_find_mentions(&selection->page[i], selection->reader, selection->store,
+                                       selection->err) != 0)
+            return -1;
         if (!may_search(selection)) *due_id = selection->page[i].id;
     }
     return 0;
 }
 
-static int compare_by_room(const void *left, const void *right) {
-    const struct push_message *a = left, *b = right;
-    if (a->room != b->room) return a->room < b->room ? -1 : 1;
-    return (a->id > b->id) - (a->id < b->id);
-}
-
 static int select_rooms(struct selection *selection, uint64_t due_id) {
-    qsort(selection->page, selection->count, sizeof *selection->page, compare_by_room);
+    push_messages_sort_by_room(selection->page, selection->count);
     for (size_t next = 0; next < selection->count;) {
         struct room_page room = {.messages = &selection->page[next]};
         for (; next < selection->count && selection->page[next].room == room.messages[0].room; next++) {

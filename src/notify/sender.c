@@ -11,9 +11,10 @@
 #include "store/send_cursors.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
-#define TRANSPORTS_MAX 3
+#define TRANSPORTS_MAX 4
 #define COMMIT_GAP_MS  20u   // Commits within this time share one step.
 #define SAVE_GAP_MS    500u  // between two changes with cursors
 #define RETRY_MS       1000u // after a database error
@@ -34,6 +35,7 @@ struct sender {
     pthread_t thread;
     bool started; // Only the main thread uses it.
     struct mail stop;
+    atomic_bool rechecks_use;
 
     // The remaining fields belong to the sender's thread while that runs.
     struct loop *loop;
@@ -193,6 +195,7 @@ static bool check_term(struct sender *sender) {
 static bool check_use(struct sender *sender) {
     uint64_t version = proposer_access_version(sender->proposer);
     bool changed = version == 0 || version != sender->access_version, any = false;
+    changed |= atomic_exchange(&sender->rechecks_use, false);
     sender->access_version = version;
     sender->reconfigured |= changed;
     for (size_t i = 0; i < sender->transport_count; i++) {
@@ -297,6 +300,10 @@ int sender_post(struct sender *sender, struct http_post *post) {
 
 struct store *sender_store(struct sender *sender) {
     return sender->store;
+}
+
+void sender_recheck_use(struct sender *sender) {
+    sender->rechecks_use = true;
 }
 
 struct mailbox *sender_mailbox(struct sender *sender) {

@@ -1,4 +1,5 @@
-// The thread that sends webhooks, push notifications and back-channel logouts. Each of the three is a *transport*.
+// The thread that sends webhooks, push notifications, back-channel logouts and e-mails about missed messages
+// (missed.h). Each of the four is a *transport*.
 // The first two have no outbox, and follow the existing tables with replicated cursors (store/send_cursors.h).
 // Logouts are rows that the sender removes when it has finished them (store/signin/due_logouts.h).
 //
@@ -54,7 +55,7 @@ struct transport {
 // `member` is NULL on a single server. It and the other arguments must outlive the sender's thread.
 struct sender *sender_open(const char *directory, struct proposer *proposer, struct member *member,
                            struct err *err);
-// Adds one of at most three transports, before sender_start. The context must stay valid until sender_close.
+// Adds one of at most four transports, before sender_start. The context must stay valid until sender_close.
 void sender_add(struct sender *sender, const struct transport *transport, void *context);
 int sender_start(struct sender *sender, struct err *err);
 // Gives running requests a second to finish, proposes the last cursors, and joins the thread. Call it before
@@ -66,6 +67,8 @@ void sender_close(struct sender *sender); // Call it after proposer_close. Accep
 
 // Mail to this mailbox is delivered on the sender's thread in every state, with the sender as its context.
 struct mailbox *sender_mailbox(struct sender *sender);
+// Makes the next poll call `is_used` again, after a change outside the database.
+void sender_recheck_use(struct sender *sender);
 
 // --- on the sender's thread ------------------------------------------------------------------------------------
 

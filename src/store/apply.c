@@ -10,6 +10,7 @@
 #include "base/expiry_date.h"
 #include "store/directory/last_active.h"
 #include "store/files/files_private.h"
+#include "store/messages/missed_mail.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
 #include "store/signin/due_logouts.h"
@@ -42,6 +43,8 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_PIN:
     case CHANGE_UNPIN: return apply_annotation;
     case CHANGE_WEBHOOK_POST: return apply_webhook_post;
+    case CHANGE_MISSED_MAIL: return apply_missed_mail;
+    case CHANGE_MISSED_DROP: return apply_missed_drop;
     case CHANGE_LAST_ACTIVE: return apply_last_active;
     case CHANGE_LOGOUTS_FINISH: return apply_logouts_finish;
     case CHANGE_SEND_PROGRESS: return apply_send_progress;
@@ -108,6 +111,8 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_ROOM_NOTIFY_PUT: return apply_room_notify_put;
     case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT: return apply_notify_put;
+    case CHANGE_MISSED_OFF:
+    case CHANGE_MISSED_ON: return apply_missed_switch;
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: return apply_block;
     case CHANGE_AVATAR_PUT: return apply_avatar_put;

@@ -208,3 +208,16 @@ int store_run_with_id(struct store *store, enum statement which, const struct uu
     struct row row = row_begin_with_id(store, which, id);
     return row_run(&row, err);
 }
+
+int row_append_uuids(struct row *row, struct buf *uuids, struct err *err) {
+    struct uuid uuid;
+    int more;
+    do {
+        more = row_next(row, err);
+        if (more == 1 && !row_bytes(row, 0, &uuid, sizeof uuid)) more = row_damaged(row, err);
+        if (more == 1 && buf_append(uuids, &uuid, sizeof uuid) != 0)
+            more = err_set(err, ERR_MEMORY, "out of memory");
+    } while (more == 1);
+    row_end(row);
+    return more;
+}

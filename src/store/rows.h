@@ -47,6 +47,8 @@ int row_next(struct row *row, struct err *err);
 void row_end(struct row *row);
 // Runs and ends a statement that returns no rows. Returns 0 or -1.
 int row_run(struct row *row, struct err *err);
+// Runs and ends a statement, and appends the UUID in the first column of each row. Returns 0 or -1.
+int row_append_uuids(struct row *row, struct buf *uuids, struct err *err);
 
 uint64_t row_natural(struct row *row, int column);
 int64_t row_number(struct row *row, int column);

@@ -378,6 +378,7 @@ static const struct {
     {24, RETIRED_SECRETS_MIGRATION},
     // The tables behind batch level 22.
     {25, NOTIFY_DEFAULTS_MIGRATION},
+    {25, MISSED_MAIL_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -15,6 +15,7 @@
 #include "store/messages/annotations_sql.h"
 #include "store/messages/markers_sql.h"
 #include "store/messages/message_statements.h"
+#include "store/messages/missed_mail_sql.h"
 #include "store/messages/moderation_sql.h"
 #include "store/messages/room_preferences_sql.h"
 #include "store/messages/user_rooms_sql.h"
@@ -72,6 +73,7 @@ enum {
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     AVATAR_STATEMENTS(X)                                                                                     \
+    MISSED_MAIL_STATEMENTS(X)                                                                                \
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
     RETIRED_SECRET_STATEMENTS(X)                                                                             \
     LOGOUT_STATEMENTS(X)                                                                                     \

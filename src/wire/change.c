@@ -14,6 +14,7 @@
 #include "wire/file_change.h"
 #include "wire/last_active_change.h"
 #include "wire/logout_change.h"
+#include "wire/missed_change.h"
 #include "wire/preference_change.h"
 #include "wire/push_change.h"
 #include "wire/send_cursor.h"
@@ -366,6 +367,8 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_PIN:
     case CHANGE_UNPIN: annotation_change_code(coder, change); break;
     case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
+    case CHANGE_MISSED_MAIL:
+    case CHANGE_MISSED_DROP: missed_change_code(coder, change); break;
     case CHANGE_LAST_ACTIVE: last_active_code(coder, &change->value); break;
     case CHANGE_LOGOUTS_FINISH: logouts_finish_code(coder, &change->value); break;
     case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;
@@ -436,6 +439,8 @@ static void code_kind_with_event(struct coder *coder, struct change *change, boo
     case CHANGE_ROOM_NOTIFY_PUT:
     case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT:
+    case CHANGE_MISSED_OFF:
+    case CHANGE_MISSED_ON:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: preference_change_code(coder, change); break;
     case CHANGE_AVATAR_PUT: avatar_change_code(coder, change); break;

@@ -51,13 +51,15 @@ static const struct known_setting table[] = {
     {"herald.files.rate", KNOWN_SIZE, false, 1, INT64_MAX,
      "a size above 0 and below 8388608TiB, such as 8MiB", "4MiB",
      "the bytes of uploads to each cluster node per second"},
-    // Applying a change reads the next three rows, so another range or default needs a new batch level.
+    // Applying a change reads the next four rows, so another range or default needs a new batch level.
     {"herald.session.length", KNOWN_AGE, false, 1000, 3650 * DAY_MS,
      "a duration from 1s to 3650d, such as 8h", "12h", "the lifetime of a session that is not kept"},
     {"herald.session.keep", KNOWN_AGE, false, 1000, 3650 * DAY_MS, "a duration from 1s to 3650d, such as 90d",
      "30d", "how long a kept session lasts without use"},
     {"herald.session.max", KNOWN_AGE, false, 1000, 3650 * DAY_MS, "a duration from 1s to 3650d, such as 180d",
      "365d", "how long a kept session lasts even in use"},
+    {"herald.mail.missed", KNOWN_COUNT, false, 0, 10000, "a whole number from 0 to 10000, such as 200", "0",
+     "the e-mails a day about missed messages"},
     {"herald.admin_second_factor", KNOWN_LINE_SWITCH, false, 0, 0, "on or off", "off",
      "whether admins need a second factor"},
     {"herald.ignore", KNOWN_PROBLEMS, false, 0, 0,
@@ -101,6 +103,7 @@ static bool in_range(const struct known_setting *setting, uint64_t number) {
 static bool read_number(const struct known_setting *setting, struct str stored, uint64_t *number) {
     struct str text = trim_end(stored);
     if (text.len == 0) return false;
+    if (setting->type == KNOWN_COUNT) return text_parse_u64(text, number) && in_range(setting, *number);
     if (setting->type == KNOWN_SIZE)
         return text_parse_size(text, number) && (*number > 0 || setting->least == 0);
     return !text_parse_u64(text, number) && text_parse_duration(text, number) && in_range(setting, *number);
@@ -144,6 +147,7 @@ bool known_setting_is_valid(const struct known_setting *setting, struct str stor
                str_equal_text(text, "off");
     case KNOWN_CREATORS: return str_equal_text(text, "anyone") || str_equal_text(text, "admins");
     case KNOWN_SIZE:
+    case KNOWN_COUNT:
     case KNOWN_AGE: return read_number(setting, stored, &number) && in_range(setting, number);
     case KNOWN_PROBLEMS: return known_setting_problems(stored, &problems);
     case KNOWN_LINE:
@@ -247,6 +251,7 @@ static const char *translate(enum known_type type, struct str text, char spellin
     case KNOWN_AGE:
         if (is_one_of("none never off unlimited", text)) return "";
         return parse_quantity(text, age_units, &number) ? spell(type, number, spelling) : NULL;
+    case KNOWN_COUNT: return off || is_one_of("none", text) ? "0" : NULL;
     case KNOWN_PROBLEMS: return off || is_one_of("none", text) ? "" : NULL;
     case KNOWN_LINE: break;
     }

@@ -16,6 +16,7 @@ enum known_type {
     KNOWN_CREATORS,
     KNOWN_SIZE,
     KNOWN_AGE,
+    KNOWN_COUNT,
     KNOWN_LINE,
     KNOWN_PROBLEMS, // names from base/problem_list.h
 };
@@ -24,7 +25,7 @@ struct known_setting {
     const char *key;
     enum known_type type;
     bool retains;         // Lowering the value deletes messages or files.
-    uint64_t least, most; // bytes or milliseconds
+    uint64_t least, most; // bytes, milliseconds or a count
     const char *values;   // the valid values, for error messages and the manual
     const char *fallback; // the default in a new database; empty if there is none
     const char *controls; // the summary in `herald help settings`
@@ -43,7 +44,7 @@ bool known_setting_accept(const struct known_setting *setting, struct str typed,
                           char spelling[KNOWN_SPELLING_SIZE], struct str *stored);
 // Returns true if the parsers understand a stored value and it is in range.
 bool known_setting_is_valid(const struct known_setting *setting, struct str stored);
-// Returns the bytes or milliseconds that a stored size or age puts in force. UINT64_MAX means no limit.
+// Returns the number that a stored size, age or count puts in force. UINT64_MAX means no limit.
 uint64_t known_setting_limit(const struct known_setting *setting, struct str stored);
 // Reads the set of problems in a value of herald.ignore. Returns false, and leaves *problems, if the value is invalid.
 bool known_setting_problems(struct str stored, uint64_t *problems);

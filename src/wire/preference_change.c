@@ -50,7 +50,8 @@ void preference_change_code(struct coder *coder, struct change *change) {
     if (change->kind == CHANGE_TOPIC_PUT) {
         code_value(coder, &change->value, TOPIC_MAX);
         coder_require(coder, coder->status != 0 || topic_is_valid(change->value));
-    } else if (change->kind != CHANGE_BLOCK_ADD && change->kind != CHANGE_BLOCK_REMOVE) {
+    } else if (change->kind == CHANGE_NOTIFY_PUT || change->kind == CHANGE_NOTIFY_DELETE ||
+               change->kind == CHANGE_ROOM_NOTIFY_PUT) {
         code_value(coder, &change->value, NOTIFY_CHOICE_SIZE);
         coder_require(coder, coder->status != 0 || has_valid_choice(change));
     }

@@ -59,6 +59,7 @@ class MailServer:
         self.replies = {}  # Maps an address to the replies that its next RCPT commands get.
         self.hang_at = None  # "DATA", "QUIT", or "ACCEPT", which keeps the e-mail and then does not reply
         self.hanging = False
+        self.quota = None  # It refuses further e-mails once it has received this many.
         self._controller = None
         self.start()
 
@@ -116,6 +117,8 @@ class MailServer:
     async def handle_RCPT(self, _server, _session, envelope, address, _options):
         if self.replies.get(address):
             return self.replies[address].pop(0)
+        if self.quota is not None and len(self.received) >= self.quota:
+            return "550 5.4.5 Daily sending quota exceeded"
         envelope.rcpt_tos.append(address)
         return "250 OK"
 

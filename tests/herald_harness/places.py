@@ -136,3 +136,20 @@ class WallClock:
     def jump(self, ahead):
         with self._file.open("r+b" if self._file.exists() else "wb") as file:
             file.write(struct.pack("=q", ahead))
+
+
+class FakeTime:
+    """Like WallClock, but libfaketime also advances the monotonic clock. It needs a build without sanitizers."""
+
+    def __init__(self, folder):
+        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+        if library is None:
+            pytest.skip("libfaketime is not installed")
+        self.file, self.now = folder / "faketime", 0
+        self.env = {"LD_PRELOAD": str(library), "FAKETIME_TIMESTAMP_FILE": str(self.file), "FAKETIME_NO_CACHE": "1"}
+        self.set(0)
+
+    def set(self, seconds):
+        self.now, draft = seconds, self.file.with_suffix(".new")
+        draft.write_text(f"+{seconds}\n")
+        draft.replace(self.file)

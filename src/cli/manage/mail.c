@@ -68,13 +68,19 @@ static int add_field(struct buf *out, const char *before, const struct value *ob
 
 static int describe_status(struct buf *out, const struct value *status) {
     const struct value *failure = value_member(status, "last_failure");
+    const struct value *missed = value_member(status, "missed");
     if (!value_is_true(value_member(status, "enabled")))
-        return buf_append_text(out, "mail is off; set the server options smtp and mail_from");
+        return buf_append_text(out, "mail is off; set the server options smtp and mail_from") ||
+               add_field(out, "\n", missed, "trouble");
     return add_field(out, "server:       ", status, "server") ||
            add_field(out, "\nfrom:         ", status, "from") ||
            add_field(out, "\nqueued:       ", status, "queued") ||
            add_field(out, "\nsent:         ", status, "sent") ||
            add_field(out, "\nfailed:       ", status, "failed") ||
+           add_field(out, "\nmissed:       limit ", missed, "limit") ||
+           add_field(out, "; in the last 24 hours: sent ", missed, "sent") ||
+           add_field(out, ", dropped ", missed, "dropped") ||
+           add_field(out, "\nproblem:      ", missed, "trouble") ||
            add_field(out, "\nproblem:      ", status, "trouble") ||
            add_field(out, "\nlast failure: ", failure, "at") || add_field(out, " to ", failure, "to") ||
            add_field(out, ": ", failure, "error");

@@ -188,6 +188,8 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_ROOM_NOTIFY_PUT:
     case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT:
+    case CHANGE_MISSED_OFF:
+    case CHANGE_MISSED_ON:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
     case CHANGE_AVATAR_PUT:

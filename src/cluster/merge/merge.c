@@ -10,6 +10,7 @@
 #include "store/directory/account_expiry.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
+#include "store/messages/missed_mail.h"
 #include "store/messages/room_preferences.h"
 #include "store/signin/lifetimes.h"
 #include "store/signin/signups.h"
@@ -447,6 +448,17 @@ static int advise_block(const struct merge *merge, const struct logged *logged, 
     return MERGE_PROPOSE;
 }
 
+// E-mails about missed messages stay off if the user has turned them off on either side.
+static int advise_missed_off(const struct merge *merge, const struct logged *logged, struct change *change,
+                             struct err *err) {
+    struct missed_user had;
+    if (merge->drops_notifications || was_deleted(merge, &logged->member)) return MERGE_NOTHING;
+    if (store_missed_user(merge->had, &logged->member, &had, err) < 0) return -1;
+    *change = (struct change){
+        .kind = CHANGE_MISSED_OFF, .at_ms = logged->at_ms, .uuid = logged->member, .member = logged->member};
+    return had.turned_off ? MERGE_PROPOSE : MERGE_NOTHING;
+}
+
 // --- settings -----------------------------------------------------------------------------------------------
 
 // Rules 4 and 5 for herald.private. The first change of the setting already turns it on, even if a later change
@@ -552,6 +564,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
     case CHANGE_ROOM_NOTIFY_PUT: return advise_notify_default(merge, logged, change, value, err);
     case CHANGE_AVATAR_PUT: return merge_advise_avatar(merge, logged, change, value, err);
+    case CHANGE_MISSED_OFF: return advise_missed_off(merge, logged, change, err);
     case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
     case CHANGE_UNIX_ADD:
     case CHANGE_UNIX_MODIFY:
@@ -562,7 +575,8 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_SIGNUP_ADD:
     case CHANGE_SIGNUP_DELETE:
     case CHANGE_SIGNUPS_END:
-    case CHANGE_SIGNUP_USE:   // See rule 7.
+    case CHANGE_SIGNUP_USE: // See rule 7.
+    case CHANGE_MISSED_ON:
     case CHANGE_BLOCK_REMOVE: // See rule 5.
     case CHANGE_NOTIFY_DELETE:
     case CHANGE_NOTIFY_PUT: // Users' levels are not merged.

@@ -1,6 +1,7 @@
 // The table of mail routes, and the admins' routes for the queue's status, unsent invitations and a test e-mail.
 #include "http/mail/mail_routes.h"
 
+#include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -9,8 +10,12 @@
 #include "http/mail/compose.h"
 #include "http/mail/invitations.h"
 #include "http/server_private.h"
+#include "notify/missed.h"
+#include "store/messages/missed_mail.h"
 #include "wire/json_writer.h"
 #include "wire/mime.h"
+
+#include <stdio.h>
 
 #define QUEUE_FULL_WAIT_MS 10000
 
@@ -27,8 +32,29 @@ bool mail_permit_sending(struct call *call) {
     return false;
 }
 
+static void put_missed(struct json_writer *json, const struct http_worker *worker,
+                       const struct missed_site *site) {
+    const struct missed_obstacle *obstacle = missed_find_obstacle(worker->server->missed);
+    char trouble[256] =
+        "the links in these e-mails name the HTTP listener; set the option address to the public URL";
+    if (obstacle != NULL)
+        (void)snprintf(trouble, sizeof trouble, "%s; %s", obstacle->cause, obstacle->remedy);
+    json_begin_object(json, "missed");
+    json_put_int(json, "limit", (int64_t)site->limit);
+    json_put_int(json, "sent", (int64_t)site->sent);
+    json_put_int(json, "dropped", (int64_t)site->dropped);
+    if (obstacle != NULL || worker->settings.address[0] == '\0') json_put_text(json, "trouble", trouble);
+    json_end_object(json);
+}
+
 static void mail_get(struct call *call) {
     struct mailer_status status;
+    struct missed_site site;
+    struct err err;
+    if (store_missed_site(worker_store(call->worker), clock_wall_ms(), &site, &err) != 0) {
+        call_broken(call, &err);
+        return;
+    }
     mailer_status(call->worker->server->mailer, &status);
     call_fresh(call);
     struct json_writer json = json_begin(&call->worker->body);
@@ -47,6 +73,7 @@ static void mail_get(struct call *call) {
         json_put_text(&json, "error", status.last_failure.error);
         json_end_object(&json);
     }
+    if (site.limit > 0) put_missed(&json, call->worker, &site);
     if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = true;
     call_json(call, 200);
@@ -257,6 +284,15 @@ static const char *const schemas[] = {
     "        sent: {type: integer, format: int64}",
     "        failed: {type: integer, format: int64, description: E-mails that were rejected or given up.}",
     "        trouble: {type: string, description: Why e-mails are waiting.}",
+    "        missed:",
+    "          description: E-mails about missed messages in the last 24 hours, while they are turned on.",
+    "          type: object",
+    "          required: [limit, sent, dropped]",
+    "          properties:",
+    "            limit: {type: integer, format: int32, description: The setting `herald.mail.missed`.}",
+    "            sent: {type: integer, format: int32}",
+    "            dropped: {type: integer, format: int32}",
+    "            trouble: {type: string, description: Why the setting does not work on this node.}",
     "        last_failure:",
     "          type: object",
     "          required: [at, to, error]",

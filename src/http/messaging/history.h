@@ -2,7 +2,9 @@
 #pragma once
 
 #include "http/api_section.h"
+#include "http/steps.h"
 
 extern const struct api_section history_api;
 extern const struct api_section read_markers_api;
 extern const struct api_section preferences_api;
+extern const struct step preference_write_steps[]; // for an idempotent write that responds with 204

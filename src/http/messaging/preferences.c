@@ -40,7 +40,7 @@ static enum step_result step_respond(struct call *call) {
     return STEP_OVER;
 }
 
-static const struct step write_steps[] = {
+const struct step preference_write_steps[] = {
     STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
     STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
     STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
@@ -192,17 +192,18 @@ static void list_blocks(struct call *call) {
 // --- the routes ----------------------------------------------------------------------------------------------
 
 static const struct route routes[] = {
-    {METHOD_PUT, "/v1/topic", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_topic, .steps = write_steps,
-     .limited = true, .query = "to", .operation = "setTopic", .tag = "activities",
-     .summary = "Set the topic of a room",
+    {METHOD_PUT, "/v1/topic", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_topic,
+     .steps = preference_write_steps, .limited = true, .query = "to", .operation = "setTopic",
+     .tag = "activities", .summary = "Set the topic of a room",
      .about = "Needs a moderator of the room or an admin. An empty topic removes it.", .body = "Topic",
      .gives = "204,403,404"},
     {METHOD_GET, "/v1/notify", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = get_default_level,
      .limited = true, .query = "to", .operation = "getNotificationDefault", .tag = "activities",
      .summary = "Get the default notification level of a room",
      .about = "Needs a member of the room or an admin.", .gives = "200 NotificationDefault,404"},
-    {METHOD_PUT, "/v1/notify", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_level, .steps = write_steps,
-     .limited = true, .query = "to with", .operation = "setNotificationLevel", .tag = "activities",
+    {METHOD_PUT, "/v1/notify", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_level,
+     .steps = preference_write_steps, .limited = true, .query = "to with",
+     .operation = "setNotificationLevel", .tag = "activities",
      .summary = "Choose the notification level of a room",
      .about = "`notify` selects which messages of the room notify the user, and null returns to the room's "
               "default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a "
@@ -212,13 +213,13 @@ static const struct route routes[] = {
      .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",
      .about = "Returns the users whom the calling user has blocked.", .gives = "200 Blocks"},
     {METHOD_PUT, "/v1/blocks/{uuid}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = block,
-     .steps = write_steps, .limited = true, .operation = "blockUser", .tag = "activities",
+     .steps = preference_write_steps, .limited = true, .operation = "blockUser", .tag = "activities",
      .summary = "Block a user",
      .about =
          "The blocked user can no longer send direct messages to the calling user, or add them to a room.",
      .gives = "204,404,409,422"},
     {METHOD_DELETE, "/v1/blocks/{uuid}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = unblock,
-     .steps = write_steps, .limited = true, .operation = "unblockUser", .tag = "activities",
+     .steps = preference_write_steps, .limited = true, .operation = "unblockUser", .tag = "activities",
      .summary = "Unblock a user", .about = "Succeeds also if the user is not blocked.", .gives = "204,404"},
 };
 

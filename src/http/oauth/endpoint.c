@@ -177,6 +177,17 @@ enum step_result oauth_send_page(struct call *call, unsigned status, const char 
     return finish_page(call, status, page.rc);
 }
 
+enum step_result oauth_send_notice(struct call *call, unsigned status, const char *title, const char *text,
+                                   const char *button) {
+    struct page page = begin_page(call, title, text, NULL);
+    if (button != NULL)
+        page_put(&page, "<form method=\"post\"><button class=\"main\">", button, "</button></form>\n");
+    page.rc |= buf_printf(page.out, "<a href=\"%s#account\">", root_of(call));
+    page_put(&page, "", TRANSLATABLE("Your account"), "</a>\n");
+    add_header(call, PAGE_POLICY "; form-action 'self'\r\nReferrer-Policy: no-referrer\r\n");
+    return finish_page(call, status, page.rc);
+}
+
 // The policy has no form-action, because browsers would also apply it to the redirects of the callback. With
 // Referrer-Policy: no-referrer they would send "Origin: null", which an application's CSRF check cannot trust.
 enum step_result oauth_send_form(struct call *call, int rc, const struct oauth_response *response) {

@@ -88,6 +88,10 @@ enum step_result oauth_send_to_login_page_with_fragment(struct call *call);
 // worker->header. It translates `title` and `text`, and escapes everything. `values` may be NULL, and `command` empty.
 enum step_result oauth_send_page(struct call *call, unsigned status, const char *title, const char *text,
                                  const struct placeholder *values, struct str command);
+// Sends a page in the same style for a request outside OAuth, with a link to the web UI. Unless `button` is NULL, the
+// page has a form that posts to its own URL.
+enum step_result oauth_send_notice(struct call *call, unsigned status, const char *title, const char *text,
+                                   const char *button);
 // Sends the page of response_mode=form_post. `rc` is not 0 if creating the code has failed.
 enum step_result oauth_send_form(struct call *call, int rc, const struct oauth_response *response);
 

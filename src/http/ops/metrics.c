@@ -11,6 +11,7 @@
 #include "http/proto/http.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "notify/missed.h"
 #include "notify/push.h"
 #include "notify/webhook_health.h"
 #include "notify/webhook_transport.h"
@@ -403,6 +404,7 @@ static int write_for_client(struct call *call) {
     bool can_reveal = resets || worker->settings.directory != DIRECTORY_PUBLIC;
     if (worker->settings.metrics != DIRECTORY_PUBLIC || !can_reveal || has_admin_token(call))
         return metrics_write(worker->server, worker, &worker->body) ||
+               missed_write_metrics(worker_store(worker), &worker->body) ||
                write_problems(UINT64_MAX, &worker->body);
     struct buf exact = {0};
     int rc = metrics_write(worker->server, worker, &exact);

@@ -11,6 +11,7 @@
 #include "http/webhooks/webhook_problems.h"
 #include "languages/languages.h"
 #include "notify/logout_health.h"
+#include "notify/missed.h"
 #include "notify/push.h"
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
@@ -19,6 +20,7 @@
 #include "store/files/file_volume.h"
 #include "store/files/missing_files.h"
 #include "store/messages/messages.h"
+#include "store/messages/missed_mail.h"
 #include "store/send_cursors.h"
 #include "store/signin/push_subscriptions.h"
 #include "wire/known_settings.h"
@@ -435,9 +437,17 @@ void problem_checks_mail(struct problem_checks *checks) {
     // A queue that is empty because its e-mails were given up is no sign of a repair.
     if (!problem_list_has(LISTED_MAIL)) checks->failed_mails = status.failed;
     bool stuck = status.queued > 0 || status.failed > checks->failed_mails;
-    report(LISTED_MAIL, status.trouble[0] != '\0' && stuck, status.trouble,
-           "check the mail server and the option smtp, then send a test e-mail from the Health tab or run "
-           "herald mail test ADDRESS" LISTED_AS_ADMIN "; waiting e-mails are retried every minute");
+    uint64_t limit;
+    const struct missed_obstacle *obstacle = missed_find_obstacle(checks->server->missed);
+    bool in_vain = obstacle != NULL && store_missed_limit(checks->store, &limit, NULL) == 0 && limit > 0;
+    // A starting server gets its mail settings and its listener after the first check.
+    if (has_lasted(checks, LISTED_MAIL, in_vain, CLUSTER_DELAY_MS) && in_vain && status.trouble[0] == '\0')
+        problem_list_set(LISTED_MAIL, obstacle->cause, obstacle->remedy);
+    else
+        report(
+            LISTED_MAIL, status.trouble[0] != '\0' && stuck, status.trouble,
+            "check the mail server and the option smtp, then send a test e-mail from the Health tab or run "
+            "herald mail test ADDRESS" LISTED_AS_ADMIN "; waiting e-mails are retried every minute");
     report(LISTED_MAIL_DEFERRED,
            has_lasted(checks, LISTED_MAIL_DEFERRED, status.deferral[0] != '\0', DEFERRAL_MS), status.deferral,
            "check the sending quota of the mail account, and the recipient's address");

@@ -7,6 +7,7 @@
 #include "store/internal.h"
 #include "store/journal.h"
 #include "store/messages/messages.h"
+#include "store/messages/missed_mail.h"
 #include "store/messages/webhooks_private.h"
 
 #include <errno.h>
@@ -284,7 +285,7 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     store->changed = true;
     restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
-        store_run(store, STATEMENT_LOGOUTS_FORGET, err) == 0 &&
+        store_run(store, STATEMENT_LOGOUTS_FORGET, err) == 0 && missed_skip_restored(store, err) == 0 &&
         store_run(store, STATEMENT_SIGNUPS_END, err) == 0 &&
         store_run(store, STATEMENT_UNIX_SKIP_RESTORED, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==

@@ -10,6 +10,7 @@
 #define UNIX_SCHEMA    21 // `unix_entries`
 #define HISTORY_SCHEMA 23 // `account_history` and `last_active`
 #define LEAVERS_SCHEMA 24 // `logouts` and `accounts.expires_ms`
+#define MISSED_SCHEMA  25 // `missed_mail`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -90,6 +91,9 @@ static const char last_use[] =
 static const char application_sessions[] =
     RECORD("application_session") "'name', name, 'noted_at', " TIME("at_ms") ", 'logout_pending', " FLAG("due") ") "
     "FROM logouts JOIN apps ON uuid = app WHERE account = ?1 ORDER BY at_ms";
+static const char missed_mail[] =
+    RECORD("missed_message_email") "'enabled', " FLAG("NOT turned_off") ", 'last_sent_at', " TIME("mailed_ms") ", "
+    "'last_dropped_at', " TIME("dropped_ms") ") FROM missed_mail WHERE account = ?1";
 
 // ?1 is a UUID or NULL, and ?2 is a folded login.
 static const char find_user[] =
@@ -272,6 +276,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
         rc = run_query(&reading, queries[i], err);
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, application_sessions, err);
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, expiry_query, err);
+    if (rc == 0 && reading.schema >= MISSED_SCHEMA) rc = run_query(&reading, missed_mail, err);
     if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

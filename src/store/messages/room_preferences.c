@@ -225,5 +225,6 @@ int preferences_drop_room(struct store *store, const struct uuid *room, struct e
 
 int preferences_drop_account(struct store *store, const struct uuid *account, struct err *err) {
     if (run_with(store, STATEMENT_NOTIFY_LEVELS_OF_ACCOUNT_DELETE, account, NULL, err) != 0) return -1;
+    if (run_with(store, STATEMENT_MISSED_OF_ACCOUNT_DELETE, account, NULL, err) != 0) return -1;
     return run_with(store, STATEMENT_BLOCKS_OF_ACCOUNT_DELETE, account, NULL, err);
 }

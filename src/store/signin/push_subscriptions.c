@@ -80,31 +80,18 @@ int store_push_of_account(struct store *store, const struct uuid *account,
     return more < 0 ? -1 : count;
 }
 
-static int append_accounts(struct row *row, struct buf *accounts, struct err *err) {
-    struct uuid account;
-    int more;
-    do {
-        more = row_next(row, err);
-        if (more == 1 && !row_id(row, 0, &account)) more = row_damaged(row, err);
-        if (more == 1 && buf_append(accounts, &account, sizeof account) != 0)
-            more = err_set(err, ERR_MEMORY, "out of memory");
-    } while (more == 1);
-    row_end(row);
-    return more;
-}
-
 int store_push_accounts_in_room(struct store *store, int64_t room, struct buf *accounts, struct err *err) {
     struct row row =
         row_begin(store, room == ROOM_GENERAL ? STATEMENT_PUSH_ACCOUNTS : STATEMENT_PUSH_ACCOUNTS_OF_MEMBERS);
     if (room != ROOM_GENERAL) row_put_number(&row, room);
-    return append_accounts(&row, accounts, err);
+    return row_append_uuids(&row, accounts, err);
 }
 
 int store_push_accounts_wanting_all(struct store *store, const struct uuid *room, struct buf *accounts,
                                     struct err *err) {
     struct row row = begin_with_id(store, STATEMENT_PUSH_ACCOUNTS_OF_LEVEL, room);
     row_put_number(&row, NOTIFY_ALL);
-    return append_accounts(&row, accounts, err);
+    return row_append_uuids(&row, accounts, err);
 }
 
 int store_push_next_removed(struct store *store, uint64_t *position, struct uuid *id, struct err *err) {

@@ -70,6 +70,7 @@ def held(site):
     post(site, friend, f"with={user.login}", "in private")
     for path in f"/v1/activities/log.rooms/{message}/reactions/%F0%9F%91%8D", f"/v1/blocks/{friend.uuid}":
         assert site.request("PUT", path, user=user.basic).status == 204
+    assert site.request("PUT", "/v1/notify/email", {"enabled": False}, user=user.basic).status == 204
     assert site.request("PUT", avatar_path(user.uuid), png(), user=user.basic).status == 204
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
@@ -267,14 +268,19 @@ def probe_webhook(site, held):
     return kept_if(status == 200)
 
 
-def probe_messages(site, held, room, text):
+def read_as_owner(site, held, target):
     """Replaces the credentials of the login's owner in order to read, so it must come after the probes of credentials."""
     path, password = f"/v1/identities/{owner(site, held)['uuid']}", new_secret()
     site.request("DELETE", f"{path}/credentials", token=site.admin)
     site.manage("PATCH", path, {"password": password})
-    response = site.request("GET", f"/v1/messages?{room}", user=(held.user.login, password))
+    response = site.request("GET", target, user=(held.user.login, password))
     assert response.status == 200, response
-    return kept_if(text in [message["activity"]["text"] for message in response.json["messages"]])
+    return response.json
+
+
+def probe_messages(site, held, room, text):
+    messages = read_as_owner(site, held, f"/v1/messages?{room}")["messages"]
+    return kept_if(text in [message["activity"]["text"] for message in messages])
 
 
 def probe_user_rooms(site, held):
@@ -339,6 +345,7 @@ HOLDINGS = {
     "User rooms": probe_user_rooms,
     "Reactions": probe_reactions,
     "Blocks": probe_blocks,
+    "E-mail opt-out": lambda site, held: kept_if(not read_as_owner(site, held, "/v1/notify/email")["enabled"]),
     "Avatar": probe_avatar,
     "Files": probe_files,
     "Unix account": probe_unix_account,

@@ -5,7 +5,6 @@ Both of the server's clocks advance, so the database also deletes what has expir
 import os
 import subprocess
 from contextlib import suppress
-from pathlib import Path
 
 import pytest
 from herald_harness import eventually
@@ -13,27 +12,13 @@ from herald_harness.client_libraries import HERALD_JS, manual_program
 from herald_harness.forward import Site, attributes_of, cookie_of
 from herald_harness.http import Closed
 from herald_harness.lifetimes import DAY, HOUR, Sessions
+from herald_harness.places import FakeTime
 from herald_harness.push import PushService
 from herald_harness.server import reserve_port
 
 pytestmark = pytest.mark.long
 
 REMINDER = "Sign in to see new messages"
-
-
-class FakeTime:
-    def __init__(self, folder):
-        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-        if library is None:
-            pytest.skip("libfaketime is not installed")
-        self.file, self.now = folder / "faketime", 0
-        self.env = {"LD_PRELOAD": str(library), "FAKETIME_TIMESTAMP_FILE": str(self.file), "FAKETIME_NO_CACHE": "1"}
-        self.set(0)
-
-    def set(self, seconds):
-        self.now, draft = seconds, self.file.with_suffix(".new")
-        draft.write_text(f"+{seconds}\n")
-        draft.replace(self.file)
 
 
 class Cookie:

@@ -372,6 +372,10 @@ def write_at(cluster, *numbers):
     await_equal_tables(cluster)
 
 
+def opt_out(site):
+    return site.request("PUT", "/v1/notify/email", {"enabled": False}, user=site.add_user().basic)
+
+
 def empty_tables(node):
     return {table for table, columns in tables_of(node).items() if not any(columns.values())}
 
@@ -438,6 +442,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     add_unix(Site(cluster.members[2], ADDRESS), user="scrypt")
     write_retired_secret(Site(cluster.members[2], ADDRESS))
     write_logouts(Site(cluster.members[2], ADDRESS))
+    assert opt_out(Site(cluster.members[2], ADDRESS)).status == 204
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201
@@ -735,6 +740,11 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     assert "runs Herald 0.3.0" in upgraded.request("GET", history, token=upgraded.admin).json["detail"]
     default_level = "PUT", "/v1/notify?to=@general", {"default": "all"}
     assert "runs Herald 0.3.0" in upgraded.request(*default_level, token=upgraded.admin).json["detail"]
+    assert "runs Herald 0.3.0" in opt_out(upgraded).json["detail"]
+    upgraded.manage("PUT", "/v1/settings/herald.mail.missed", b"200")
+    assert "are not sent" in upgraded.manage("GET", "/v1/mail")["missed"]["trouble"]
+    await_equal_tables(cluster)
+    upgraded.manage("PUT", "/v1/settings/herald.mail.missed", b"0")
     assert "account_history" in empty_tables(upgraded.server)
     assert "retired_secrets" in empty_tables(upgraded.server)
     site = Workspace(cluster.members[1], service, start.keep(Receiver()))
@@ -752,6 +762,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
     write_retired_secret(upgraded)
     write_logouts(upgraded)
+    assert opt_out(upgraded).status == 204
     upgraded.manage(*default_level)
     write_at(cluster, 0)
     assert "account_history" not in empty_tables(cluster.members[2])

@@ -8,6 +8,8 @@ from herald_harness.admin_page import (ADMIN, ask, check_screen, fits, look, ope
                                        signs_in, tick, user, with_admin)
 from herald_harness.browser import Driver
 from herald_harness.mail_server import MailServer
+from herald_harness.missed_mail import SWITCH, MissedSite, unsubscribe_path
+from herald_harness.places import WallClock
 from herald_harness.server import Server
 
 
@@ -162,3 +164,18 @@ def test_an_admin_sees_failed_invitations_and_invites_only_those_users_again(dri
     window.reads("Skipped 1 user with a valid invitation or a password.")
     smtp.wait(f"{stem}1@example.org")
     assert len(smtp.sent_to(f"{stem}0@example.org")) == 1
+
+
+@pytest.mark.long
+def test_the_unsubscribe_link_opens_a_page_with_a_button(driver, start, smtp, tmp_path):
+    clock = WallClock(tmp_path)
+    site = MissedSite(start(env=clock.env, **smtp.options()), smtp, clock.jump)
+    member, = site.users(1)
+    site.write_to(member)
+    site.advance()
+    window = driver.open(f"http://127.0.0.1:{site.server.http_port}{unsubscribe_path(smtp.wait(member.email))}")
+    check_screen(window, "unsubscribe")
+    window.press("Unsubscribe")
+    window.reads("You no longer get these e-mails.")
+    check_screen(window, "unsubscribed")
+    assert not site.act(member, "GET", SWITCH)["enabled"]

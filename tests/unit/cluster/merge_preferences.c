@@ -7,6 +7,7 @@
 #include "store/directory/erasure.h"
 #include "store/files/avatars.h"
 #include "store/files/file_bytes.h"
+#include "store/messages/missed_mail.h"
 #include "store/messages/room_preferences.h"
 
 enum { ANN = 1, BOB, TEAM = 20, CHOIR, MANY = 100 };
@@ -142,6 +143,27 @@ static void a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_ol
     assert_int_equal(default_of(split->cluster, CHOIR), NOTIFY_MENTIONS);
 }
 
+static bool has_opted_out(struct store *store, unsigned account) {
+    struct missed_user user;
+    struct uuid uuid = id_of(account);
+    assert_int_equal(store_missed_user(store, &uuid, &user, NULL), 1);
+    return user.turned_off;
+}
+
+static void an_opt_out_of_emails_survives_the_merge_if_the_cluster_supports_it(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, by(ANN, CHANGE_MISSED_OFF, ANN, STR("")));
+    apply(split->abandoned, by(BOB, CHANGE_MISSED_OFF, BOB, STR("")));
+    apply(split->abandoned, by(BOB, CHANGE_MISSED_ON, BOB, STR("")));
+    split->merge.drops_notifications = true;
+    merge(split);
+    assert_false(has_opted_out(split->cluster, ANN));
+    split->merge.drops_notifications = false;
+    merge(split);
+    assert_true(has_opted_out(split->cluster, ANN));
+    assert_false(has_opted_out(split->cluster, BOB));
+}
+
 static void a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not(void **state) {
     struct split *split = *state;
     apply(split->abandoned, setting_topic(TEAM, "first"));
@@ -269,6 +291,7 @@ static void blocks_and_levels_stop_at_their_limits(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         SPLIT(a_block_on_either_side_survives_the_merge),
+        SPLIT(an_opt_out_of_emails_survives_the_merge_if_the_cluster_supports_it),
         SPLIT(a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_old),
         SPLIT(a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not),
         SPLIT(an_avatar_is_merged_unless_the_cluster_has_changed_it),

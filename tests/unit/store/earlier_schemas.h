@@ -14,6 +14,7 @@
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_24(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE missed_mail", NULL), 0);
     assert_int_equal(store_exec(store, "DROP TABLE notify_defaults", NULL), 0);
 }
 

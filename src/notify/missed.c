@@ -1,0 +1,281 @@
+// Stores and queues the e-mails about missed messages. See missed.h.
+#include "notify/missed.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "notify/missed_select.h"
+#include "wire/missed_change.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#define SLICE_MS      2u    // After this time, the other transports get their turn.
+#define REST_MS       1000u // Rounds follow the wall clock, which can jump.
+#define QUEUE_POLL_MS 20u
+#define QUEUED_MAX    3u
+#define DEFERRED_MAX                                                                                         \
+    20u // It replaces QUEUED_MAX after a deferral, so that a few full mailboxes stop nobody else.
+#define EMAIL_LASTS_MS   3600000u
+#define UNREAD_TOTAL_MAX 1000u // The counting of one kind of room stops here.
+#define ADDRESS_SIZE     sizeof((struct push_settings *)0)->address
+
+struct missed {
+    struct sender *sender;
+    struct proposer *proposer;
+    struct mailer *mailer;
+    missed_writer *write;
+    atomic_uint queued;
+    pthread_mutex_t lock; // It protects `address`.
+    char address[ADDRESS_SIZE];
+
+    // The remaining fields belong to the sender's thread.
+    struct missed_selector selector;
+    bool proposing;
+    struct outgoing_email *email; // It waits for the result of the proposal.
+};
+
+// --- configuration -------------------------------------------------------------------------------------------
+
+void missed_configure(struct missed *missed, const char *address) {
+    pthread_mutex_lock(&missed->lock);
+    str_copy(str_of(address), missed->address, sizeof missed->address);
+    pthread_mutex_unlock(&missed->lock);
+}
+
+static const char *copy_address(struct missed *missed, char address[ADDRESS_SIZE]) {
+    pthread_mutex_lock(&missed->lock);
+    memcpy(address, missed->address, ADDRESS_SIZE);
+    pthread_mutex_unlock(&missed->lock);
+    return address;
+}
+
+#define NOT_SENT    "e-mails about missed messages are not sent, because "
+#define OR_TURN_OFF ", or set " MISSED_SETTING " to 0"
+
+const struct missed_obstacle *missed_find_obstacle(struct missed *missed) {
+    static const struct missed_obstacle no_mail = {NOT_SENT "no mail server is configured",
+                                                   "set the options smtp and mail_from" OR_TURN_OFF};
+    static const struct missed_obstacle no_web = {NOT_SENT "there is no web UI to link to",
+                                                  "set the options address and web = yes" OR_TURN_OFF};
+    static const struct missed_obstacle old_node = {NOT_SENT "a node runs an older Herald",
+                                                    "upgrade every node" OR_TURN_OFF};
+    char address[ADDRESS_SIZE];
+    if (!mailer_is_enabled(missed->mailer)) return &no_mail;
+    if (copy_address(missed, address)[0] == '\0') return &no_web;
+    return proposer_knows_level(missed->proposer) && !proposer_may(missed->proposer, CHANGE_MISSED_MAIL)
+               ? &old_node
+               : NULL;
+}
+
+// --- the counts in an e-mail ---------------------------------------------------------------------------------
+
+struct counting {
+    struct store *store;
+    const struct missed_site *site;
+    struct missed_letter *letter;
+    struct err *err;
+    bool failed;
+};
+
+// Counts as the list of rooms does, but leaves out muted rooms and the conversations with blocked users.
+static bool count_room(const struct room_view *room, void *context) {
+    struct counting *counting = context;
+    const struct uuid *account = &counting->letter->account.uuid;
+    struct missed_count *count = room->ref.direct ? &counting->letter->direct : &counting->letter->rooms;
+    struct room_view view = *room;
+    struct room_unread unread;
+    enum notify_level level;
+    if (count->unread >= UNREAD_TOTAL_MAX) return !view.ref.direct;
+    if (view.floor < counting->site->floor) view.floor = counting->site->floor;
+    if (view.since < counting->site->since) view.since = counting->site->since;
+    int blocks = view.ref.direct ? store_blocks(counting->store, account, &view.ref.uuid, counting->err) : 0;
+    counting->failed = blocks < 0 ||
+                       store_notify_level(counting->store, account, &view.ref, &level, counting->err) != 0 ||
+                       store_unread(counting->store, account, &view, &unread, counting->err) != 0;
+    if (counting->failed || blocks == 1 || level == NOTIFY_NONE) return !counting->failed;
+    count->unread += unread.unread;
+    count->more |= unread.unread >= UNREAD_MAX || count->unread >= UNREAD_TOTAL_MAX;
+    return true;
+}
+
+// --- proposals -----------------------------------------------------------------------------------------------
+
+static bool is_never_outdated(const struct outgoing_email *email) {
+    (void)email;
+    return false;
+}
+
+static void on_freed(const struct outgoing_email *email) {
+    struct missed *missed = email->context;
+    missed->queued--;
+}
+
+static void on_result(void *context, bool done) {
+    struct missed *missed = context;
+    if (done && missed->email != NULL)
+        (void)mailer_submit(missed->mailer, missed->email);
+    else
+        outgoing_email_free(missed->email);
+    if (!done) missed_selector_abandon(&missed->selector);
+    missed->email = NULL;
+    missed->proposing = false;
+    sender_wake(missed->sender);
+}
+
+// Proposes the change with the coder's output as its value, and frees that output.
+static int submit(struct missed *missed, struct change *change, const struct coder *coder, struct err *err) {
+    change->value = buf_str(coder->out);
+    missed->proposing = coder->status == 0 && sender_submit(missed->sender, change, on_result, missed) == 0;
+    buf_wipe(coder->out);
+    if (missed->proposing) return 0;
+    on_result(missed, false);
+    return err_set(err, ERR_MEMORY, "out of memory");
+}
+
+// Returns NULL if the address is unsafe or memory runs out.
+static struct outgoing_email *compose(struct missed *missed, struct store *store,
+                                      const struct missed_letter *letter) {
+    static const struct email_tracker tracker = {is_never_outdated, on_freed};
+    struct outgoing_email *email = malloc(sizeof *email);
+    if (email == NULL) return NULL;
+    *email = (struct outgoing_email){
+        .kind = EMAIL_MISSED, .lasts_ms = EMAIL_LASTS_MS, .tracker = &tracker, .context = missed};
+    missed->queued++;
+    str_copy(str_of(letter->account.email), email->to, sizeof email->to);
+    if (missed->write(missed->mailer, store, letter, email) == 0) return email;
+    outgoing_email_free(email);
+    return NULL;
+}
+
+static int propose_email(struct missed *missed, struct store *store, const struct missed_site *site,
+                         struct err *err) {
+    const struct missed_candidate candidate = *missed_selector_first(&missed->selector);
+    char address[ADDRESS_SIZE];
+    struct missed_letter letter = {.address = copy_address(missed, address)};
+    struct counting counting = {store, site, &letter, err, false};
+    struct history_state history;
+    struct missed_user user;
+    int found = missed_selector_confirm(&missed->selector, store, &user, err);
+    missed_selector_remove_first(&missed->selector);
+    if (found == 1) found = store_find_uuid(store, &candidate.account, &letter.account, NULL, err);
+    if (found != 1) return found;
+    if (store_room_views(store, &candidate.account, ROOMS_ALL, count_room, &counting, err) < 0 ||
+        counting.failed || store_history_state(store, &history, err) != 0)
+        return -1;
+    if (letter.direct.unread + letter.rooms.unread == 0)
+        return 0; // The setting has changed during the round.
+    letter.is_last = user.unanswered + 1 == MISSED_UNANSWERED_MAX;
+    letter.token = user.token;
+    if (uuid_is_nil(&letter.token)) secret_random(&letter.token, sizeof letter.token);
+    missed->email = compose(missed, store, &letter);
+    if (missed->email == NULL) return 0;
+    struct coder coder = {.out = &(struct buf){0}};
+    missed_claim_code(
+        &coder, &(struct missed_claim){candidate.cause, history.last_id, letter.token, candidate.direct});
+    return submit(missed, &(struct change){.kind = CHANGE_MISSED_MAIL, .uuid = candidate.account}, &coder,
+                  err);
+}
+
+// The candidates are sorted, so the site has no room for any that follow the first.
+static int propose_drops(struct missed *missed, struct err *err) {
+    struct coder coder = {.out = &(struct buf){0}};
+    unsigned count = 0;
+    (void)code_natural(&coder, missed->selector.position, 8);
+    for (; count < MISSED_DROPS_MAX && missed->selector.phase == MISSED_SELECTED; count++) {
+        struct uuid account = missed_selector_first(&missed->selector)->account;
+        code_uuid(&coder, &account);
+        missed_selector_remove_first(&missed->selector);
+    }
+    log_info(L_MSG("e-mails about missed messages were dropped at the limit of " MISSED_SETTING),
+             L_UINT("count", count));
+    return submit(missed, &(struct change){.kind = CHANGE_MISSED_DROP}, &coder, err);
+}
+
+// --- the transport -------------------------------------------------------------------------------------------
+
+// Returns 0 if the mailer can take another e-mail, and otherwise the time after which to ask again.
+static unsigned queue_wait_ms(struct missed *missed) {
+    struct mailer_status status;
+    mailer_status(missed->mailer, &status);
+    unsigned most = status.deferral[0] != '\0' ? DEFERRED_MAX : QUEUED_MAX;
+    if (missed->queued < most) return 0;
+    return status.deferral[0] != '\0' || status.trouble[0] != '\0' ? REST_MS : QUEUE_POLL_MS;
+}
+
+// Does one piece of work. Sets *wait_ms if the next piece must wait.
+static int work(struct missed *missed, struct store *store, unsigned *wait_ms, struct err *err) {
+    const struct missed_candidate *first = missed_selector_first(&missed->selector);
+    struct missed_site site;
+    if (first == NULL) {
+        int rc = missed_select(&missed->selector, store, clock_wall_ms(), err);
+        if (missed->selector.phase == MISSED_RESTING) *wait_ms = REST_MS;
+        return rc;
+    }
+    *wait_ms = queue_wait_ms(missed);
+    if (*wait_ms > 0) return 0;
+    if (store_missed_site(store, clock_wall_ms(), &site, err) != 0) return -1;
+    return missed_site_has_room(&site, first->direct) ? propose_email(missed, store, &site, err)
+                                                      : propose_drops(missed, err);
+}
+
+static void reset(void *context) {
+    struct missed *missed = context;
+    missed_selector_abandon(&missed->selector);
+}
+
+static int step(void *context, const struct sender_step *now, uint64_t *again_ms, struct err *err) {
+    struct missed *missed = context;
+    bool may_send =
+        proposer_may(missed->proposer, CHANGE_MISSED_MAIL) && missed_find_obstacle(missed) == NULL;
+    unsigned wait_ms = may_send ? 0 : REST_MS;
+    uint64_t end_ms = clock_monotonic_ms() + SLICE_MS;
+    while (wait_ms == 0 && !missed->proposing && clock_monotonic_ms() < end_ms) {
+        if (work(missed, now->store, &wait_ms, err) == 0) continue;
+        reset(missed);
+        return -1;
+    }
+    if (!missed->proposing) *again_ms = now->now_ms + wait_ms;
+    return 0;
+}
+
+static int is_used(void *context, struct store *store, struct err *err) {
+    struct missed *missed = context;
+    uint64_t limit;
+    if (!mailer_is_enabled(missed->mailer)) return 0;
+    return store_missed_limit(store, &limit, err) != 0 ? -1 : limit > 0;
+}
+
+struct missed *missed_open(struct sender *sender, struct proposer *proposer, struct push *push,
+                           struct mailer *mailer, missed_writer *write, struct err *err) {
+    static const struct transport transport = {is_used, step, reset};
+    struct missed *missed = malloc(sizeof *missed);
+    if (missed == NULL) {
+        (void)err_set(err, ERR_MEMORY, "out of memory");
+        return NULL;
+    }
+    *missed = (struct missed){
+        .sender = sender, .proposer = proposer, .mailer = mailer, .write = write, .selector.push = push};
+    pthread_mutex_init(&missed->lock, NULL);
+    sender_add(sender, &transport, missed);
+    return missed;
+}
+
+void missed_close(struct missed *missed) {
+    if (missed == NULL) return;
+    outgoing_email_free(missed->email);
+    pthread_mutex_destroy(&missed->lock);
+    free(missed);
+}
+
+int missed_write_metrics(struct store *store, struct buf *out) {
+    struct missed_site site;
+    if (store_missed_site(store, clock_wall_ms(), &site, NULL) != 0 || site.limit == 0) return 0;
+    return buf_printf(out,
+                      "# HELP herald_mail_missed E-mails about missed messages in the last 24 hours\n"
+                      "# TYPE herald_mail_missed gauge\n"
+                      "herald_mail_missed{result=\"sent\"} %" PRIu64 "\n"
+                      "herald_mail_missed{result=\"dropped\"} %" PRIu64 "\n",
+                      site.sent, site.dropped);
+}
