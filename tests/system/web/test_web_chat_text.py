@@ -212,8 +212,8 @@ def test_enter_completes_all_only_if_it_is_typed_in_full(team, chat):
     chat.keys("Enter", "ask @al")
     chat.reads("Notify everyone in this room")
     chat.keys("Enter")
-    assert chat.draft() == ""
     chat.receives("@all ask @al")
+    assert chat.draft() == ""
 
 
 @pytest.mark.long
