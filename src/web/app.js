@@ -226,8 +226,20 @@ function watchVersion(left, isFresh) {
  * @returns {Promise<Opened>}
  */
 async function openTab(tab, root, page, left) {
-  const module = await tab.load().catch(() => null);
+  /** @param {string} text */
+  const refuse = (text) => {
+    fill(root, make("main", "gate", make("div", "failure", make("h1", {}, tab.title), make("p", { role: "alert" }, text))));
+    return {};
+  };
+  if (tab.id === "stream" && isOldBrowser())
+    return refuse(
+      t("This browser is too old for the chat. Update it, or use another browser. You can still sign in to applications."),
+    );
+  let isUnreadable = false;
+  const module = await tab.load().catch((why) => void (isUnreadable = why instanceof SyntaxError));
   if (left.aborted) return {};
+  // Some of an admin's tabs import modules of the chat.
+  if (isUnreadable && isOldBrowser()) return refuse("This browser is too old for this page. Update it, or use another browser.");
   if (module) return module.open(root, page);
   // A browser remembers that a script has failed, so only a reload can try again.
   const reason = herald.offline

@@ -17,7 +17,7 @@ const baseOf = (tag) => tag.split("-")[0];
 /** @param {string} address @returns {Promise<Catalog>} */
 export async function loadCatalog(address) {
   try {
-    const response = address && (await fetch(new URL(address, import.meta.url), { signal: AbortSignal.timeout?.(10_000) }));
+    const response = address && (await fetch(new URL(address, import.meta.url), { signal: AbortSignal.timeout(10_000) }));
     const catalog = response && response.ok && (await response.json());
     if (catalog.texts) return catalog;
   } catch {}

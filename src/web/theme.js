@@ -34,5 +34,18 @@ function reloadIfIncomplete() {
   });
 }
 
+// Popovers are the newest feature that the chat needs. Each browser had the others earlier, such as lookbehind and :has().
+// docs/faq.md lists the versions.
+function isOldBrowser() {
+  return !("popover" in HTMLElement.prototype);
+}
+
+// Every request needs this function, and Safari 15 lacks nothing else for signing in.
+AbortSignal.timeout ??= (ms) => {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(new DOMException("The operation timed out.", "TimeoutError")), ms);
+  return controller.signal;
+};
+
 reloadIfIncomplete();
 theme();

@@ -41,7 +41,8 @@ export function account(page) {
       {
         className: "bare",
         onclick: () => {
-          /** @type {any} */ (menu).hidePopover();
+          if (isOldBrowser()) menu.hidden = true;
+          else /** @type {any} */ (menu).hidePopover();
           inUserLanguage(() => open(page)).catch((why) => toast(why.message));
         },
       },
@@ -59,7 +60,7 @@ export function account(page) {
   (hasRooms = hasRooms.then((yes) => yes || page.herald.supports("rooms"))).then((yes) => (blocked.hidden = !yes));
   const menu = make(
     "div",
-    { id: "account", popover: "auto", role: "group", "aria-label": t("Your account") },
+    { id: "account", popover: "auto", hidden: isOldBrowser(), role: "group", "aria-label": t("Your account") },
     myApps,
     fullName,
     entry(t("Change password…"), async () => (await loadDialogs()).newPassword(page)),
@@ -70,10 +71,12 @@ export function account(page) {
     languageMenu(() => page.herald.reload()),
     entry(t("Sign out"), page.signOut),
   );
+  // A browser without popovers needs the menu too, for signing out.
+  const onclick = isOldBrowser() ? () => void (menu.hidden = !menu.hidden) : undefined;
   return [
     make(
       "button",
-      { type: "button", className: "bare", popovertarget: "account" },
+      { type: "button", className: "bare", popovertarget: "account", onclick },
       avatarOf({ uuid, login, name: page.herald.fullName, avatar: page.herald.avatar }),
       make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(page.herald.fullName || login)),
       make("span", "unseen", t("{username}: your account", { username: login })),

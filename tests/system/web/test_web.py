@@ -15,6 +15,7 @@ from herald_harness.http import Http, admin
 from herald_harness.server import ROOT
 
 FIRST_LOAD_MOST = 100_000  # The bytes of an admin's page and its files, as they are sent.
+OLDEST_BROWSERS = "chrome100,firefox98,safari15.4"  # For signing in, as docs/faq.md says.
 PACK = [sys.executable, "-B", ROOT / "src/web/pack.py", "esbuild"]
 VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)")
 
@@ -77,6 +78,28 @@ def test_the_first_load_is_small_and_leaves_out_the_admin_pages(start):
         window.press("Users")
         window.find(".admin .head")
         assert window.run("return getComputedStyle(document.querySelector('.admin .head')).display") == "flex"
+
+
+def is_too_new(code, kind):
+    """Returns whether the code has a lookbehind, or other syntax that esbuild would rewrite for the oldest browsers."""
+    # These browsers have \p{...}, although esbuild would rewrite it for them.
+    command = ["esbuild", f"--loader={kind}", "--supported:regexp-unicode-property-escapes=true"]
+    old, new = (subprocess.check_output([*command, f"--target={target}"], input=code) for target in (OLDEST_BROWSERS, "esnext"))
+    return old != new or bool(re.search(rb"\(\?<[=!]", code))
+
+
+@pytest.mark.parametrize("code, kind", [
+    (b'RegExp("(?<!a)b")', "js"), (b"/a/v", "js"), (b"class A { static { b() } }", "js"), (b"a { & b { top: 0 } }", "css")])
+def test_newer_syntax_is_recognized(code, kind):
+    assert is_too_new(code, kind)
+
+
+def test_the_served_files_for_signing_in_have_no_newer_syntax(http):
+    served = files(http, "/signin") | {path: response for path, response in files(http, "/").items()
+                                       if re.match(r"/web/(app|signup|my_apps|account_\w+)\.", path)}
+    code = {VERSION.sub("", path): response.body for path, response in served.items() if path.endswith((".js", ".css"))}
+    assert {"/web/authorize.js", "/web/passkey.js", "/web/theme.js", "/web/app.js", "/web/herald.css"} <= code.keys()
+    assert [path for path in code if is_too_new(code[path], path.rpartition(".")[2])] == []
 
 
 def test_a_browser_is_told_to_run_nothing_but_the_page_s_own_scripts(http):
