@@ -170,7 +170,7 @@ class PagePlayer(Player):
     def __init__(self, story, name):
         super().__init__(story, name)
         self.driver = Driver()
-        self.answered = 0  # The last post has marked the messages up to this ID as read.
+        self.answered = 0  # The last post may have marked the messages up to this ID as read.
         self.chat = Chat(self.driver.open("about:blank", height=600), self.setup)
         self.chat.tell("Page.addScriptToEvaluateOnNewDocument", source=self.WATCH)
         self.chat.go(f"{self.proxy.address}/#stream?room={self.setup.groups['7b']}")

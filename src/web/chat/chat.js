@@ -328,7 +328,7 @@ class ChatView {
             maxBytes: this.#page.about.max_message,
             members,
             lastOwn: () => timeline.lastOwn,
-            sent: () => timeline.markAllRead(),
+            sent: () => timeline.posted(),
           });
     this.#open = { room, available, timeline, members, list: new MemberList(state, room, members, this), composer };
     const [heading, reason] = whyUnavailable(room);
@@ -336,6 +336,7 @@ class ChatView {
     fill(
       this.#body,
       available ? timeline.element : unavailable,
+      timeline.receipt.element,
       composer?.element,
       !state.herald.me &&
         make(
@@ -472,7 +473,8 @@ class ChatView {
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);
     else if (this.#showsLinks || (this.#panel && !wide.matches)) this.#closePanel();
     else if (event.target === this.#searchField) return;
-    else if (open.available) {
+    // A key that was held to close something else must not also mark the room as read.
+    else if (open.available && !event.repeat) {
       open.timeline.markAllRead();
       open.composer?.focus();
     }

@@ -251,11 +251,7 @@ export function pendingRow(pending, context, first) {
       ? make(
           "p",
           { className: "message-status wrong", role: "alert" },
-          make(
-            "span",
-            {},
-            pending.error ? t("Not sent: {reason}", { reason: pending.error }) : t("Not confirmed. Others may have received it."),
-          ),
+          make("span", {}, failureText(pending)),
           link(t("Retry"), () => state.outbox.retry(pending)),
           link(t("Edit"), () => actions.takeBack(pending)),
           link(t("Discard"), () => (state.attachments?.uploads.discard(pending), state.cancel(pending.activity.id))),
@@ -281,6 +277,10 @@ export function pendingRow(pending, context, first) {
     ),
   );
 }
+
+/** @param {PendingMessage} pending */
+export const failureText = ({ error }) =>
+  error ? t("Not sent: {reason}", { reason: error }) : t("Not confirmed. Others may have received it.");
 
 /** @param {string} text @param {string} kind */
 export const separator = (text, kind) => make("li", `separator ${kind}`, make("span", {}, text));

@@ -74,9 +74,10 @@ export class Room {
   /** @type {string | undefined} */
   #names;
   #me;
+  #seenMentions;
 
-  /** @param {string} key @param {Me | null} me */
-  constructor(key, me) {
+  /** @param {string} key @param {Me | null} me @param {Set<number>} seenMentions */
+  constructor(key, me, seenMentions) {
     const [kind, uuid] = key.split("=");
     this.key = key;
     this.uuid = uuid;
@@ -86,6 +87,7 @@ export class Room {
     this.isDirect = kind === "with";
     this.isGeneral = uuid === GENERAL;
     this.#me = me;
+    this.#seenMentions = seenMentions;
   }
 
   // Takes a description, except for the fields that events have set since it was requested.
@@ -173,8 +175,14 @@ export class Room {
     return this.recent.length < RECENT_MAX || this.recent[0].id <= order;
   }
 
+  // A mention that has been on the screen is read, even if earlier messages hold the read marker back.
+  /** @param {number} id */
+  isMentionUnread(id) {
+    return id > this.read && !this.#seenMentions.has(id);
+  }
+
   get unreadMentions() {
-    return [...this.mentions].filter((id) => id > this.read).length;
+    return [...this.mentions].filter((id) => this.isMentionUnread(id)).length;
   }
 
   /** @param {ChatMessage} message */

@@ -178,7 +178,7 @@ export class Search {
   render() {
     const { version } = this.#state.people;
     for (const result of this.#listed.values()) {
-      result.badge.hidden = !this.showsMentions || result.message.id <= result.room.read;
+      result.badge.hidden = !this.showsMentions || !result.room.isMentionUnread(result.message.id);
       if (version !== this.#namesVersion) this.#redraw(result);
     }
     this.#namesVersion = version;

@@ -9,10 +9,12 @@ import { GENERAL, merge, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, roomQuery, toM
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
 import { t, tn } from "../language.js";
-import { tabStorage, PARTICIPANTS } from "../session.js";
+import { keptStorage, PARTICIPANTS, tabStorage } from "../session.js";
 
 // The number of message keys that are remembered to drop duplicates and deleted messages.
 const KEYS_MAX = 5000;
+// The number of seen mentions that survive a reload.
+const SEEN_MENTIONS_MAX = 500;
 // The least interval between two reloads of the room list.
 const REFRESH_MS = 300;
 // The number of messages that are requested before the room list has arrived.
@@ -77,6 +79,8 @@ export class ChatState {
   #deleted = new Set();
   /** @type {Set<string>} The messages that have been on the screen in this tab. */
   #seen = new Set();
+  /** @type {Set<number>} The IDs of the mentions that have been on the screen in any tab. */
+  #seenMentions;
   /** @type {Set<Room>} The rooms whose read marker the server does not have yet. */
   #unsavedMarkers = new Set();
   /** @type {Set<Room>} The rooms whose history has been searched for mentions. Later mentions arrive with the subscription. */
@@ -110,6 +114,7 @@ export class ChatState {
   constructor(herald, observer) {
     this.herald = herald;
     this.#observer = observer;
+    this.#seenMentions = new Set([keptStorage, tabStorage].flatMap((storage) => storage(herald, "seen mentions").get() ?? []));
     this.people = new People(herald, observer.changed);
     this.marks = new Marks(herald.me?.uuid ?? "", observer.changed);
     this.typing = new Typing(this, observer.changed);
@@ -179,7 +184,7 @@ export class ChatState {
   // Returns the room with this key, and creates it if necessary.
   /** @param {string} key */
   room(key) {
-    const room = this.rooms.get(key) ?? new Room(key, this.herald.me);
+    const room = this.rooms.get(key) ?? new Room(key, this.herald.me, this.#seenMentions);
     this.rooms.set(key, room);
     return room;
   }
@@ -462,9 +467,12 @@ export class ChatState {
 
   // --- read markers ---
 
-  // Notes that a message is on the screen. It then needs no notification.
+  // Notes that a message is on the screen. It then needs no notification and no badge.
   /** @param {Room} room @param {ChatMessage} message */
   see(room, message) {
+    const { id } = message;
+    if (room.isMentionUnread(id) && (room.mentions.has(id) || this.mentionsMe(message)))
+      this.connection.emit({ type: "seenMention", id });
     if (!remember(this.#seen, message.key) || !this.notifies(room, message)) return;
     this.#observer.seen(message.key);
     this.connection.share({ type: "seen", key: message.key });
@@ -473,6 +481,18 @@ export class ChatState {
   /** @param {ChatMessage} message */
   hasSeen({ key }) {
     return this.#seen.has(key);
+  }
+
+  /** @param {number} id */
+  #keepSeenMention(id) {
+    const storage = this.herald.kept ? keptStorage : tabStorage;
+    storage(this.herald, "seen mentions").set([...this.#seenMentions.add(id)].slice(-SEEN_MENTIONS_MAX));
+  }
+
+  // Works like markRead(), unless the room may have a mention that the user has not seen.
+  /** @param {Room} room @param {number} id */
+  skipTo(room, id) {
+    if (this.#searched.has(room) && room.unreadMentions === 0) this.markRead(room, id);
   }
 
   // Marks a room as read up to a stored message, on all devices.
@@ -539,6 +559,9 @@ export class ChatState {
         break;
       case "seen":
         this.#observer.seen(event.key);
+        break;
+      case "seenMention":
+        this.#keepSeenMention(event.id);
         break;
       case "missedRooms":
         this.herald.recover(true);

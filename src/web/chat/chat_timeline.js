@@ -4,11 +4,13 @@
 //
 // Rendering reuses unchanged rows, and keeps the first visible message at the same place on the screen.
 //
-// The read marker never passes a message that has not been on the screen, unless the user asks for that or posts.
+// The read marker never passes a message that has not been on the screen, unless the user asks for that, or goes to the end of
+// the room and posts there.
 import { isAttended } from "./chat_attention.js";
 import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_message.js";
 import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
+import { Receipt } from "./chat_receipt.js";
 import { merge, UNREAD_MAX } from "./chat_room.js";
 import { fill, icon, loadFailure, make, name, toast } from "../dom.js";
 import { t, tn } from "../language.js";
@@ -67,6 +69,8 @@ export class Timeline {
   #reloadIsQueued = false;
   // The ID of the message at which the room was opened, or 0.
   #target = 0;
+  // Whether the user has opened or answered a single message. Being at the end then does not mean that they want to skip the rest.
+  #keepsUnread = false;
   // The number of messages that arrived below the visible part.
   #arrived = 0;
   /** @type {Map<string, {element: HTMLElement, inputs: unknown[]}>} Each row, with the values that it was rendered from. */
@@ -101,6 +105,7 @@ export class Timeline {
     make("button", { onclick: () => (this.#scroller.focus(), this.open()) }, "↑ " + t("Unread messages")),
     make("button", { onclick: () => (this.#scroller.focus(), this.markAllRead()) }, t("Mark as read")),
   );
+  receipt = new Receipt(() => (this.#scroller.focus(), this.jumpToLatest()));
   #resizes = new ResizeObserver(() => this.#following && this.#follow());
   element = make("div", "timeline", this.#unreadAbove, this.#scroller, this.#jump, this.#announcer);
 
@@ -139,6 +144,7 @@ export class Timeline {
     const { read, unread } = this.#room;
     if (unread > 0) this.#newAfter = read;
     this.#target = id;
+    this.#keepsUnread = id > 0;
     this.#passed = unread > 0 ? read : this.#room.last;
     return this.#load(async () => {
       if (!id || !this.#messages.some((message) => message.id === id))
@@ -170,6 +176,18 @@ export class Timeline {
 
   markAllRead() {
     this.#state.markRead(this.#room, Math.max(this.#room.last, this.#lastDrawn));
+    this.jumpToLatest();
+  }
+
+  // Shows the message that the user has just posted, unless that would cost their place among unread messages.
+  posted() {
+    const room = this.#room,
+      isAtEnd = this.#ready && this.#following;
+    if (!isAtEnd && room.unread > 0) {
+      this.#keepsUnread = true;
+      return this.receipt.track(this.#state.outbox.of(room.key).at(-1));
+    }
+    if (isAtEnd && !this.#keepsUnread && this.#gaps === this.#gapsAtLoad) this.#state.skipTo(room, this.#lastDrawn);
     this.jumpToLatest();
   }
 
@@ -271,6 +289,7 @@ export class Timeline {
   /** @param {ChatMessage} message @param {boolean} isNews */
   add(message, isNews) {
     const inView = this.#ready && this.#following && isWatched(this.element);
+    if (this.#state.isOwn(message)) this.receipt.delivered(message);
     if (isNews && !inView) this.#arrived++;
     if (isNews && message.id && (!inView || performance.now() < this.#replayEnd)) {
       this.#showNewLine();
@@ -566,6 +585,8 @@ export class Timeline {
     const following = below < BOTTOM_MARGIN && !this.#hasNewer && !this.#paused;
     if (following && !this.#following) this.#passed = Math.max(this.#passed, this.#lastDrawn);
     this.#following = following;
+    if (following) this.receipt.track();
+    this.receipt.render(following ? [] : this.#state.outbox.of(room.key));
     if (!this.#loading && !this.#error && !this.#filter) {
       if (this.#hasOlder && scrollTop < LOAD_MARGIN) this.#extend("older");
       else if (this.#hasNewer && !this.#paused && below < LOAD_MARGIN) this.#extend("newer");

@@ -147,6 +147,7 @@ type ChatEvent =
   | { type: "backlog"; messages: WireMessage[] }
   // Another tab shows this message to the user, so it needs no notification.
   | { type: "seen"; key: string }
+  | { type: "seenMention"; id: number }
   // The user has cancelled a message, which other tabs of a kept session may hold too.
   | { type: "cancelled"; id: string };
 
