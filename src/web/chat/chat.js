@@ -11,6 +11,7 @@ import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
+import { NotificationOffer } from "./chat_offer.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadLevels, loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar, unreadCount } from "./chat_sidebar.js";
@@ -89,6 +90,7 @@ class ChatView {
   #state;
   /** @type {Notifier} */
   #notifier;
+  #offer;
   #sidebar;
   #header;
   /** @type {import("./chat_search.js").Search | undefined} The first search loads it. */
@@ -179,7 +181,7 @@ class ChatView {
           toast(make("span", {}, ...withNodes(t("Your message to {conversation} was not sent: {reason}"), values)));
       },
     });
-    this.#notifier = new Notifier(this.#state, this.#closed.signal);
+    this.#notifier = new Notifier(this.#state, this.#changed, this.#closed.signal);
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#mentionsButton, this.#notifier.button);
     this.#header = new RoomHeader(this.#state, this.#menu, this.#searchForm, this.#pause, this.#membersButton);
@@ -202,7 +204,8 @@ class ChatView {
       },
     );
     this.#header.add(...roomMenuItems(this.#state));
-    this.#main.append(this.#header.element, this.#offline, this.#header.notice, this.#body);
+    this.#offer = new NotificationOffer(this.#state, this.#changed, () => this.#header.focus());
+    this.#main.append(this.#header.element, this.#offer.element, this.#offline, this.#header.notice, this.#body);
     this.#menu.append(this.#menuCount);
     root.className = page.herald.me ? "chat" : "chat guest";
     root.append(
@@ -535,7 +538,8 @@ class ChatView {
     clearTimeout(this.#renderTimer);
     this.#renderTimer = undefined;
     this.#offline.hidden = !state.herald.offline;
-    if (!state.loaded) return;
+    if (!state.loaded || this.#offer.isWaiting) return;
+    this.#offer.render();
     const requested = this.#page.chooseStart(state.use) && !this.#root.hidden && this.#requested;
     if (requested) {
       this.#requested = undefined;

@@ -47,6 +47,14 @@ export const isEnabled = () => permission() === "granted" && localStorage.getIte
 
 // Browsers on phones and tablets show notifications only through push.
 export const needsPush = () => isAppleApp() || /Android/.test(navigator.userAgent);
+export const hasPushApi = () => "serviceWorker" in navigator && "PushManager" in window;
+
+// Only Safari has the property `standalone`.
+export const needsInstalling = () =>
+  isSecureContext && permission() === "unavailable" && /** @type {any} */ (navigator).standalone === false;
+export const NOT_INSTALLED = t(
+  "On an iPhone or iPad, only an installed page can notify you. Choose Share, then Add to Home Screen, and open the new icon.",
+);
 
 export const PUSH_LOST = "lost";
 
@@ -77,10 +85,12 @@ export class Notifier {
   /** @type {Me | null | undefined} The session for which push was last brought up to date. */
   #session;
   #state;
+  #changed;
   button = make("button", { className: "bare sidebar-footer", onclick: () => this.#openDialog() });
 
-  /** @param {ChatState} state @param {AbortSignal} signal Aborts when the chat is closed. */
-  constructor(state, signal) {
+  /** @param {ChatState} state @param {() => void} changed @param {AbortSignal} signal Aborts when the chat is closed. */
+  constructor(state, changed, signal) {
+    this.#changed = changed;
     this.#state = state;
     this.button.hidden = !state.herald.me;
     this.#drawButton();
@@ -234,7 +244,7 @@ export class Notifier {
 
   #openDialog() {
     loadNotificationDialogs().then(
-      ({ chooseForDevice }) => chooseForDevice(this.#state, () => this.#drawButton()),
+      ({ chooseForDevice }) => chooseForDevice(this.#state, () => (this.#drawButton(), this.#changed())),
       (why) => toast(why.message),
     );
   }

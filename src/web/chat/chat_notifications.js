@@ -2,7 +2,7 @@
 import { reauthenticationForm } from "../account/signin.js";
 import { isEnabled, needsPush, permission, pushChoice, pushWorks } from "./chat_alerts.js";
 import { notificationObstacle, pushObstacle, turnPushOff, turnPushOn } from "./chat_push.js";
-import { box, closer, inRow, make } from "../dom.js";
+import { box, closer, inRow, make, toast } from "../dom.js";
 import { t } from "../language.js";
 
 const TEST_SENT = t("The test was sent. If it does not appear, check the notification settings of your device.");
@@ -31,6 +31,25 @@ export function offerToKeep(herald) {
   return new Promise((done) => dialog.addEventListener("close", () => (closed.abort(), done(herald.kept))));
 }
 
+// This function and the next resolve to a problem, or to an empty string.
+/** @param {SessionClient} herald */
+const keepAndPush = async (herald) => pushObstacle() || (herald.kept || (await offerToKeep(herald)) ? turnPushOn(herald) : "");
+
+// Turns notifications on after the browser has asked for the permission.
+/** @param {ChatState} state */
+async function turnOn({ herald, features }) {
+  localStorage.setItem("notifications", "on");
+  if (!isEnabled()) return notificationObstacle() || t("The browser needs your permission. Try again, and choose Allow.");
+  return (features.size > 0 ? features.has("push") : await herald.supports("push")) ? keepAndPush(herald) : "";
+}
+
+/** @param {boolean} pushes */
+function summary(pushes) {
+  if (pushes) return t("This device notifies you even while the page is closed.");
+  if (!isEnabled()) return t("Get notified of mentions and direct messages.");
+  return needsPush() ? t("This device cannot notify you without push.") : t("This device notifies you only while a tab is open.");
+}
+
 class DeviceDialog {
   #busy = false;
   #state;
@@ -38,14 +57,14 @@ class DeviceDialog {
   #switch = make("input", { type: "checkbox", role: "switch", onchange: () => this.#run(() => this.#toggle()) });
   #status = make("p", { className: "soft", role: "status" });
   #problem = make("p", { className: "wrong", role: "alert" });
-  #retry = make("button", { onclick: () => this.#run(() => this.#turnPushOn()) }, t("Turn on push notifications"));
+  #retry = make("button", { onclick: () => this.#run(() => keepAndPush(this.#state.herald)) }, t("Turn on push notifications"));
   #test = make("button", { onclick: () => this.#run(() => this.#sendTest(), TEST_SENT) }, t("Send a test notification"));
 
   /** @param {ChatState} state @param {() => void} changed */
-  constructor(state, changed) {
+  constructor(state, changed, problem = "") {
     this.#state = state;
     this.#changed = changed;
-    this.#draw("");
+    this.#draw(problem);
     box(
       t("Notifications"),
       make("label", "tick", this.#switch, t("Notifications on this device")),
@@ -70,18 +89,13 @@ class DeviceDialog {
   }
 
   async #toggle() {
-    const { herald, features } = this.#state,
-      on = this.#switch.checked;
-    localStorage.setItem("notifications", on ? "on" : "off");
-    if (on && permission() === "default") await Notification.requestPermission();
-    if (!on) await turnPushOff(herald);
-    else if (!isEnabled()) return notificationObstacle() || t("The browser needs your permission. Try again, and choose Allow.");
-    return on && features.has("push") ? this.#turnPushOn() : "";
-  }
-
-  async #turnPushOn() {
-    const { herald } = this.#state;
-    return pushObstacle() || (herald.kept || (await offerToKeep(herald)) ? turnPushOn(herald) : "");
+    if (this.#switch.checked) {
+      if (permission() === "default") await Notification.requestPermission();
+      return turnOn(this.#state);
+    }
+    localStorage.setItem("notifications", "off");
+    await turnPushOff(this.#state.herald);
+    return "";
   }
 
   // If the test reveals a lost subscription, it replaces the subscription and tries once more.
@@ -97,15 +111,6 @@ class DeviceDialog {
     return "";
   }
 
-  /** @param {boolean} pushes */
-  #summary(pushes) {
-    if (pushes) return t("This device notifies you even while the page is closed.");
-    if (!isEnabled()) return t("Get notified of mentions and direct messages.");
-    return needsPush()
-      ? t("This device cannot notify you without push.")
-      : t("This device notifies you only while a tab is open.");
-  }
-
   /** @param {string} problem */
   #draw(problem) {
     const { herald, features } = this.#state,
@@ -116,7 +121,7 @@ class DeviceDialog {
     const obstacle = offersPush ? pushObstacle() : notificationObstacle() || (on && needsPush() ? NO_PUSH : ""),
       focused = /** @type {HTMLElement | null} */ (document.activeElement);
     this.#switch.checked = on;
-    this.#status.textContent = this.#summary(pushes);
+    this.#status.textContent = summary(pushes);
     this.#problem.textContent = problem || obstacle || (isLost ? LOST : "");
     this.#test.hidden = !pushes;
     this.#retry.hidden = !offersPush || pushes || obstacle !== "";
@@ -126,3 +131,14 @@ class DeviceDialog {
 
 /** @param {ChatState} state @param {() => void} changed Called when the choice may have changed. */
 export const chooseForDevice = (state, changed) => new DeviceDialog(state, changed);
+
+// Does what the switch does, and opens its dialog only for a problem. Resolves to whether the user has settled for less than push.
+/** @param {ChatState} state @param {() => void} changed */
+export async function acceptOffer(state, changed) {
+  const problem = await turnOn(state),
+    pushes = pushWorks(state.herald);
+  if (problem) new DeviceDialog(state, changed, problem);
+  else toast(summary(pushes));
+  changed();
+  return !problem && !pushes;
+}

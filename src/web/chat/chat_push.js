@@ -4,16 +4,22 @@
 //
 // The server drops a subscription for which the push service responds with 404 or 410, but the browser may keep offering it.
 // The page therefore replaces any subscription that the server does not have.
-import { findWorker, loadNotificationDialogs, permission, PUSH_LOST, pushChoice } from "./chat_alerts.js";
+import {
+  findWorker,
+  hasPushApi,
+  loadNotificationDialogs,
+  needsInstalling,
+  NOT_INSTALLED,
+  permission,
+  PUSH_LOST,
+  pushChoice,
+} from "./chat_alerts.js";
 import { toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { t } from "../language.js";
 import { keptStorage } from "../session.js";
 
 const NO_HTTPS = t("Browsers allow notifications only over HTTPS. Ask an admin to set it up.");
-const NOT_INSTALLED = t(
-  "On an iPhone or iPad, only an installed page can notify you. Choose Share, then Add to Home Screen, and open the new icon.",
-);
 const DENIED = t("Your browser blocks notifications from this site. Allow them in its site settings.");
 const NOT_KEPT = t("Push notifications work only while you stay signed in, and you signed in without “Keep me signed in”.");
 const NO_SERVICE = t(
@@ -40,14 +46,12 @@ export function notificationObstacle() {
   if (!isSecureContext) return NO_HTTPS;
   if (permission() === "denied") return DENIED;
   if (permission() !== "unavailable") return "";
-  // Only Safari has this property.
-  return /** @type {any} */ (navigator).standalone === false ? NOT_INSTALLED : t("This browser does not offer notifications.");
+  return needsInstalling() ? NOT_INSTALLED : t("This browser does not offer notifications.");
 }
 
 // Returns why this browser cannot show notifications while the page is closed, or an empty string.
 export function pushObstacle() {
-  const hasPush = "serviceWorker" in navigator && "PushManager" in window;
-  return notificationObstacle() || (hasPush ? "" : t("This browser does not offer push notifications."));
+  return notificationObstacle() || (hasPushApi() ? "" : t("This browser does not offer push notifications."));
 }
 
 /** @param {string} key In base64url. */

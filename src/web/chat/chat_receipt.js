@@ -29,6 +29,8 @@ export class Receipt {
 
   /** @param {PendingMessage[]} outbox The room's undelivered messages. */
   render(outbox) {
+    // A retry and a completed upload replace the entry.
+    this.#tracked = outbox.find(({ activity }) => activity.id === this.#tracked?.activity.id) ?? this.#tracked;
     const failed = outbox.find(({ state }) => state === "failed"),
       queued = this.#tracked && outbox.find(({ state }) => state === "queued"),
       sent = this.#isDelivered || this.#tracked?.state === "sent" ? this.#tracked : undefined,

@@ -55,6 +55,17 @@ REPORT_SHOWN = """registration.showNotification = (...values) =>
 CLICK = """clients.openWindow = report;
     registration.getNotifications()
         .then(([notification]) => dispatchEvent(new NotificationEvent("notificationclick", { notification })));"""
+# A headless browser shows no question. `asked` says whether it was requested during a click, and answer() closes it.
+STUB_QUESTION = """if (window.Notification) Notification.requestPermission = () => {
+    window.asked = window.event?.type === "click";
+    return new Promise((resolve) => (window.answer = resolve));
+};"""
+HOLD_FEATURES = """{
+    const real = fetch, released = new Promise((resolve) => (window.release = resolve));
+    window.fetch = async (address, how) => (`${address}`.endsWith("/v1/features") && (await released), real(address, how));
+}"""
+ANDROID = "Object.defineProperty(navigator, 'userAgent', { value: 'Android' })"
+IPHONE = "delete window.Notification; delete window.PushManager; navigator.standalone = false"
 PUSHES = "This device notifies you even while the page is closed."
 OFFER = "On a shared computer, choose “Not now”."
 
@@ -62,12 +73,13 @@ OFFER = "On a shared computer, choose “Not now”."
 class Browser(Chat):
     """A browser that has its own device at the push service."""
 
-    def __init__(self, window, team):
+    def __init__(self, window, team, undecided=False):
         super().__init__(window, team)
         self.device = team.service.device()
         self.prepare(STUB_SUBSCRIBE % json.dumps(self.device.subscription))
         # With the permission that the tests grant beforehand, the switch would already be on.
-        self.prepare("if (origin !== 'null') localStorage.notifications ??= 'off'")
+        if not undecided:
+            self.prepare("if (origin !== 'null') localStorage.notifications ??= 'off'")
         # The page waits for a push until the test calls expire().
         self.prepare(HOLD_TIMERS % 15_000)
         self.tell("ServiceWorker.enable")
@@ -675,3 +687,116 @@ def test_a_visitor_who_signs_up_on_a_phone_can_turn_on_push(team, ann, keep):
         ann.type("dialog [name=password]", "chalk and board\ue007")
     ann.reads(PUSHES)
     assert ann.has_kept_cookie() and ann.is_subscribed() and ann.device.wait()
+
+
+# --- the banner that offers notifications ---
+
+
+def newcomer(window, team, device=ANDROID):
+    """Returns a small browser without a decision. It waits for the server's features until the test calls expire()."""
+    page = Browser(window, team, undecided=True).permit("prompt")
+    for script in STUB_QUESTION, device, HOLD_TIMERS % 2500:
+        page.prepare(script)
+    page.look(360, 640)
+    return page
+
+
+def banner(page):
+    """Returns its text without waiting for it, because it must be there as soon as the conversation is."""
+    return page.ready().run("return document.querySelector('.notification-offer:not([hidden])')?.innerText ?? ''")
+
+
+def accept(page, answer="granted"):
+    page.click(".notification-offer .main")
+    assert page.run("return window.asked")
+    page.permit(answer).wait("Notification.permission === a[0] && !answer()", answer.replace("prompt", "default"))
+
+
+def change_user(page, login):
+    open_account_menu(page)
+    page.press("Sign out")
+    return page.sign_in(login, keep=True)
+
+
+def test_one_tap_on_the_banner_turns_push_on(window, team):
+    ann = newcomer(window, team).visit("ann", "7b", keep=True)
+    assert "Get notified" in banner(ann) and ann.run("return document.activeElement.matches('textarea') && !window.answer")
+    accept(ann)
+    ann.reads(PUSHES)
+    assert not banner(ann) and ann.is_subscribed() and ann.device.wait()
+    ann.reload()
+    assert not banner(ann)
+
+
+@pytest.mark.long
+def test_not_now_is_remembered_for_one_user_and_a_sign_out_renews_an_accepted_offer(window, team):
+    page = newcomer(window, team).visit("ann", "7b")
+    page.press("Not now")
+    assert not banner(page) and page.run("return document.activeElement.matches('.chat-header *')")
+    page.reload()
+    assert not banner(page)
+    accept(change_user(page, "bob"))
+    page.reads(PUSHES)
+    assert not banner(change_user(page, "ann"))
+    assert banner(change_user(page, "bob"))
+    page.click(".chat-menu")
+    page.press("Push notifications are off")
+    page.press("Turn on push notifications")
+    page.wait("document.querySelector('.notification-offer').hidden")
+
+
+@pytest.mark.long
+def test_the_banner_explains_a_missing_permission_and_asks_to_stay_signed_in(window, team):
+    ann = newcomer(window, team).visit("ann", "7b")
+    accept(ann, "prompt")
+    ann.reads("The browser needs your permission.")
+    ann.reload()
+    accept(ann)
+    ann.reads(OFFER)
+    ann.press("Not now")
+    ann.reads("This device cannot notify you without push.")
+    ann.reload()
+    assert not banner(ann)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name, device, text", [("android", ANDROID, "Aktivieren"), ("iphone", IPHONE, "Zum Home-Bildschirm")],
+                         ids=["android", "iphone"])
+def test_the_banner_appears_only_where_it_can_work_and_covers_nothing(start, service, window, team, name, device, text):
+    team.post("bob", "7b", "Die Probe fällt heute aus.")
+    ann = newcomer(window, team, device)
+    ann.prepare("if (origin !== 'null') localStorage.language = 'de'")
+    assert text in banner(ann.visit("ann", "7b"))
+    for width in 360, 1440:
+        ann.look(width, 640, dark=width > 360)
+        check_screen(ann, f"offer-{name}-{width}")
+        assert ann.run("""const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+            return box('.notification-offer').bottom <= box('.timeline').top && box('.composer').bottom <= innerHeight""")
+    team.address = team.address.replace("127.0.0.1", "plain.test")
+    assert not banner(ann.visit("ann", "7b"))
+    ann.team = new_team(start, service, push_origins="")
+    assert not banner(ann.visit("ann", "7b"))
+
+
+@pytest.mark.long
+def test_a_computer_gets_the_offer_without_push_unless_it_blocks_notifications(start, service, window):
+    ann = newcomer(window, new_team(start, service, push_origins=""), device="").permit("denied")
+    assert not banner(ann.visit("ann", "7b"))
+    ann.permit("prompt").reload()
+    accept(ann)
+    ann.reads("only while a tab is open")
+
+
+@pytest.mark.long
+def test_the_banner_does_not_appear_after_the_conversation(window, team):
+    ann = newcomer(window, team).permit().visit("ann", "7b")
+    ann.prepare(HOLD_FEATURES)
+    ann.reload()
+    ann.wait("held.size === 1 && !expire()")
+    ann.ready().run("release()")
+    ann.wait("document.querySelector('.sidebar-footer').textContent === 'Push notifications are off'")
+    assert not banner(ann)
+    ann.reload()
+    ann.wait("held.size === 1 && performance.getEntriesByType('resource').some(({ name }) => name.includes('/v1/read'))")
+    ann.run("release()")
+    assert banner(ann)

@@ -66,7 +66,7 @@ def test_nothing_that_a_user_does_at_a_linked_last_message_skips_the_backlog(tea
     assert chat.in_view("Yes")
     chat.act("Yes", "Edit")
     chat.send(", it is")
-    chat.receives("Yes, it is")
+    chat.receives("Yes, it is (edited)")
     chat.run("document.querySelector('.highlighted .quick').click()")
     chat.find(".reactions [aria-pressed=true]")
     team.proxy.cut_streams()
