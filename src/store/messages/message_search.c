@@ -11,11 +11,11 @@
 
 // Nearly every message has some of these fields, and users do not see their values.
 static const char ignored_fields[] =
-    "authenticated_user type verb objectType @context mediaType id published updated";
+    "authenticated_user type verb objectType @context mediaType id published updated inReplyTo";
 
 // Ranges of characters, in ascending order, that a search treats as another text. `fold` in
 // src/web/chat/chat_people.js has the same rules. They cannot go into search_fold, because the stored index of
-// accounts depends on its output. A change here or in `ignored_fields` needs a new SIGNATURE_VERSION.
+// accounts depends on its output. A change here or in is_hidden needs a new SIGNATURE_VERSION.
 static const struct {
     uint32_t first, last;
     const char *text;
@@ -199,10 +199,23 @@ void message_search_fini(struct message_search *search) {
     *search = (struct message_search){0};
 }
 
+// Returns whether the current value of a walk is technical, or a reference that clients add: the path of an uploaded
+// file, the tag that notifies the author of a quoted message, or the sender's username as the actor.
+static bool is_hidden(struct str sender, const struct value_walk *walk, const struct value *value) {
+    struct str field = value_kind(walk->whole) == VALUE_OBJECT ? walk->name : STR("");
+    if (field.len > 0 && text_has(ignored_fields, field)) return true;
+    if (str_equal(field, STR("url"))) return str_starts_with(value_text(value), "/v1/files/");
+    if (value_kind(value) != VALUE_OBJECT) return false;
+    if (str_equal(field, STR("actor")))
+        return sender.len > 0 && str_equal(value_member_text(value, "name"), sender);
+    return !str_equal(field, STR("object")) && str_equal(value_member_text(value, "type"), STR("Mention"));
+}
+
 // Appends every string within a value, each followed by a line break, which no phrase contains. The parser limits the depth.
 // With `shows_fields`, it skips the strings that collect_fields appends.
 static int collect_text(struct message_search *search, const struct value *root, bool shows_fields) {
     struct buf *text = &search->text;
+    struct str sender = value_member_text(root, "authenticated_user");
     UNINITIALIZED struct value_walk stack[PARSER_DEPTH_MAX + 1];
     size_t depth = 0;
     stack[depth++] = value_walk(root);
@@ -212,7 +225,7 @@ static int collect_text(struct message_search *search, const struct value *root,
         enum value_kind kind = value_kind(value);
         if (!value)
             depth--;
-        else if (value_kind(walk->whole) == VALUE_OBJECT && text_has(ignored_fields, walk->name))
+        else if (is_hidden(sender, walk, value))
             continue;
         else if ((kind == VALUE_ARRAY || kind == VALUE_OBJECT) && depth <= PARSER_DEPTH_MAX)
             stack[depth++] = value_walk(value);

@@ -3,8 +3,8 @@
 //
 // A message matches if each word or quoted phrase of the query is a substring of its text, ignoring case,
 // accents, width and equivalent spellings such as ' and ’. Its text consists of all strings in the activity, except
-// those of technical fields such as `type`. A message of an unknown type also has the text that users see
-// (wire/activity_fields.h).
+// those of technical fields such as `type`, and references such as `inReplyTo`. A message of an unknown type also
+// has the text that users see (wire/activity_fields.h).
 #pragma once
 
 #include "base/buf.h"

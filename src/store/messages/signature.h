@@ -14,7 +14,7 @@
 
 #include <stdint.h>
 
-#define SIGNATURE_VERSION 2
+#define SIGNATURE_VERSION 3
 #define SIGNATURE_MIN     4 // bytes
 #define SIGNATURE_MAX     2047
 #define PROBE_GRAMS       32

@@ -1,4 +1,4 @@
-"""Messages and users that 0.2.0 indexed are found by the current rules after an upgrade or a restore."""
+"""Messages and users that an earlier release indexed are found by the current rules after an upgrade or a restore."""
 
 import sqlite3
 from contextlib import closing
@@ -9,7 +9,7 @@ from herald_harness import Http, binary, eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_12, earlier
+from herald_harness.earlier import LEVEL_12, LEVEL_18, earlier
 from herald_harness.openid import Provider
 from herald_harness.replicas import await_equal_digests, reports
 
@@ -24,11 +24,11 @@ def query(server, sql):
 class Indexed:
     """Writes a user and two messages, and then enough other data that the server indexes them."""
 
-    def __init__(self, server):
+    def __init__(self, server, first=None):
         self.site = Provider(server)
         self.user = self.site.add_user(name="ﾔﾏﾀﾞ")
         self.credentials = self.user.login, self.user.password
-        activities = [{"content": "ｶﾀｶﾅ"}, {"type": "alert", "code": 50734}, *[{"content": "x" * 60_000}] * 36]
+        activities = [first or {"content": "ｶﾀｶﾅ"}, {"type": "alert", "code": 50734}, *[{"content": "x" * 60_000}] * 36]
         with Http(server) as http:
             self.ids = [http.request("POST", "/v1/activities?to=@general", one, user=self.credentials).json["id"]
                         for one in activities][:2]
@@ -73,6 +73,28 @@ def test_an_upgrade_and_a_restore_renew_the_indexes(start, home, tmp_path, monke
     restored = start(data=tmp_path / "restored")
     data.site = Provider(restored)
     data.check(restored)
+
+
+def test_references_that_the_previous_release_indexed_are_no_longer_found(start, tmp_path, monkeypatch):
+    def count(server):
+        return [data.count_messages(data.site.at(server), word) for word in ("room", "file", "please", "menu.pdf")]
+
+    def await_index(server, comparison):
+        sql = f"SELECT format {comparison} '2,%' AND id >= {data.ids[1]} FROM signatures_until"
+        eventually(lambda: query(server, sql), "the index is built")
+
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
+        old = start(data=tmp_path / "old")
+    note = {"content": "Yes please", "inReplyTo": "log.rooms/1", "attachment": [{"name": "menu.pdf", "url": "/v1/files/1"}]}
+    data = Indexed(old, {"object": note})
+    await_index(old, "LIKE")
+    assert count(old) == [1, 1, 1, 1]
+    old.stop()
+    new = start(data=old.directory)
+    assert count(new) == [0, 0, 1, 1]
+    await_index(new, "NOT LIKE")
+    assert count(new) == [0, 0, 1, 1]
 
 
 @needs_etcd

@@ -439,6 +439,23 @@ static void a_message_of_an_unknown_type_is_found_by_the_text_that_users_see(voi
     assert_false(matches("507", "{\"type\":\"alert\",\"content\":\"full\",\"code\":507}"));
 }
 
+static void a_search_skips_the_references_that_clients_add(void **state) {
+    const char *reply =
+        "{\"authenticated_user\":\"ann\",\"actor\":{\"name\":\"ann\"},\"object\":{\"content\":\"Yes\","
+        "\"inReplyTo\":\"log.rooms/17\",\"tag\":[{\"type\":\"Mention\",\"name\":\"@bob\"}],"
+        "\"attachment\":[{\"name\":\"cat.jpg\",\"mediaType\":\"image/jpeg\",\"url\":\"/v1/files/abc\","
+        "\"preview\":{\"url\":\"/v1/files/def\"}},{\"url\":\"https://example.org/menu\"}]}}";
+    const char *const hidden[] = {"ann", "room", "17", "bob", "image", "file", "abc", "def"};
+    (void)state;
+    for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) assert_false(matches(hidden[i], reply));
+    assert_true(matches("yes cat.jpg example.org/menu", reply));
+    assert_true(matches("files rooms bob", "{\"content\":\"/v1/files/abc log.rooms/17 @bob\"}"));
+    assert_true(matches("ida", "{\"authenticated_user\":\"ann\",\"actor\":{\"name\":\"ida\"}}"));
+    assert_true(matches("bob", "{\"type\":\"Add\",\"object\":{\"type\":\"Mention\",\"name\":\"bob\"}}"));
+    assert_true(
+        matches("abc mail7", "{\"type\":\"alert\",\"url\":\"/v1/files/abc\",\"inReplyTo\":\"mail7\"}"));
+}
+
 static void a_search_ignores_the_width_of_characters(void **state) {
     (void)state;
     assert_true(matches("ガイド・ページ ¥5 ㅋㅏㅠㅣ pdf", "[\"ｶﾞｲﾄﾞ･ﾍﾟｰｼﾞ ￥５ ﾻￂￗￜ ＰＤＦ\"]"));
@@ -461,7 +478,7 @@ static void signatures_keep_their_bytes_within_a_version(void **state) {
     assert_true(str_starts_with(text, "[note] x: ")); // The strings do not also precede the fields.
     signature_write(text, signature);
     hex_write(signature, signature_size(text.len), hex);
-    assert_int_equal(SIGNATURE_VERSION, 2);
+    assert_int_equal(SIGNATURE_VERSION, 3);
     assert_string_equal(hex, "0402845f630cfac404485750e046200240ab062b83a84b3a32220282");
     message_search_fini(&reader);
 }
@@ -477,6 +494,7 @@ int main(int argc, char **argv) {
         CHAT_TEST(a_damaged_block_fails_a_search_instead_of_hiding_results),
         cmocka_unit_test(a_message_and_a_query_are_folded_alike),
         cmocka_unit_test(a_message_of_an_unknown_type_is_found_by_the_text_that_users_see),
+        cmocka_unit_test(a_search_skips_the_references_that_clients_add),
         cmocka_unit_test(a_search_ignores_the_width_of_characters),
         cmocka_unit_test(signatures_keep_their_bytes_within_a_version),
     };
