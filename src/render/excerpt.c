@@ -202,12 +202,15 @@ static size_t put_mention(struct writing *writing, struct span text) {
 static void put_tokens(struct writing *writing, struct span text, const bool *hidden) {
     for (size_t i = 0; i < text.len && !writing->failed;) {
         struct token token = token_at(text, i);
+        struct str kept_mark = token.kind == STYLED && at(text, i) == '~' ? STR("~~") : STR("");
+        put_bytes(writing, kept_mark);
         if (token.kind == MENTION)
             token.end = i + put_mention(writing, span_part(text, i, token.end));
         else if (token.kind == STYLED)
             put_tokens(writing, span_part(text, token.from, token.to), hidden + token.from);
         else
             put_span(writing, span_part(text, token.kind == ESCAPE && !hidden[i] ? i : token.from, token.to));
+        put_bytes(writing, kept_mark);
         i = token.end;
     }
 }
@@ -240,7 +243,7 @@ static void put_blocks(struct writing *writing, struct span text) {
         if (end == i) continue;
         put_paragraph(writing, span_part(text, paragraph, i));
         if (quoted)
-            put_paragraph(writing, span_part(text, i + strlen("> "), end));
+            put_paragraph(writing, span_part(text, i, end));
         else
             put_code_block(writing, span_part(text, i + strlen(FENCE), end - strlen(FENCE)));
         paragraph = end;

@@ -2,6 +2,7 @@
 //
 //   **Lunch** at `12`, @ann?   ──►   Lunch at 12, @Ann Lee?
 //
+// The marks of lists, quotes and deleted text stay, because the text could mean something else without them.
 // `excerpt` in src/web/chat/chat_format.js has the same rules, and tests/data/excerpts.json has the cases for both.
 // Unlike the web UI, this module spells out invisible controls (plain.h).
 #pragma once

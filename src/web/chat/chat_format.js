@@ -2,7 +2,8 @@
 // between ``` lines, "> " quotes, lists, links and @mentions. A backslash escapes a mark that would format. The result is built
 // from DOM nodes, so text never becomes markup.
 //
-// A link always shows its own address, because a label could disguise the destination.
+// A link always shows its own address, because a label could disguise the destination. The markers of lists and quotes stay text,
+// because they may have another meaning, as in "- 350 EUR", "25. November" and "> 5 kg".
 import { make } from "../dom.js";
 
 // Longer text is shown without formatting. Together with the bounded repetitions below, this limits the time for one message.
@@ -47,7 +48,7 @@ const LANGUAGES = [
   "typescript xml yaml yml zsh",
 ].flatMap((line) => line.split(" "));
 // A list item is one line. A line with a fence is no item, so lists never change what is code, and the server can ignore them.
-const ITEM = /^(?<indent>[ \t]{0,12})(?:[-*•]|(?<number>[1-9]\d?\d?)[.)]) +(?<item>(?=\S)(?!.*```).+)\n*/.source;
+const ITEM = /^(?<indent>[ \t]{0,12})(?<marker>(?:[-*•]|[1-9]\d?\d?[.)]) +)(?<item>(?=\S)(?!.*```).+)\n*/.source;
 // A code block, a run of quoted lines, or a list item.
 const BLOCK = new RegExp(
   `(?<!\\\\)\`\`\`(?:(?:${LANGUAGES.join("|")})?\\n(?!\`\`\`))?(?<code>[^]+?)\\n?\`\`\`\\n?|^(?<quote>(?:> .*(?:\\n|$))+)|${ITEM}`,
@@ -161,7 +162,7 @@ function inline(text, offset, paragraph, limit = Infinity) {
 export const formatInline = (text, mention = () => null, limit = Infinity) =>
   inline(text.trimEnd(), 0, { mention, escapes: escapesIn(text) }, limit);
 
-// Returns the paragraphs, quotes, lists and code blocks of a text. Without `hasLists`, bullets and numbers remain text.
+// Returns the paragraphs, quotes, lists and code blocks of a text. Without `hasLists`, list items remain part of a paragraph.
 // The result ends after about `limit` characters, but never inside a link, and is formatted as the whole text would be.
 /** @param {string} text @param {MentionRenderer} mention */
 export function format(text, mention, limit = Infinity, hasLists = true) {
@@ -175,9 +176,11 @@ export function format(text, mention, limit = Infinity, hasLists = true) {
     part.trim() && blocks.push(Object.assign(make(tag, {}, ...formatInline(part, mention, limit - from)), { dir: "auto" }));
   /** @type {HTMLElement[]} The lists that the next item can continue. The index of a list is its indentation. */
   let lists = [];
-  /** @param {string} indent @param {string | undefined} number @param {string} item */
-  const addItem = ({ length }, number, item) => {
-    const tag = number ? "ol" : "ul";
+  /** @param {string} indent @param {string} marker @param {string} item */
+  const addItem = (indent, marker, item) => {
+    const { length } = indent,
+      digits = marker.search(/\D/),
+      tag = digits ? "ol" : "ul";
     lists = lists.find(Boolean) === blocks.at(-1) ? lists.slice(0, length + 1) : [];
     if (lists[length]?.localName !== tag) {
       const parent = lists.slice(0, length).filter(Boolean).at(-1)?.lastChild;
@@ -185,17 +188,20 @@ export function format(text, mention, limit = Infinity, hasLists = true) {
       if (parent) parent.appendChild(lists[length]);
       else blocks.push(lists[length]);
     }
-    lists[length].append(make("li", { value: number }, ...formatInline(item, mention, limit - from)));
+    const entry = make("li", {}, indent + marker, ...formatInline(item, mention, limit - from));
+    // Wrapped lines start below the item's text. Spaces and punctuation are about half as wide as a digit.
+    entry.style.setProperty("--marker", `${length / 2 + digits + 1}ch`);
+    lists[length].append(entry);
   };
   for (const match of text.matchAll(BLOCK)) {
-    const { code, quote, indent, number, item } = match.groups ?? {},
+    const { code, quote, indent, marker, item } = match.groups ?? {},
       at = match.index ?? 0;
     if (item && !hasLists) continue;
     add("p", text.slice(from, at));
     if (at >= limit) return blocks;
     if (code) blocks.push(make("pre", { dir: "ltr" }, make("code", {}, code.slice(0, limit - from))));
-    else if (item) addItem(indent, number, item);
-    else add("blockquote", quote.replace(/^> /gm, ""));
+    else if (item) addItem(indent, marker, item);
+    else add("blockquote", quote);
     from = at + match[0].length;
     if (from >= limit) return blocks;
   }
@@ -230,7 +236,8 @@ export function mentions({ text, mentioning, author, activity }, login, people) 
   return logins.has(own) || (author !== "" && [...logins].some(isEveryone));
 }
 
-// Returns the start of a text on one line and without formatting marks.
+// Returns the start of a text on one line and without formatting marks, except those of deleted text, which would otherwise
+// read as valid.
 /** @param {string} text @param {People} people */
 export function excerpt(text, people, length = 160) {
   /** @type {MentionRenderer} */
@@ -240,7 +247,10 @@ export function excerpt(text, people, length = 160) {
   };
   const letters = Array.from(
     format(text.slice(0, length * 4), mention, Infinity, false)
-      .map(({ textContent }) => textContent)
+      .map((block) => {
+        for (const deleted of block.querySelectorAll("s")) deleted.replaceWith("~~", ...deleted.childNodes, "~~");
+        return block.textContent;
+      })
       .join(" ")
       .replace(/\s+/g, " ")
       .trim(),

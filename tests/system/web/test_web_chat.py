@@ -213,7 +213,7 @@ FORMATS = {
     "2*3*4, snake_case_name, a * b * c, __init__": "2*3*4, snake_case_name, a * b * c, __init__",
     "```py\n    if a:\n        b\n```": "<pre><code>    if a:\n        b</code></pre>",
     "    indented\n    code": "    indented\n    code",
-    "> quoted\nanswer": "<blockquote>quoted</blockquote>answer",
+    "> quoted\nanswer": "<blockquote>&gt; quoted</blockquote>answer",
     "(www.example.org/a_b_c).": '(<a href="https://www.example.org/a_b_c">www.example.org/a_b_c</a>).',
     'javascript:alert(1) http://a.example/"onclick="x':
         'javascript:alert(1) <a href="http://a.example/">http://a.example/</a>"onclick="x',

@@ -131,10 +131,10 @@ FORMATTED = {
     "```python\n```": "<pre><code>python</code></pre>",
     "```JSON\n{}\n```": "<pre><code>{}</code></pre>",
     "```\nplain\n```": "<pre><code>plain</code></pre>",
-    "a\n- @bob\n* *b*\n\n• c\nd\n- e": "a<ul><li>[bob]</li><li><em>b</em></li><li>c</li></ul>d<ul><li>e</li></ul>",
+    "a\n- @bob\n* *b*\n\n• c\nd\n- e": "a<ul><li>- [bob]</li><li>* <em>b</em></li><li>• c</li></ul>d<ul><li>- e</li></ul>",
     "3. a\n  - b\n    1) c\n  - d\n7. e\n- f":
-        '<ol><li value="3">a<ul><li>b<ol><li value="1">c</li></ol></li><li>d</li></ul></li><li value="7">e</li></ol>'
-        "<ul><li>f</li></ul>",
+        "<ol><li>3. a<ul><li>  - b<ol><li>    1) c</li></ol></li><li>  - d</li></ul></li><li>7. e</li></ol>"
+        "<ul><li>- f</li></ul>",
     "- a ```\n- b```": "- a<pre><code>- b</code></pre>",
 }
 UNCHANGED = ["@danny @ann.smith @bob_2 @иванов x@bob bob@bob.example", "rm /srv/*/cache/*", "ls src/**/a/** *.c,*.h",
@@ -147,7 +147,7 @@ UNCHANGED = ["@danny @ann.smith @bob_2 @иванов x@bob bob@bob.example", "rm
 def test_mentions_links_and_marks_end_in_the_right_place(window, shared):
     window.go(f"http://127.0.0.1:{shared.http_port}/")
     cases = FORMATTED | {text: text.replace("<", "&lt;").replace(">", "&gt;") for text in UNCHANGED}
-    markup = [re.sub(r'</?p( [^>]*)?>| (?!value)\w+="[^"]*"', "", one) for one in window.run(FORMAT, list(cases), LOGINS)]
+    markup = [re.sub(r'</?p( [^>]*)?>| \w+="[^"]*"', "", one) for one in window.run(FORMAT, list(cases), LOGINS)]
     assert dict(zip(cases, markup, strict=True)) == cases
 
 

@@ -102,7 +102,7 @@ def test_a_collapsed_message_draws_only_its_start_and_cuts_no_link(team, chat):
         assert length < 2100 and 1 < elements < 600
     assert set(chat.run("return Array.from(document.querySelectorAll('.collapsed a'), (one) => one.href)")) == {LINK}
     chat.run("[...document.querySelectorAll('.collapsed + button')].at(-1).click()")
-    assert chat.wait("document.querySelector('.message-text:not(.collapsed) li').textContent") == "last"
+    assert chat.wait("document.querySelector('.message-text:not(.collapsed) li').textContent") == "- last"
 
 
 def test_a_long_link_in_a_topic_takes_two_lines_in_the_list_of_rooms(team, chat):
