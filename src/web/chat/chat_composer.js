@@ -1,5 +1,6 @@
 // The message field of one room, with its draft, files, replies, edits and the completion of @mentions and emoji.
 import { avatarOf } from "../avatar.js";
+import { cellsAsCode } from "./chat_cells.js";
 import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
@@ -17,6 +18,9 @@ const SEARCH_MS = 3000;
 const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]((?:[^\\s@＠]+(?<![,:]) (?!:)){0,4}[^\\s@＠]*)$`, "u");
 const LIKELY_FULL_NAME = /[@＠]\p{Lu}.{0,60} \p{Lu}/u;
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
+
+/** @param {string} text */
+const endsInCodeBlock = (text) => text.split("```").length % 2 === 0;
 
 // On touch devices, focusing the field opens a keyboard that covers half the screen, and Enter inserts a line break.
 export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
@@ -215,6 +219,7 @@ export class Composer {
     if (visualViewport) visualViewport.onresize = () => this.#suggestions.element.hidden || this.#suggest();
     this.#field.onblur = () => this.#suggestions.show([]);
     this.#field.onkeydown = (event) => this.#pressed(event);
+    this.#field.onpaste = (event) => this.#pasted(event);
     this.#picker.onchange = () => {
       this.addFiles([...(this.#picker.files ?? [])]);
       this.#picker.value = "";
@@ -496,7 +501,7 @@ export class Composer {
     if (isComposing(event) || altKey) return;
     // Results that arrive later must not replace a list in which the user has moved, or open one that the user has closed.
     if (key === "Escape" || (/^Arrow(Up|Down)/.test(key) && !this.#suggestions.element.hidden)) this.#searching = null;
-    const inCodeBlock = field.value.slice(0, field.selectionStart).split("```").length % 2 === 0;
+    const inCodeBlock = endsInCodeBlock(field.value.slice(0, field.selectionStart));
     const typed = this.#searching && ["Enter", "Tab"].includes(key) && !shiftKey && !command && this.#typedName;
     // More than two words, or a word after a username, are probably a sentence, which must not wait.
     const first = typed && /^(\S+)( \S+)?$/.exec(typed)?.[1];
@@ -516,6 +521,17 @@ export class Composer {
     else if (FORMAT_KEYS[shortcutLetter(event)]) this.#wrapSelection(FORMAT_KEYS[shortcutLetter(event)]);
     else return;
     event.preventDefault();
+  }
+
+  /** @param {ClipboardEvent} event */
+  #pasted(event) {
+    const { value, selectionStart: start, selectionEnd: end } = this.#field,
+      before = value.slice(0, start),
+      data = event.clipboardData;
+    const block = data && !endsInCodeBlock(before) && cellsAsCode(data.getData("text/plain"), data.getData("text/html"));
+    if (!block) return;
+    event.preventDefault();
+    this.#replace(start, end, /.$/.test(before) ? `\n${block}` : block);
   }
 
   /** @param {string} mark */

@@ -162,6 +162,13 @@ function inline(text, offset, paragraph, limit = Infinity) {
 export const formatInline = (text, mention = () => null, limit = Infinity) =>
   inline(text.trimEnd(), 0, { mention, escapes: escapesIn(text) }, limit);
 
+// Wrapping would mix up aligned columns, so such a block scrolls instead, also with the keyboard.
+/** @param {string} code */
+function codeBlock(code) {
+  const hasColumns = code.includes("\n") && /\S[ \u3000]{2,}\S/.test(code);
+  return make("pre", { dir: "ltr", ...(hasColumns && { className: "aligned", tabIndex: 0 }) }, make("code", {}, code));
+}
+
 // Returns the paragraphs, quotes, lists and code blocks of a text. Without `hasLists`, list items remain part of a paragraph.
 // The result ends after about `limit` characters, but never inside a link, and is formatted as the whole text would be.
 /** @param {string} text @param {MentionRenderer} mention */
@@ -199,7 +206,7 @@ export function format(text, mention, limit = Infinity, hasLists = true) {
     if (item && !hasLists) continue;
     add("p", text.slice(from, at));
     if (at >= limit) return blocks;
-    if (code) blocks.push(make("pre", { dir: "ltr" }, make("code", {}, code.slice(0, limit - from))));
+    if (code) blocks.push(codeBlock(code.slice(0, limit - from)));
     else if (item) addItem(indent, marker, item);
     else add("blockquote", quote);
     from = at + match[0].length;

@@ -666,7 +666,8 @@ export class Timeline {
 
   /** @param {Element | null} row */
   #exposeControls(row) {
-    for (const control of this.#list.querySelectorAll("[data-key] [tabindex='0']")) control.setAttribute("tabindex", "-1");
+    for (const control of this.#list.querySelectorAll("[data-key] [tabindex='0']:not(pre)"))
+      control.setAttribute("tabindex", "-1");
     for (const control of row?.querySelectorAll(CONTROLS) ?? []) control.setAttribute("tabindex", "0");
   }
 }

@@ -1,7 +1,8 @@
 """Text that a user types or pastes keeps its meaning, and reaches the intended users, in Chromium."""
 
 import pytest
-from herald_harness.chat_files import chat, team, window
+from herald_harness.chat_files import chat, png, team, window
+from herald_harness.chat_page import FIELD
 
 __all__ = ["chat", "team", "window"]
 
@@ -18,3 +19,54 @@ def test_the_markers_of_lists_and_quotes_are_shown_copied_and_quoted(team, chat)
     chat.check_screen("markers")
     selected = chat.run("getSelection().selectAllChildren(document.querySelector('.message-text')); return `${getSelection()}`")
     assert [line for line in selected.splitlines() if line] == lines
+
+
+TABLE = "<table><tr><td>cells</td></tr></table>"
+ALIGNED = {
+    "Item\tEUR\r\nSheet music\t-350,00\r\nTea\t5,00\r\n": ["Item             EUR", "Sheet music  -350,00", "Tea             5,00"],
+    "\tMon\tTue\nAnn\t\tx\n\t\t\nBob\tx\t": ["     Mon  Tue", "Ann       x", "", "Bob  x"],
+    'a\t"one\n""two"""\tb\r\nc\td\te\r\n': ["a  one    b", '   "two"', "c  d      e"],
+    '"Faust"\t"\n5" disk\t"\n': ['"Faust"  "', '5" disk  "'],
+    "東京\ta\nRom\tb\ne\u0301👍🏽\tc": ["東京     a", "Rom\u3000\u3000  b", "e\u0301👍🏽\u3000\u3000  c"],
+    "דן\t1\nAnn\t2": ["דן\u200e   1", "Ann  2"],
+}
+NOT_CELLS = [("if a:\n\tb\n", ""), ("\ta\n\tb", TABLE), ("\tint\ta;\n\tlong\tb;", ""), ("all:\ta\n\tcc a.c", ""),
+             ("int\ta;\nlong\tb;", "<div>code</div>"), ("•\ta\n•\tb", ""), ("a\tb\r\n", TABLE), ("a\r\nb\r\n", TABLE),
+             ("a\t```\nb\tc", TABLE), ("a" * 500 + "\tb\n" + "c\td\n" * 50, TABLE), ("", "")]
+
+
+def test_only_spreadsheet_cells_become_aligned_columns(window, shared):
+    def convert(cases):
+        return window.run("""return import("/web/chat_cells.js")
+            .then(({ cellsAsCode }) => arguments[0].map((clipboard) => cellsAsCode(...clipboard)));""", cases)
+
+    window.go(f"http://127.0.0.1:{shared.http_port}/")
+    for html in TABLE, "":
+        assert convert([(text, html) for text in ALIGNED]) == ["\n".join(["```", *lines, "```\n"]) for lines in ALIGNED.values()]
+    assert convert(NOT_CELLS) == [""] * len(NOT_CELLS)
+
+
+@pytest.mark.long
+def test_pasted_cells_can_be_undone_and_keep_their_columns_on_a_phone(team, chat):
+    def has_draft(text):
+        chat.wait("document.querySelector(a[0]).value === a[1]", FIELD, text)
+
+    cells = "Item\tNote\tEUR\nSheet music\tOrdered for the concert in May\t350\n"
+    block = f"```\nItem{' ' * 9}Note{' ' * 28}EUR\nSheet music  Ordered for the concert in May  350\n```"
+    clipboard = {"text/plain": cells.replace("\n", "\r\n").encode(), "text/html": TABLE.encode(), "image/png": png(40, 10)}
+    chat.visit("ann", "7b").write("```")
+    chat.paste_clipboard(clipboard)
+    has_draft("```" + cells)
+    chat.keys("Control+a", "Costs:", "Control+v")
+    has_draft(f"Costs:\n{block}\n")
+    chat.keys("Control+z")
+    has_draft("Costs:")
+    chat.keys("Control+v", "Enter")
+    [message] = team.messages(1)
+    assert (message["activity"]["object"]["content"], message.get("files")) == (f"Costs:\n{block}", None)
+    chat.find(".message:not(.pending) pre")
+    chat.check_screen("cells")
+    chat.look(360)
+    chat.reach("pre", "Shift+Tab")
+    chat.keys("\ue014")  # the right arrow
+    chat.wait("document.querySelector('pre').scrollLeft > 0")
