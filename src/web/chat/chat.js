@@ -12,6 +12,7 @@ import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { NotificationOffer } from "./chat_offer.js";
+import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadLevels, loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar, unreadCount } from "./chat_sidebar.js";
@@ -219,6 +220,7 @@ class ChatView {
 
   #listen() {
     const { signal } = this.#closed;
+    addEventListener("keydown", (event) => this.#followAddress(event), { signal, capture: true });
     addEventListener("keydown", (event) => this.#pressed(event), { signal });
     // The user can see the messages again.
     addEventListener("focus", this.#changed, { signal });
@@ -301,6 +303,7 @@ class ChatView {
     last.set(room.key);
     this.#linked = id;
     this.#showDrawer(false);
+    if (room.isDirect && !room.info && UUID.test(room.uuid)) room.loading ??= this.#loadDirect(room);
     if (room !== this.#open?.room) this.#openRoom(room);
     else if (me?.admin && !this.#open.members.hasDetails) {
       // An older node does not report other users' memberships, which the admin may just have changed on another page.
@@ -309,10 +312,31 @@ class ChatView {
     }
     const result = this.#search?.returnedFrom;
     if (result || !wide.matches) this.#showPanel(result ? "search" : "");
-    if (room.isDirect && !room.info) state.lookUp(room);
-    if (this.#open?.available) this.#open.timeline.open(id);
+    if (this.#open?.available && !room.loading) this.#open.timeline.open(id);
     if (result) result.focus();
     else if (!hasTouchKeyboard() && !(id && this.#showsLinks)) this.#open?.composer?.focus();
+  }
+
+  // The conversation counts as available until the server responds, so that the user can write at once.
+  /** @param {Room} room */
+  async #loadDirect(room) {
+    const user = this.#state.people.known(room.uuid);
+    room.knownName = user ? displayName(user) : t("Loading…");
+    await this.#state.lookUp(room);
+    [room.loading, room.knownName] = [null, ""];
+    if (room.info && room === this.#open?.room) this.#open.timeline.open(this.#linked);
+    this.#changed();
+  }
+
+  // Browsers can deliver a key before the event `hashchange`. That key must not reach the previous room's composer.
+  /** @param {KeyboardEvent} event */
+  #followAddress(event) {
+    const query = new URLSearchParams(location.hash.split("#stream?")[1]),
+      { me } = this.#state.herald,
+      key = me && requestedKey(query, me.uuid);
+    if (!key || !this.#open || key === this.#open.room.key || this.#root.hidden) return;
+    event.stopPropagation();
+    this.shown(query);
   }
 
   /** @param {Room} room */
@@ -556,7 +580,7 @@ class ChatView {
       this.#header.render(open.room, open.members.presence(open.members.rows.get(open.room.uuid)));
       this.#renderTools(open.room, open.timeline.paused);
       this.#main.classList.toggle("covered", this.#panel !== "" && !wide.matches);
-      if (!open.available && !open.room.isDirect) this.#returnRefused(open.room);
+      if (!open.available) this.#returnRefused(open.room);
       open.composer?.render();
       const knowsMembers = !open.room.isLarge && (this.#panel === "members" ? !open.members.problem : open.members.isComplete);
       open.room.showsUsernames = Boolean(open.room.info?.group) && !knowsMembers;
@@ -586,11 +610,16 @@ class ChatView {
     if (source && !members.isBusy && (members.hasDetails || !source.isLarge)) state.people.lookUpWanted(source.path);
   }
 
-  // A room that was deleted or left shows no messages, so the text of its refused messages returns to the composer.
+  // An unavailable room shows no messages, so the text of its refused messages returns to the composer.
   /** @param {Room} room */
   #returnRefused(room) {
     const refused = this.#state.outbox.of(room.key).filter(({ state }) => state === "failed");
-    if (refused.length > 0) toast(t("Not sent, because you are no longer in this room. The text is back in the message field."));
+    if (refused.length > 0)
+      toast(
+        room.isDirect
+          ? t("Not sent: {reason}", { reason: `${refused[0].error}` })
+          : t("Not sent, because you are no longer in this room. The text is back in the message field."),
+      );
     for (const pending of refused.reverse()) this.takeBack(pending);
   }
 

@@ -239,8 +239,8 @@ export class Composer {
 
   // Applies the room's name and the user's permission to post. A draft stays visible, so that the user can still copy it.
   render() {
-    const { info, isPublic, isDirect, title } = this.#room,
-      allowed = isPublic ? this.#state.publicStream : Boolean(info?.can_post);
+    const { info, isPublic, isDirect, title, loading } = this.#room,
+      allowed = isPublic ? this.#state.publicStream : Boolean(info ? info.can_post : loading);
     const reason = allowed
       ? ""
       : !info
@@ -301,7 +301,7 @@ export class Composer {
   // Starts to upload files for the next message, or explains why it cannot.
   /** @param {File[]} files @param {boolean} [hasFolder] */
   addFiles(files, hasFolder = false) {
-    this.#adding = this.#state.loadAttachments().then(() => {
+    this.#adding = Promise.all([this.#state.loadAttachments(), this.#room.loading]).then(() => {
       this.#adding = null;
       this.#problem.textContent =
         this.#state.attachments?.add(this.#room, files, hasFolder, this.#editing !== null) ??

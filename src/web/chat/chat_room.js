@@ -63,8 +63,10 @@ export class Room {
   hasActivity = false;
   /** @type {Set<number>} The IDs of the messages that are known to mention the user. */
   mentions = new Set();
-  // The name of a user room that the user can see without being a member.
+  // The name of a user room that the user can see without being a member, or of a direct conversation that is loading.
   knownName = "";
+  /** @type {Promise<void> | null} It is set while a direct conversation that the user has opened waits for its `info`. */
+  loading = null;
   // Whether the page knows too few of the members to rule out that two have the same name.
   showsUsernames = false;
   // Whether `info` must be loaded again when the room is shown.

@@ -208,7 +208,7 @@ export class ChatState {
   // Returns whether a room can be shown. A public stream that is off still shows the user's unsent messages.
   /** @param {Room} room */
   isAvailable(room) {
-    return room.isPublic ? this.publicStream || this.outbox.of(PUBLIC).length > 0 : room.info !== null;
+    return room.isPublic ? this.publicStream || this.outbox.of(PUBLIC).length > 0 : Boolean(room.info ?? room.loading);
   }
 
   /** @param {ChatMessage} message */

@@ -114,6 +114,7 @@ export class Timeline {
     this.#state = state;
     this.#room = room;
     this.#changed = changed;
+    if (room.loading) this.#loads = room.loading;
     this.#context = { state, room, actions, expanded: new Set() };
     this.#scroller.onscroll = () => this.#scrolled();
     this.#scroller.onkeydown = (event) => this.#moveFocus(event);

@@ -70,3 +70,54 @@ def test_pasted_cells_can_be_undone_and_keep_their_columns_on_a_phone(team, chat
     chat.reach("pre", "Shift+Tab")
     chat.keys("\ue014")  # the right arrow
     chat.wait("document.querySelector('pre').scrollLeft > 0")
+
+
+LOOKUP = "GET /v1/read?with="
+
+
+def go_to_bob(chat):
+    chat.keys("Control+k", "bob")
+    chat.wait("document.querySelector('.finder [aria-selected=true]').textContent.includes('Bob Stone')")
+    chat.keys("Enter")
+
+
+def test_a_new_direct_conversation_takes_the_words_that_are_typed_while_it_loads(team, chat):
+    chat.visit("ann", "7b").write("A draft")
+    # Keys can overtake this event. Here they always do.
+    chat.run("addEventListener('hashchange', (event) => event.stopImmediatePropagation(), { capture: true, once: true })")
+    with team.holding(LOOKUP):
+        go_to_bob(chat)
+        chat.keys("Hello", "Enter", "How a")
+        chat.is_in("Bob Stone")
+        assert "available" not in chat.run("return document.title + document.querySelector('.chat').textContent")
+        chat.run("window.field = document.activeElement")
+    chat.find(".timeline-start")
+    chat.keys("re you?", "Enter")
+    chat.shows("Hello", "How are you?")
+    assert chat.run("return field === document.activeElement")
+    assert team.history("bob", "ann") == [("ann", "Hello"), ("ann", "How are you?")]
+    chat.enter("7b")
+    assert (chat.draft(), team.history("ann", "7b")) == ("A draft", [])
+
+
+@pytest.mark.long
+def test_a_picture_can_be_pasted_while_a_direct_conversation_loads(team, chat):
+    chat.visit("ann", "7b")
+    with team.holding(LOOKUP):
+        go_to_bob(chat)
+        chat.is_in("Bob Stone")
+        chat.paste_clipboard({"image/png": png(40, 10)})
+        chat.check_screen("direct-loading")
+    chat.has_uploaded("image.png")
+
+
+@pytest.mark.long
+def test_the_words_return_to_the_field_if_the_direct_conversation_proves_unavailable(team, chat):
+    chat.visit("ann", "7b")
+    with team.holding(LOOKUP):
+        chat.go(f"{team.address}#stream?with=00000000-0000-4000-8000-000000000001")
+        chat.is_in("Loading…")
+        chat.keys("Hello", "Enter", "Anybody?")
+    chat.reads("The user does not exist")
+    chat.reads("Not sent: ")
+    assert chat.draft() == "Hello\nAnybody?"
