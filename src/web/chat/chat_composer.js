@@ -1,6 +1,7 @@
 // The message field of one room, with its draft, files, replies, edits and the completion of @mentions and emoji.
 import { avatarOf } from "../avatar.js";
 import { cellsAsCode } from "./chat_cells.js";
+import { everyoneWarning, meansEveryone } from "./chat_everyone.js";
 import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
@@ -155,6 +156,8 @@ export class Composer {
   #version = 0;
   // Counts the sent messages and edits. The notice about mentions belongs to the latest.
   #sentCount = 0;
+  // The text of the latest message. A warning about it stays until the next message.
+  #sentText = "";
   /** @type {Promise<unknown> | null} It is set while added files wait for the code that uploads them. */
   #adding = null;
   /** @type {Promise<unknown> | null} It is set while the suggestions wait for the server. */
@@ -173,6 +176,7 @@ export class Composer {
   #banner = make("div", { className: "composer-banner", hidden: true });
   #problem = make("p", { className: "wrong small", role: "alert" });
   #unreached = make("p", { className: "composer-unreached small names", role: "status" });
+  #warning = make("p", { className: "composer-warning small", role: "status" });
   #restriction = make("p", { className: "composer-restriction", role: "status", hidden: true });
   // This is not a live region, so that screen readers do not announce each change.
   #typists = make("p", "typists cut-short");
@@ -195,6 +199,7 @@ export class Composer {
     this.#restriction,
     this.#problem,
     this.#unreached,
+    this.#warning,
     this.#form,
     make("p", "composer-hint", t("**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line")),
   );
@@ -393,6 +398,11 @@ export class Composer {
     return !this.#room.isPublic && !this.#room.isDirect;
   }
 
+  /** @param {string} typed */
+  #translate(typed) {
+    return meansEveryone(typed, this.#room, this.#state.people) ? "all" : typed;
+  }
+
   // Returns null once #matches() knows the server's results. Otherwise, call it again when the promise has resolved.
   /** @param {string} typed */
   #search(typed) {
@@ -427,7 +437,8 @@ export class Composer {
     const choice = (login, content) => ({ content, choose: () => this.#replace(end - typed.length, end, `${login} `) });
     const users = this.#matches(typed),
       choices = users.slice(0, SUGGESTIONS_MAX + 1).map((user) => choice(user.login, userChoice(user))),
-      word = this.#canMentionEveryone && EVERYONE_NAMES.find((one) => one.startsWith(typed.toLowerCase()));
+      translated = this.#translate(typed),
+      word = this.#canMentionEveryone && EVERYONE_NAMES.find((one) => one.startsWith(translated.toLowerCase()));
     if (word) {
       const everyone = choice(word, [
         icon("people"),
@@ -441,7 +452,7 @@ export class Composer {
       mayBeText =
         others.length > 0 &&
         (this.#startsWithMention(typed) || (this.#state.people.named(first) && / \p{Ll}\S* ?$/u.test(typed)));
-    this.#offer(choices, isEveryone(typed) || (users.length > 0 && !mayBeText));
+    this.#offer(choices, isEveryone(translated) || (users.length > 0 && !mayBeText));
   }
 
   // The number of suggestions that fit above the field, together with the line that says that there are more.
@@ -458,6 +469,15 @@ export class Composer {
       choices.length > count ? t("Keep typing to see more matches.") : "",
     );
     this.#suggestions.show(choices.slice(0, count), preselect);
+    this.#warn();
+  }
+
+  // A word that still has suggestions gets no warning, because it may become a name.
+  #warn() {
+    const { people } = this.#state,
+      draft = this.#suggestions.element.hidden ? this.#field.value : "",
+      warning = everyoneWarning(draft, this.#room, people) || everyoneWarning(this.#sentText, this.#room, people);
+    if (this.#warning.textContent !== warning) this.#warning.textContent = warning;
   }
 
   // Handles an Enter or a Tab that was faster than the search. The user can keep typing meanwhile.
@@ -487,7 +507,7 @@ export class Composer {
     const hasResults = await Promise.race([search(), pause(SEARCH_MS)]),
       login = hasResults && this.#matches(typed)[0]?.login;
     if (isFinished) return;
-    if (!hasResults || login || field.value !== value) return finish(login || typed);
+    if (!hasResults || login || field.value !== value) return finish(login || (hasResults ? this.#translate(typed) : typed));
     finish("");
     this.#suggest();
     this.#pressed(event);
@@ -554,12 +574,15 @@ export class Composer {
   /** @param {string} text */
   async #reportUnreached(text) {
     const count = ++this.#sentCount;
+    this.#sentText = text;
     this.#unreached.textContent = "";
     if (!/[@＠]/.test(text)) return;
     const original = this.#editing?.caption,
       module = await import("./chat_unreached.js").catch(() => null);
     const notice = module && (await module.describeUnreached(this.#state, this.#room, this.#host.members, text, original));
     if (count === this.#sentCount) this.#unreached.textContent = notice;
+    // The lookups may have found a user who is named like a translation of "all".
+    this.#warn();
   }
 
   /** @returns {void} */

@@ -1,4 +1,5 @@
 // Tells a sender which mentions in a message have notified nobody. It never reveals a user's blocks or notification levels.
+import { meansEveryone } from "./chat_everyone.js";
 import { format, isEveryone, mentionedLogins } from "./chat_format.js";
 import { displayName, selectMembers, usersQuery } from "./chat_people.js";
 import { language, t, tn } from "../language.js";
@@ -66,7 +67,9 @@ export async function describeUnreached(state, room, { rows }, text, original) {
   const { absent, disabled, added, inPublic } = { absent: [], disabled: [], added: [], inPublic: [] };
   const before = mentionedLogins(original ?? "", isKnown),
     unknownBefore = unknownWords(original ?? "", isKnown),
-    unknown = unknownWords(text, isKnown).filter((word) => !unknownBefore.includes(word));
+    unknown = unknownWords(text, isKnown).filter(
+      (word) => !unknownBefore.includes(word) && !meansEveryone(word.slice(1), room, people),
+    );
   for (const login of mentionedLogins(text, isKnown)) {
     if (before.has(login) || isOwn(login)) continue;
     const user = isEveryone(login) && !room.isPublic ? undefined : people.named(login),

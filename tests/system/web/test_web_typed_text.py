@@ -121,3 +121,35 @@ def test_the_words_return_to_the_field_if_the_direct_conversation_proves_unavail
     chat.reads("The user does not exist")
     chat.reads("Not sent: ")
     assert chat.draft() == "Hello\nAnybody?"
+
+
+OPTIONS = "Array.from(document.querySelectorAll('.composer [role=option] b'), (one) => one.textContent)"
+WARNING = "document.querySelector('.composer-warning').textContent"
+
+
+def test_a_translation_of_all_is_completed_unless_a_user_has_that_name(team, chat):
+    team.change("bob", name="Bob Toussaint")
+    team.ask("PATCH", f"/v1/identities/{team['mara'].uuid}", {"login": "todos"})
+    chat.visit("ann", "7b").reads("Bob Toussaint")
+    for word, options in ("@todos", ["Mara Keller"]), ("@tous", ["Bob Toussaint", "@all"]), ("@Alle", ["@all"]):
+        chat.write(word)
+        chat.lists_names(OPTIONS, *options)
+        chat.keys("Enter")
+        chat.wait(f"document.querySelector(a[0]).value.endsWith(' ') && !{WARNING}", FIELD)
+    assert chat.draft() == "@todos @bob @all "
+
+
+@pytest.mark.long
+def test_a_user_who_types_past_the_offer_of_all_is_warned_before_and_after_sending(team, chat):
+    warning = "@alle notifies nobody. To notify everyone in this room, write @all."
+    chat.visit("ann", "7b").write("`@tous` @allergy ")
+    assert chat.run(f"return {WARNING}") == ""
+    chat.keys("Control+a", "@alle: no rehearsal today")
+    chat.reads(warning)
+    chat.check_screen("everyone")
+    chat.keys("Enter")
+    chat.shows("@alle: no rehearsal today")
+    assert chat.run(f"return {WARNING}") == warning
+    chat.send("@all @alle see above")
+    chat.receives("@all @alle see above")
+    assert chat.run(f"return {WARNING}") == ""
