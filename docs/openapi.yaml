@@ -5910,6 +5910,8 @@ paths:
             schema: {type: string, format: binary}
           video/mp4:
             schema: {type: string, format: binary}
+          video/quicktime:
+            schema: {type: string, format: binary}
           video/webm:
             schema: {type: string, format: binary}
           video/ogg:
@@ -6050,6 +6052,8 @@ paths:
               schema: {type: string, format: binary}
             video/mp4:
               schema: {type: string, format: binary}
+            video/quicktime:
+              schema: {type: string, format: binary}
             video/webm:
               schema: {type: string, format: binary}
             video/ogg:
@@ -6076,6 +6080,8 @@ paths:
             image/webp:
               schema: {type: string, format: binary}
             video/mp4:
+              schema: {type: string, format: binary}
+            video/quicktime:
               schema: {type: string, format: binary}
             video/webm:
               schema: {type: string, format: binary}

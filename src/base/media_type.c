@@ -17,6 +17,7 @@ const char *image_type_of(struct str start) {
 static const char *mp4_type_of(struct str start) {
     static const char *const brands[] = {"iso", "mp4", "avc1", "dash", "mmp4", "M4V", "MSNV", "XAVC"};
     if (has_at(start, 8, "M4A ") || has_at(start, 8, "M4B ")) return "audio/mp4";
+    if (has_at(start, 8, "qt  ")) return "video/quicktime";
     for (size_t i = 0; i < sizeof brands / sizeof *brands; i++)
         if (has_at(start, 8, brands[i])) return "video/mp4";
     return NULL;

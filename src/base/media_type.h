@@ -8,5 +8,5 @@
 
 // Returns the media type of a PNG, JPEG, GIF or WebP image with these first bytes, or NULL.
 const char *image_type_of(struct str start);
-// Returns the media type of such an image or of an MP4, WebM, MP3 or Ogg file, or NULL.
+// Returns the media type of such an image or of an MP4, QuickTime, WebM, MP3 or Ogg file, or NULL.
 const char *media_type_of(struct str start);

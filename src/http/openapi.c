@@ -106,17 +106,9 @@ static int put_example(struct buf *out, const char *indent, const struct route *
 
 // The media type of a download depends on the file's contents. Avatars and the logo are always images.
 static int put_file_contents(struct buf *out, const char *indent, const struct route *route) {
-    static const char *const types[] = {"application/octet-stream",
-                                        "image/png",
-                                        "image/jpeg",
-                                        "image/gif",
-                                        "image/webp",
-                                        "video/mp4",
-                                        "video/webm",
-                                        "video/ogg",
-                                        "audio/mp4",
-                                        "audio/mpeg",
-                                        "audio/ogg"};
+    static const char *const types[] = {
+        "application/octet-stream", "image/png",  "image/jpeg", "image/gif", "image/webp", "video/mp4",
+        "video/quicktime",          "video/webm", "video/ogg",  "audio/mp4", "audio/mpeg", "audio/ogg"};
     enum { FIRST_VIDEO = 5 };
     size_t count = strcmp(route->tag, "files") == 0 ? sizeof types / sizeof *types : FIRST_VIDEO;
     int rc = buf_printf(out, "%scontent:\n", indent);

@@ -36,9 +36,10 @@ function hasTransparency(context) {
 }
 
 // Draws the image, or the square at its centre, so that the longer side has at most `side` pixels.
-/** @param {HTMLImageElement} image @param {number} side @param {boolean} square */
+/** @param {HTMLImageElement | HTMLVideoElement} image @param {number} side @param {boolean} square */
 function paint(image, side, square) {
-  const { naturalWidth, naturalHeight } = image,
+  const [naturalWidth, naturalHeight] =
+      image instanceof HTMLVideoElement ? [image.videoWidth, image.videoHeight] : [image.naturalWidth, image.naturalHeight],
     shorter = Math.min(naturalWidth, naturalHeight);
   const [width, height] = square ? [shorter, shorter] : [naturalWidth, naturalHeight],
     scale = Math.min(1, side / Math.max(width, height));
@@ -56,7 +57,7 @@ function paint(image, side, square) {
 /**
  * Encodes an image as PNG if it has transparency, and otherwise as JPEG. The picture is never enlarged, and is made smaller until
  * it fits into `maxBytes`.
- * @param {HTMLImageElement} image The result of decodePicture().
+ * @param {HTMLImageElement | HTMLVideoElement} image The result of decodePicture(), or a video at the wanted frame.
  * @param {{side: number, square?: boolean, maxBytes?: number, sharp?: boolean}} options `side` is the most pixels of the longer side.
  *   `square` crops the image to its centre. `sharp` prefers PNG if that fits, which suits screenshots and drawings.
  * @returns {Promise<Picture>}

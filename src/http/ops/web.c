@@ -17,10 +17,10 @@
 
 // Security headers: no resources or scripts from other origins, no inline scripts, and no conversion of
 // strings to HTML (Trusted Types). The one Trusted Types policy creates the address of the service worker.
-// The icon with the unread count is a data: URL, and an image that the user has chosen is a blob: URL.
+// The icon with the unread count is a data: URL, and an image or video that the user has chosen is a blob: URL.
 #define POLICY                                                                                               \
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "                     \
-    "img-src 'self' data: blob:; media-src 'self'; manifest-src 'self'; worker-src 'self'; "                 \
+    "img-src 'self' data: blob:; media-src 'self' blob:; manifest-src 'self'; worker-src 'self'; "           \
     "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; "                      \
     "require-trusted-types-for 'script'; trusted-types service-worker\r\n"                                   \
     "X-Content-Type-Options: nosniff\r\n"                                                                    \

@@ -37,12 +37,12 @@ function shownFiles({ activity }, files) {
   for (const file of files) {
     const hint = hints.get(file),
       looksLikeImage = hint ? hint.type === "Image" : IMAGE_NAME.test(file.name);
-    const claimed = looksLikeImage ? fileOf(hint?.preview) : undefined,
+    const tag = looksLikeImage ? undefined : playerTag(file.name, hint?.mediaType);
+    const claimed = looksLikeImage || tag === "video" ? fileOf(hint?.preview) : undefined,
       preview =
         claimed && !hints.has(claimed) && !previews.has(claimed) && claimed.size <= PREVIEW_MAX_BYTES ? claimed : undefined;
     if (preview) previews.add(preview);
     const isImage = looksLikeImage && (preview ?? file).size <= AUTOMATIC_MAX_BYTES;
-    const tag = looksLikeImage ? undefined : playerTag(file.name, hint?.mediaType);
     shown.set(file, { ...file, isImage, tag, preview, width: dimension(hint?.width), height: dimension(hint?.height) });
   }
   for (const preview of previews) shown.delete(preview);

@@ -1,5 +1,5 @@
-// Plays video and audio in the timeline, with the browser's own controls. Nothing is requested until the user starts a player, so
-// a file's description or name decides whether it gets one. A player's size does not depend on its file.
+// Plays video and audio in the timeline, with the browser's own controls. Only a preview is requested until the user starts a
+// player, so a file's description or name decides whether it gets one. A player's size depends only on that description.
 import { visibleName, whyUnavailable } from "./chat_download.js";
 import { arrange } from "./chat_timeline.js";
 import { fill, make } from "../dom.js";
@@ -13,7 +13,7 @@ const ONLY_SOUND = t("This browser plays only the sound. If the file has a pictu
 export function playerTag(name, mediaType) {
   const type = typeof mediaType === "string" ? mediaType : "";
   if (/\.(mp3|m4[ab]|og[ga]|opus|weba)$/i.test(name) || /^audio\/(mpeg|mp4|ogg|webm)\b/.test(type)) return "audio";
-  return /\.(mp4|m4v|webm|ogv)$/i.test(name) || /^video\/(mp4|ogg|webm)\b/.test(type) ? "video" : undefined;
+  return /\.(mp4|m4v|mov|webm|ogv)$/i.test(name) || /^video\/(mp4|ogg|quicktime|webm)\b/.test(type) ? "video" : undefined;
 }
 
 /** @type {HTMLMediaElement | undefined} The player that was started last. */
@@ -26,11 +26,13 @@ function release(media) {
   Object.assign(media, { src, currentTime: ended ? 0 : currentTime });
 }
 
-/** @param {SessionClient} herald @param {StoredFile} file @param {"video" | "audio"} tag @param {HTMLElement} card */
+/** @param {SessionClient} herald @param {ShownFile} file @param {"video" | "audio"} tag @param {HTMLElement} card */
 export function player(herald, file, tag, card) {
   const src = herald.fileUrl(file.id),
     media = make(tag, { preload: "none", controls: true, playsinline: "", ariaLabel: visibleName(file.name), src }),
     notice = make("p", { className: "small", role: "alert" });
+  if (file.preview) media.setAttribute("poster", herald.fileUrl(file.preview.id));
+  media.classList.toggle("portrait", Number(file.height) > Number(file.width));
   let wasAvailable = false;
   // The event `error` reports a failure.
   const play = () => media.play().catch(() => {});

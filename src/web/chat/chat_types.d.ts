@@ -173,7 +173,7 @@ interface UploadRecord {
   name: string;
   size: number;
   mediaType: string;
-  // Only an image has dimensions.
+  // Only an image, or a video with a preview, has dimensions.
   width?: number;
   height?: number;
   // Whether the file is a picture or a video whose metadata has not been removed.

@@ -5,8 +5,9 @@
 //   other images (photos)     upright, scaled and without metadata, unless the user chooses the original
 //   anything else             unchanged, as a plain file
 //
-// A large image also gets a preview, which the timeline shows in its place.
+// A large image also gets a preview, which the timeline shows in its place. The preview of a video is one of its frames.
 import { AUTOMATIC_MAX_BYTES } from "./chat_files.js";
+import { playerTag } from "./chat_player.js";
 import { withoutMetadata } from "./chat_png.js";
 import { decodePicture, encodePicture } from "../pictures.js";
 
@@ -17,6 +18,10 @@ const CAMERA_NAME = /\.(hei[cf]|avif|tiff?|dng|cr[23]|nef|arw|mov|mp4)$/i;
 // This is twice the largest size in the timeline, for screens with a high density.
 const PREVIEW_SIDE = 720;
 const PREVIEW_BYTES = 128 * 1024;
+// Many videos start with a black frame, so the preview comes from this position.
+const FRAME_SECONDS = 1;
+// A browser may report neither a frame nor an error, for example in a hidden tab.
+const FRAME_WAIT_MS = 2500;
 const NAME_MAX_BYTES = 255;
 // The formats that the server sends as images, by the first bytes of a file.
 const SIGNATURES = {
@@ -32,7 +37,7 @@ const [WEBP_FLAGS, WEBP_ANIMATED] = [20, 2];
  * @typedef {object} UploadContent
  * @property {File} file
  * @property {File} [preview]
- * @property {number} [width] Only a file that the chat can show as an image has dimensions.
+ * @property {number} [width] Only a file that the chat can show as an image, or a video with a preview, has dimensions.
  * @property {number} [height]
  * @property {boolean} offersOriginal Whether the choice of the original makes a difference.
  * @property {boolean} hasMetadata Whether the file is a picture or a video whose metadata has not been removed.
@@ -68,6 +73,33 @@ async function formatOf(file) {
 const photoSide = ({ naturalWidth: width, naturalHeight: height }) =>
   Math.min(PHOTO_SIDE, Math.sqrt(PHOTO_PIXELS * Math.max(width / height, height / width)));
 
+// Resolves to the preview and the dimensions of a video, or to null if the browser does not decode it in time.
+/** @param {File} file */
+async function videoPreview(file) {
+  const src = URL.createObjectURL(file),
+    video = Object.assign(document.createElement("video"), { muted: true, playsInline: true, preload: "auto", src });
+  try {
+    await new Promise((resolve, reject) => {
+      video.onloadedmetadata = () =>
+        video.videoWidth ? (video.currentTime = Math.min(FRAME_SECONDS, video.duration / 2)) : reject();
+      video.onseeked = resolve;
+      video.onerror = reject;
+      setTimeout(reject, FRAME_WAIT_MS);
+    });
+    const { blob } = await encodePicture(video, { side: PREVIEW_SIDE, maxBytes: PREVIEW_BYTES });
+    // The picture is transparent, and therefore a PNG, if the browser has drawn nothing.
+    if (blob.type === "image/png") return null;
+    return { preview: converted(blob, `Preview of ${file.name}`), width: video.videoWidth, height: video.videoHeight };
+  } catch {
+    return null;
+  } finally {
+    // This frees the decoder.
+    video.removeAttribute("src");
+    video.load();
+    URL.revokeObjectURL(src);
+  }
+}
+
 /**
  * @param {File} source @param {boolean} keepOriginal
  * @returns {Promise<UploadContent>} Rejects if the file cannot be read.
@@ -83,6 +115,7 @@ export async function contentOf(source, keepOriginal) {
     mayHaveMetadata = !png && (mayBeImage || source.type.startsWith("video/") || CAMERA_NAME.test(source.name));
   const facts = { offersOriginal, hasMetadata: offersOriginal ? keepOriginal : mayHaveMetadata };
   let file = png && !keepOriginal ? named(png.blob, source.name) : unchanged;
+  if (!mayBeImage && playerTag(file.name, file.type) === "video") return { file, ...facts, ...(await videoPreview(file)) };
   // Other browsers may not know the format of an original, such as HEIC.
   if (!image || (keepOriginal && !type)) return { file, ...facts };
   const redrawn =

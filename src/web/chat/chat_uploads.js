@@ -19,7 +19,7 @@ const MESSAGE_FILES_MAX = 20;
 // Returns an entry of `object.attachment`.
 /** @param {UploadRecord} record */
 const describe = ({ name, mediaType, width, height, ids: [id, preview] }) => ({
-  type: width ? "Image" : "Document",
+  type: width && mediaType.startsWith("image/") ? "Image" : "Document",
   name,
   mediaType: mediaType || "application/octet-stream",
   url: `/v1/files/${id}`,

@@ -7,7 +7,8 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_files import CARDS, FileChat, FileTeam, chat, team, window
-from herald_harness.earlier import LEVEL_12, earlier
+from herald_harness.chat_page import HOLD_TIMERS
+from herald_harness.earlier import LEVEL_12, LEVEL_18, earlier
 from herald_harness.firefox import Firefox
 from herald_harness.server import ROOT
 
@@ -16,9 +17,18 @@ __all__ = ["chat", "team", "window"]
 GET = "GET /v1/files/"
 TYPES = {"clip.webm": "video/webm", "clip.mp4": "video/mp4", "silence.mp3": "audio/mpeg", "silence.ogg": "audio/ogg"}
 SAMPLES = {name: (ROOT / "tests/data/media" / name).read_bytes() for name in TYPES}
+MOV = (ROOT / "tests/data/media/clip.mov").read_bytes()
 SCRIPT = b"<html><script>localStorage.ran = 'yes'</script></html>"
-PRETENDERS = {name: data[:44] + SCRIPT for name, data in SAMPLES.items()} | {"page.mp4": SCRIPT}
+PRETENDERS = {name: data[:44] + SCRIPT for name, data in SAMPLES.items()} | {"page.mp4": SCRIPT, "clip.mov": MOV[:44] + SCRIPT}
 NOTICE = "media.nextSibling.textContent"
+FRAME_WAIT_MS = 2500
+# Returns the size of the video's preview, and the colour of its last pixel.
+POSTER = """const image = Object.assign(new Image(), { src: document.querySelector("video").poster });
+    return image.decode().then(() => {
+        const context = document.createElement("canvas").getContext("2d");
+        context.drawImage(image, 0, 0);
+        return [image.width, image.height, ...context.getImageData(image.width - 1, image.height - 1, 1, 1).data];
+    });"""
 
 
 class TypeByName(SimpleHTTPRequestHandler):
@@ -154,18 +164,75 @@ def test_a_player_explains_its_failures_and_works_by_keyboard(team, chat):
 
 
 @pytest.mark.long
-def test_a_video_from_the_previous_release_plays(start, window, tmp_path, monkeypatch):
+@pytest.mark.parametrize("release, name, data, media_type", [(LEVEL_12, "CLIP.MP4", SAMPLES["clip.mp4"], "video/mp4"),
+                                                             (LEVEL_18, "CLIP.MOV", MOV, "video/quicktime")], ids=["mp4", "mov"])
+def test_a_video_from_the_previous_release_plays(start, window, tmp_path, monkeypatch, release, name, data, media_type):
     with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_12)))
+        patch.setenv("HERALDD", str(earlier(release)))
         team = FileTeam.restartable(start)
-    file = team.files("ann").upload(SAMPLES["clip.mp4"], "CLIP.MP4")
+    file = team.files("ann").upload(data, name)
     hint = {"type": "Document", "mediaType": "application/octet-stream", "url": f"/v1/files/{file}"}
     team.share("ann", "", file, hints=[hint])
     assert team.files("bob").download(file).header("content-type") == "application/octet-stream"
     team.server.stop()
     team.restart()
-    assert team.files("bob").download(file).header("content-type") == "video/mp4"
+    assert team.files("bob").download(file).header("content-type") == media_type
     chat = FileChat(window, team, tmp_path).visit("bob", "7b")
-    play(chat, "CLIP.MP4")
+    play(chat, name)
     seek(chat, 100)
     window.go("about:blank")
+
+
+def test_a_portrait_mov_is_sent_unchanged_with_an_upright_preview_and_plays(team, chat):
+    chat.visit("ann", "7b").run(HOLD_TIMERS % FRAME_WAIT_MS)
+    chat.pick({"IMG_1.MOV": MOV})
+    chat.has_uploaded("IMG_1.MOV")
+    chat.send()
+    [message] = team.messages(1)
+    files, video = team.contents_of(message), message["files"][0]["id"]
+    assert (list(files), files["IMG_1.MOV"]) == (["IMG_1.MOV", "Preview of IMG_1.jpg"], MOV)
+    chat.find("video.portrait")
+    width, height, *colour = chat.run(POSTER)
+    assert (width, height, colour) == (36, 64, pytest.approx([0, 128, 128, 255], abs=20))
+    assert (team.proxy.count(GET + video), chat.run("return document.querySelectorAll('.files li').length")) == (0, 1)
+    play(chat, "IMG_1.MOV")
+    seek(chat, 100)
+    team.files("ann").delete(video)
+    team.await_uploads("ann", 0)
+
+
+@pytest.mark.long
+def test_a_video_that_yields_no_frame_is_sent_without_a_preview(team, chat):
+    files = {"cut.mov": MOV[:100], "sound.ogv": SAMPLES["silence.ogg"], "codec.mov": MOV.replace(b"avc1", b"apcn")}
+    chat.visit("ann", "7b").run(HOLD_TIMERS % FRAME_WAIT_MS)
+    chat.pick(files)
+    chat.has_uploaded(*files)
+    # Only a browser that reports nothing needs the timer.
+    chat.run("held.clear(); Object.defineProperty(HTMLVideoElement.prototype, 'currentTime', { set() {} })")
+    chat.pick({"stalled.mov": MOV})
+    chat.wait("held.size > 0 && !expire()")
+    chat.has_uploaded(*files, "stalled.mov")
+    chat.send()
+    assert team.contents_of(team.messages(1)[0]) == files | {"stalled.mov": MOV}
+    play(chat, "codec.mov")
+    chat.wait(f"{NOTICE}.includes('cannot play')")
+
+
+@pytest.mark.long
+def test_the_page_of_the_previous_release_shows_a_video_s_preview_as_a_picture(team, chat, start, tmp_path, monkeypatch):
+    chat.visit("ann", "7b").run(HOLD_TIMERS % FRAME_WAIT_MS)
+    chat.pick({"clip.mp4": SAMPLES["clip.mp4"]})
+    chat.has_uploaded("clip.mp4")
+    chat.send()
+    chat.find("video[poster]")
+    chat.check_screen("video-preview")
+    [message] = team.messages(1)
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
+    old = FileTeam(start())
+    video, preview = (old.files("ann").upload(data, name) for name, data in team.contents_of(message).items())
+    addresses = {"url": f"/v1/files/{video}", "preview": {"url": f"/v1/files/{preview}"}}
+    old.share("ann", "", video, preview, hints=[message["activity"]["object"]["attachment"][0] | addresses])
+    page = FileChat(chat.window, old, tmp_path).visit("bob", "7b")
+    page.shows_images(1)
+    play(page, "clip.mp4")
+    seek(page, 100)

@@ -35,17 +35,26 @@ static void video_and_audio_are_told_from_similar_formats(void **state) {
         struct str start;
         const char *type;
     } files[] = {
-        {STR("\0\0\0 ftypisom"), "video/mp4"}, {STR("\0\0\0 ftypmp42"), "video/mp4"},
-        {STR("\0\0\0 ftypM4A "), "audio/mp4"}, {STR(EBML "\x84webm"), "video/webm"},
-        {STR("ID3\4"), "audio/mpeg"},          {STR("\xff\xfb\x90\0"), "audio/mpeg"},
-        {STR(OGG "OpusHead"), "audio/ogg"},    {STR(OGG "\x80theora"), "video/ogg"},
-        {STR("GIF89a"), "image/gif"},          {STR("\0\0\0 ftypheic\0\0\0\0isom"), ""},
-        {STR("\0\0\0 ftypavif"), ""},          {STR("\0\0\0 ftypmif1"), ""},
-        {STR("\0\0\0 ftypqt  "), ""},          {STR("<!--ftypisom"), ""},
-        {STR(EBML "\x88matroska"), ""},        {STR("ID3,name"), ""},
-        {STR("OggS is a signature"), ""},      {STR("\xff\xfe<\0"), ""}, // UTF-16 text
-        {STR("\xff\xf1\x50\x80"), ""},                                   // AAC
-        {STR("\xff\xfb\xf0\0"), ""},                                     // a reserved bit rate
+        {STR("\0\0\0 ftypisom"), "video/mp4"},
+        {STR("\0\0\0 ftypmp42"), "video/mp4"},
+        {STR("\0\0\0 ftypM4A "), "audio/mp4"},
+        {STR(EBML "\x84webm"), "video/webm"},
+        {STR("ID3\4"), "audio/mpeg"},
+        {STR("\xff\xfb\x90\0"), "audio/mpeg"},
+        {STR(OGG "OpusHead"), "audio/ogg"},
+        {STR(OGG "\x80theora"), "video/ogg"},
+        {STR("GIF89a"), "image/gif"},
+        {STR("\0\0\0 ftypheic\0\0\0\0isom"), ""},
+        {STR("\0\0\0 ftypavif"), ""},
+        {STR("\0\0\0 ftypmif1"), ""},
+        {STR("\0\0\0 ftypqt  "), "video/quicktime"},
+        {STR("<!--ftypisom"), ""},
+        {STR(EBML "\x88matroska"), ""},
+        {STR("ID3,name"), ""},
+        {STR("OggS is a signature"), ""},
+        {STR("\xff\xfe<\0"), ""},      // UTF-16 text
+        {STR("\xff\xf1\x50\x80"), ""}, // AAC
+        {STR("\xff\xfb\xf0\0"), ""},   // a reserved bit rate
     };
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
         const char *type = media_type_of(files[i].start);
