@@ -120,7 +120,8 @@ export class Finder {
     }
     for (const room of found?.rooms ?? []) if (!room.joined) this.#rooms.set(room.uuid, room);
     this.hasMore = [...pages, found].some((page) => page?.next);
-    if (look() !== before) this.#view.draw();
+    // The page may also have learned of a match between the last drawing and this search.
+    if (look() !== before || this.#view.field.ariaExpanded === "false") this.#view.draw();
     if (this.#canStart) await this.#checkKnownUsers(text);
   }
 

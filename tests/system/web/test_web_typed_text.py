@@ -1,8 +1,11 @@
 """Text that a user types or pastes keeps its meaning, and reaches the intended users, in Chromium."""
 
+import threading
+
 import pytest
 from herald_harness.chat_files import chat, png, team, window
 from herald_harness.chat_page import FIELD
+from herald_harness.clock import patience
 
 __all__ = ["chat", "team", "window"]
 
@@ -83,8 +86,6 @@ def go_to_bob(chat):
 
 def test_a_new_direct_conversation_takes_the_words_that_are_typed_while_it_loads(team, chat):
     chat.visit("ann", "7b").write("A draft")
-    # Keys can overtake this event. Here they always do.
-    chat.run("addEventListener('hashchange', (event) => event.stopImmediatePropagation(), { capture: true, once: true })")
     with team.holding(LOOKUP):
         go_to_bob(chat)
         chat.keys("Hello", "Enter", "How a")
@@ -96,8 +97,27 @@ def test_a_new_direct_conversation_takes_the_words_that_are_typed_while_it_loads
     chat.shows("Hello", "How are you?")
     assert chat.run("return field === document.activeElement")
     assert team.history("bob", "ann") == [("ann", "Hello"), ("ann", "How are you?")]
+    # Keys can overtake the event hashchange, which pushState omits.
+    chat.run("history.pushState(null, '', arguments[0])", f"#stream?{team.key('mara')}")
+    chat.keys("For Mara", "Enter")
+    chat.shows("For Mara")
     chat.enter("7b")
-    assert (chat.draft(), team.history("ann", "7b")) == ("A draft", [])
+    assert (chat.draft(), team.history("ann", "7b"), team.history("mara", "ann")) == ("A draft", [], [("ann", "For Mara")])
+
+
+@pytest.mark.long
+def test_go_to_offers_a_member_who_became_known_between_the_typing_and_the_search(team, chat):
+    def hold(request):
+        return "pass" if all(gate.wait(patience()) for part, gate in gates.items() if part in request) else "502"
+
+    gates = {"/members": threading.Event(), "chat_finder": threading.Event()}
+    team.proxy.rule = hold
+    chat.visit("ann", "7b").keys("Control+k", "bob")
+    chat.reads("Nothing matches this name.")
+    gates["/members"].set()
+    chat.reads("Bob Stone")
+    gates["chat_finder"].set()
+    chat.find(".finder [role=option]")
 
 
 @pytest.mark.long
