@@ -7,6 +7,8 @@ import { t, withNodes } from "../language.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
+const MISSED = "/v1/notify/email";
+
 /** @param {Herald} herald */
 const ownPath = (herald) => `/v1/identities/${herald.me?.uuid}`;
 
@@ -45,6 +47,39 @@ function changeAddress({ page: { herald, about }, refresh }, current) {
   );
 }
 
+// Returns the switch for e-mails about missed messages, if the site sends them.
+/** @param {Herald} herald @param {string} email @param {boolean} verified */
+async function missedMessages(herald, email, verified) {
+  // A node that has not been upgraded responds with 404.
+  const saved = await herald.request("GET", MISSED).catch((why) => (why.status === 404 ? {} : Promise.reject(why)));
+  if (!saved.available) return null;
+  // The requests run one after another, so that the last click wins.
+  let saving = Promise.resolve();
+  const save = async () => {
+    const enabled = input.checked;
+    if (enabled === saved.enabled) return;
+    try {
+      await herald.request("PUT", MISSED, { enabled });
+      saved.enabled = enabled;
+      toast(enabled ? t("E-mails about missed messages are on.") : t("E-mails about missed messages are off."));
+    } catch (why) {
+      input.checked = saved.enabled;
+      toast(/** @type {Error} */ (why).message);
+    }
+  };
+  const input = make("input", { type: "checkbox", role: "switch", checked: saved.enabled, "aria-describedby": "missed-hint" });
+  input.onchange = () => (saving = saving.then(save));
+  let hint = t("You get at most one e-mail a day, and only if none of your devices has push notifications.");
+  if (!email) hint = t("You get no such e-mails, because your account has no address.");
+  else if (!verified) hint = t("You get no such e-mails until your address is verified.");
+  return make(
+    "div",
+    {},
+    make("label", "tick", input, t("E-mail me about missed messages")),
+    make("p", { className: "soft", id: "missed-hint" }, hint),
+  );
+}
+
 /** @param {AccountState} state */
 export async function emailAddress(state) {
   const { herald, about } = state.page;
@@ -80,6 +115,7 @@ export async function emailAddress(state) {
       editable &&
         make("button", { onclick: () => changeAddress(state, email) }, email ? t("Change address…") : t("Add address…")),
     ),
+    about.mail && (await missedMessages(herald, email, verified)),
   );
 }
 

@@ -1,6 +1,8 @@
-// The E-mail section of the Health page: the state of the mail queue, unsent invitations, and a test e-mail.
+// The E-mail section of the Health page: the state of the mail queue, unsent invitations, a test e-mail, and the e-mails
+// about missed messages.
 import { box, button, closer, fill, form, inRow, make, name, toast } from "../dom.js";
 import { moment } from "./problems.js";
+import { writeText } from "./settings.js";
 
 /** @param {Herald} herald */
 function sendTest(herald) {
@@ -81,6 +83,37 @@ async function showUnsent(herald) {
   );
 }
 
+// Returns the form for `herald.mail.missed`, and a function that shows the field `missed` of the mail status in it.
+/** @param {Herald} herald @param {() => Promise<void>} refresh */
+function missedMessages(herald, refresh) {
+  const counts = make("p");
+  const field = {
+    name: "missed",
+    label: "E-mails about missed messages per day",
+    hint: "They go to users without push notifications. 0 turns them off. Stay well below your mail provider’s quota.",
+    inputMode: "numeric",
+  };
+  const whole = form([field, counts], "Save limit", async ({ missed }) => {
+    await writeText(herald, "herald.mail.missed", missed.trim());
+    await refresh();
+    toast("The limit was saved.");
+  });
+  const input = /** @type {HTMLInputElement} */ (whole.querySelector("input"));
+  const show = ({ limit = 0, sent = 0, dropped = 0, trouble = "" } = {}) => {
+    // A refresh must not replace what the admin is typing.
+    if (input.value === input.defaultValue) input.value = `${limit}`;
+    input.defaultValue = `${limit}`;
+    counts.hidden = limit === 0;
+    fill(
+      counts,
+      `In the last 24 hours: ${sent.toLocaleString()} sent, ${dropped.toLocaleString()} dropped`,
+      trouble && make("span", "wrong line", `These e-mails are not being sent: ${trouble}`),
+    );
+  };
+  whole.hidden = true;
+  return { whole, show };
+}
+
 /**
  * Returns the section, and a function that refreshes it.
  * @param {Herald} herald @returns {[HTMLElement, () => Promise<void>]}
@@ -90,8 +123,10 @@ export function mailStatus(herald) {
   const test = make("button", { hidden: true, onclick: () => sendTest(herald) }, "Send test e-mail…");
   const unsent = button("Unsent invitations…", () => showUnsent(herald), { hidden: true });
   const refresh = async () => {
-    const { enabled, server, from, queued, sent, failed, last_failure: last } = await herald.request("GET", "/v1/mail");
+    const { enabled, server, from, queued, sent, failed, last_failure: last, missed } = await herald.request("GET", "/v1/mail");
     test.hidden = unsent.hidden = !enabled;
+    limit.whole.hidden = !enabled && !missed;
+    limit.show(missed);
     fill(
       facts,
       !enabled &&
@@ -106,5 +141,6 @@ export function mailStatus(herald) {
       last && make("p", "small", `Last failure, ${moment(last.at)}, to `, name(last.to), ": ", name(last.error)),
     );
   };
-  return [make("section", "sheet form", make("h2", {}, "E-mail"), facts, inRow(test, unsent)), refresh];
+  const limit = missedMessages(herald, refresh);
+  return [make("section", "sheet form", make("h2", {}, "E-mail"), facts, inRow(test, unsent), limit.whole), refresh];
 }

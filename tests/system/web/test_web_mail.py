@@ -7,6 +7,7 @@ from herald_harness import eventually, new_name
 from herald_harness.admin_page import (ADMIN, ask, check_screen, fits, look, open_account_menu, show, sign_in, signed_in,
                                        signs_in, tick, user, with_admin)
 from herald_harness.browser import Driver
+from herald_harness.chat_page import Chat, Team
 from herald_harness.mail_server import MailServer
 from herald_harness.missed_mail import SWITCH, MissedSite, unsubscribe_path
 from herald_harness.places import WallClock
@@ -179,3 +180,58 @@ def test_the_unsubscribe_link_opens_a_page_with_a_button(driver, start, smtp, tm
     window.reads("You no longer get these e-mails.")
     check_screen(window, "unsubscribed")
     assert not site.act(member, "GET", SWITCH)["enabled"]
+
+
+def test_the_switch_for_missed_messages_appears_with_the_setting_and_names_what_is_missing(driver, start, smtp):
+    team = Team(start(**smtp.options()))
+    with contextlib.closing(driver.open("about:blank")) as window:
+        show(Chat(window, team).visit("ann"), "account")
+        window.reads("You have no e-mail address.")
+        assert "missed messages" not in window.text()
+        team.request("root", "PUT", "/v1/settings/herald.mail.missed", b"5")
+        window.reload()
+        window.reads("because your account has no address")
+        tick(window, "E-mail me about missed messages")
+        window.reads("E-mails about missed messages are off.")
+        assert not team.request("ann", "GET", "/v1/notify/email")["enabled"]
+        team.request("ann", "PATCH", f"/v1/identities/{team['ann'].uuid}", {"email": "ann@example.org"})
+        window.reload()
+        window.reads("until your address is verified")
+        window.run("window.fetch = async () => new Response('', { status: 400 })")
+        tick(window, "E-mail me about missed messages")
+        window.wait("document.querySelector('#toasts div') && !document.querySelector('[role=switch]').checked")
+
+
+@pytest.mark.long
+def test_an_admin_limits_the_e_mails_about_missed_messages_and_sees_their_counts(driver, start, smtp, tmp_path):
+    clock = WallClock(tmp_path)
+    team = Team(start(env=clock.env, **smtp.options()))
+    for login in "ann", "bob", "mara":
+        team.change(login, email=f"{login}@example.org", email_verified=True)
+
+    def enter(limit):
+        window.find("[name=missed]")
+        window.run("const field = document.querySelector('[name=missed]'); field.focus(); field.select()")
+        window.paste(limit)
+    with contextlib.closing(driver.open("about:blank")) as window:
+        show(Chat(window, team).visit("root"), "health")
+        enter("many")
+        window.press("Save limit")
+        window.reads("a whole number from 0 to 10000")
+        enter("2")
+        window.press("Save limit")
+        window.reads("The limit was saved.")
+        enter("200")
+        for login in "ann", "bob", "mara":
+            team.post("root", login, "Are you coming?")
+        clock.jump(16 * 60)
+        window.reads("In the last 24 hours: 2 sent, 1 dropped")
+        assert window.run("return document.querySelector('[name=missed]').value") == "200"
+        check_screen(window, "missed-limit")
+        window.run("localStorage.language = 'de'")
+        window.go("about:blank")
+        window.tell("Network.clearBrowserCookies")
+        show(Chat(window, team).visit("ann"), "account")
+        window.reads("höchstens eine E-Mail pro Tag")
+        window.run("document.querySelector('[role=switch]').focus()")
+        check_screen(window, "missed-switch")
