@@ -182,12 +182,14 @@ static int propose_email(struct missed *missed, struct store *store, const struc
 static int propose_drops(struct missed *missed, struct err *err) {
     struct coder coder = {.out = &(struct buf){0}};
     unsigned count = 0;
-    (void)code_natural(&coder, missed->selector.position, 8);
-    for (; count < MISSED_DROPS_MAX && missed->selector.phase == MISSED_SELECTED; count++) {
-        struct uuid account = missed_selector_first(&missed->selector)->account;
-        code_uuid(&coder, &account);
+    while (count < MISSED_DROPS_MAX && missed->selector.phase == MISSED_SELECTED) {
+        struct missed_candidate candidate = *missed_selector_first(&missed->selector);
         missed_selector_remove_first(&missed->selector);
+        if (candidate.awaits_rewind) continue;
+        if (count++ == 0) (void)code_natural(&coder, missed->selector.position, 8);
+        code_uuid(&coder, &candidate.account);
     }
+    if (count == 0) return 0;
     log_info(L_MSG("e-mails about missed messages were dropped at the limit of " MISSED_SETTING),
              L_UINT("count", count));
     return submit(missed, &(struct change){.kind = CHANGE_MISSED_DROP}, &coder, err);

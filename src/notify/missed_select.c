@@ -158,6 +158,8 @@ static int examine_account(struct missed_selector *selector, struct store *store
         return 0;
     }
     candidate.mailed_ms = user.mailed_ms;
+    candidate.awaits_rewind = !candidate.direct && selector->rewind_ms != 0 &&
+                              user.mailed_ms > selector->rewound_ms - MISSED_DAY_MS;
     int found = find_cause(selector, store, &user, messages, count, &candidate, err);
     return found == 1 ? add_candidate(selector, &candidate, err) : found;
 }

@@ -17,6 +17,9 @@ struct missed_candidate {
     struct uuid account;
     uint64_t cause; // the ID of an unread message
     bool direct;
+    // The user may have a direct message from their day of waiting, which a planned round has yet to find. A drop would
+    // cover that message too.
+    bool awaits_rewind;
     int64_t mailed_ms;
 };
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from .clock import eventually
+from .command import DONE, herald_run
 from .mail_requests import add_user
 from .mail_server import MailServer, Received
 from .openid import FORM, Provider
@@ -34,6 +36,11 @@ class MissedSite(Provider):
 
     def set_limit(self, limit: int) -> None:
         self.manage("PUT", SETTING, str(limit).encode())
+
+    def run(self, home: Path, *words: Any) -> str:
+        done = herald_run(home, *words, "--server", f"http://127.0.0.1:{self.server.http_port}", HERALD_TOKEN=self.admin)
+        assert done.returncode == DONE, done
+        return str(done.stdout)
 
     def users(self, count: int) -> list[Any]:
         return [add_user(self) for _ in range(count)]

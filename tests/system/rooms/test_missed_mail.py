@@ -5,7 +5,6 @@ import signal
 
 import pytest
 from herald_harness import eventually
-from herald_harness.command import DONE, herald_run
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.missed_mail import ADDRESS, HOUR, MINUTE, NEXT_DAY, SETTING, SWITCH, MissedSite, unsubscribe_path
@@ -27,12 +26,6 @@ def clock(tmp_path):
 @pytest.fixture
 def site(start, smtp, clock):
     return MissedSite(start(env=clock.env, address=ADDRESS, **smtp.options()), smtp, clock.jump)
-
-
-def run(site, home, *words):
-    done = herald_run(home, *words, "--server", f"http://127.0.0.1:{site.server.http_port}", HERALD_TOKEN=site.admin)
-    assert done.returncode == DONE, done
-    return done.stdout
 
 
 def metric(site, name):
@@ -126,7 +119,7 @@ def test_the_limit_keeps_a_reserve_for_direct_messages_and_dropped_users_come_fi
     site.write_to(late)
     site.advance()
     site.await_counts(sent=4, dropped=4)
-    assert "limit 4; in the last 24 hours: sent 4, dropped 4" in run(site, home, "mail", "status")
+    assert "limit 4; in the last 24 hours: sent 4, dropped 4" in site.run(home, "mail", "status")
     assert metric(site, 'herald_mail_missed{result="sent"}') == metric(site, 'herald_mail_missed{result="dropped"}') == 4
     assert b"herald_mail_missed" not in site.request("GET", "/metrics").body
 
@@ -151,6 +144,24 @@ def test_direct_messages_come_first_within_a_round(site):
     site.advance()
     site.await_counts(sent=1, dropped=7)
     site.smtp.wait(users[3].email, 2)
+
+
+@pytest.mark.long
+def test_a_dropped_room_message_does_not_cancel_a_direct_message_that_waits_for_the_next_day(site, smtp):
+    site.set_limit(4)
+    user, witness, *_ = site.users(5)
+    site.write_to(user)
+    site.advance()
+    smtp.wait(user.email)
+    site.write_to(user)
+    site.write_to(witness)
+    site.advance(24 * HOUR - 10 * MINUTE)
+    smtp.wait(witness.email)
+    site.post("to=@general")
+    site.advance()
+    eventually(lambda: site.manage("GET", "/v1/mail")["missed"]["dropped"], "the round reaches the limit")
+    site.advance()
+    assert "Direct messages: 2" in smtp.wait(user.email, 2).text
 
 
 @pytest.mark.long
@@ -294,10 +305,10 @@ def test_the_state_is_exported_without_the_token_and_ends_with_the_account(site,
     site.change_user(user, disabled=True)
     form = b'--x\r\nContent-Disposition: form-data; name="List-Unsubscribe"\r\n\r\nOne-Click\r\n--x--\r\n'
     assert site.request("POST", path, form, content_type="multipart/form-data; boundary=x").status == 200
-    run(site, home, "user", "export-data", user.login, home / "export")
+    site.run(home, "user", "export-data", user.login, home / "export")
     data = (home / "export" / "data.jsonl").read_text()
     assert '"missed_message_email","enabled":false,"last_sent_at":"2' in data and path[-32:] not in data
-    run(site, home, "user", "erase", user.login, "--yes")
+    site.run(home, "user", "erase", user.login, "--yes")
     assert site.unsubscribe(path).status == 404
     site.await_counts(sent=0, dropped=0)
 
@@ -311,7 +322,7 @@ def test_the_admin_learns_why_the_setting_cannot_work_and_a_reload_repairs_it(st
         assert site.request("PUT", SETTING, value, token=site.admin).status == 422
     user = add_user(site)
     assert not site.act(user, "GET", SWITCH)["available"]
-    assert "no mail server is configured" in run(site, home, "mail", "status")
+    assert "no mail server is configured" in site.run(home, "mail", "status")
     eventually(lambda: site.advance(1) or "no mail server" in str(site.control("status")), "the problem is listed")
     site.write_to(user)
     for options, trouble in ({"web": "no"}, "no web UI"), ({}, "set the option address to"):

@@ -4,7 +4,6 @@ import pytest
 from herald_harness import eventually
 from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.command import DONE, herald_run
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.missed_mail import ADDRESS, NEXT_DAY, SWITCH, MissedSite, unsubscribe_path
@@ -16,11 +15,6 @@ pytestmark = pytest.mark.long
 @pytest.fixture
 def smtp(start, tmp_path):
     return start.keep(MailServer(tmp_path))
-
-
-def run(site, home, *words):
-    done = herald_run(home, *words, "--server", f"http://127.0.0.1:{site.server.http_port}", HERALD_TOKEN=site.admin, seconds=300)
-    assert done.returncode == DONE, done
 
 
 def import_users(site, count):
@@ -69,7 +63,7 @@ def test_a_crash_loses_no_waiting_message_and_a_restore_mails_no_old_one(start, 
     users = site.users(5)
     site.post("to=@general")
     site.post("to=@general", "hello")
-    run(site, home, "backup", tmp_path / "backup")
+    site.run(home, "backup", tmp_path / "backup")
     for _ in range(2):
         site.server.kill()
         site.server = start.restart(site.server, **options)
