@@ -46,7 +46,7 @@ class MailServer:
     def __init__(self, folder, tls="starttls", names="DNS:localhost,IP:127.0.0.1"):
         """`tls` is "starttls", "implicit" or None."""
         self.tls, self.port, self.password = tls, reserve_port(), new_secret()
-        self.certificate, key = make_certificate(folder, "smtp", names)
+        self.certificate, key = make_certificate(folder, "smtp", names, days=365)  # Tests advance the clock.
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.context.load_cert_chain(self.certificate, key)
         self.password_file = folder / "smtp_password"

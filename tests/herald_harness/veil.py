@@ -56,10 +56,10 @@ def openssl(*words, text=True, **options):
                           check=False, stdin=subprocess.DEVNULL, **options)
 
 
-def make_certificate(directory, name="server", names="DNS:localhost,IP:127.0.0.1"):
+def make_certificate(directory, name="server", names="DNS:localhost,IP:127.0.0.1", days=3):
     """A key and a certificate signed with it: their paths."""
     certificate, key = directory / f"{name}.crt", directory / f"{name}.key"
-    done = openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "3",
+    done = openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", str(days),
                    "-subj", f"/CN={name}", "-addext", f"subjectAltName={names}", "-out", certificate, "-keyout", key)
     assert done.returncode == 0, done.stderr
     key.chmod(0o600)
