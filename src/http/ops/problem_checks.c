@@ -79,7 +79,7 @@ static bool is_invalid(struct store *store, const struct known_setting *known) {
 // The values are left out, because the sentence is public.
 static void check_settings(struct store *store) {
     const struct known_setting *known, *last = NULL;
-    char keys[400] = "", cause[440], remedy[160] = "set them again", sentence[LISTED_TEXT_SIZE];
+    char keys[460] = "", cause[500], remedy[136] = "set them again", sentence[LISTED_TEXT_SIZE];
     unsigned count = 0;
     for (size_t i = 0; (known = known_setting_at(i)) != NULL; i++) {
         if (!is_invalid(store, known)) continue;
