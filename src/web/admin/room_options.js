@@ -93,7 +93,7 @@ export function saveEachChoice(input, save, saved) {
 }
 
 // Returns the control for the default level of an existing room, or an empty string while a node lacks the feature.
-/** @param {Herald} herald @param {string} uuid */
+/** @param {SessionClient} herald @param {string} uuid */
 export async function levelControl(herald, uuid) {
   if (!(await herald.supports("notifications"))) return "";
   const path = `/v1/notify?to=${uuid}`;

@@ -77,7 +77,7 @@ export async function archive(herald, room, changed) {
     : t(
         "The room becomes read-only and leaves the sidebar. Its members can still read and search it, and a moderator can unarchive it.",
       );
-  if (!(await confirmAction(t("Archive {room}?", { room: room.name }), [consequence], t("Archive"), false))) return;
+  if (!(await confirmAction(t("Archive {room}?", { room: room.title ?? room.name }), [consequence], t("Archive"), false))) return;
   await herald.updateRoom(room.uuid, { archived: true });
   changed();
 }
@@ -85,7 +85,7 @@ export async function archive(herald, room, changed) {
 /** @type {RoomDialog} */
 export async function unarchive(herald, room, changed) {
   await herald.updateRoom(room.uuid, { archived: false });
-  toast(make("span", {}, ...withNodes(t("{room} is no longer archived."), { room: name(room.name) })));
+  toast(make("span", {}, ...withNodes(t("{room} is no longer archived."), { room: name(room.title ?? room.name) })));
   changed();
 }
 
@@ -117,7 +117,7 @@ export function showDetails(_, room) {
   ];
   const rows = facts.flatMap(([term, value]) => (value ? [make("dt", {}, term), make("dd", {}, value)] : []));
   box(
-    room.user_room ? `@${room.name}` : room.uuid === GENERAL ? t("General") : room.name,
+    room.title ?? (room.user_room ? `@${room.name}` : room.uuid === GENERAL ? t("General") : room.name),
     make("dl", "room-facts", ...rows),
     room.webhooks?.length &&
       make("p", "soft small", t("A webhook lets another service post here, or sends it this room’s messages.")),
@@ -188,7 +188,7 @@ export function addPeople(herald, room, changed) {
   const users = list(rows, find, row, (count) => [!count && t("No matching users.")]);
   const field = search(t("Search users"), t("Name…"), rows, users.load);
   const dialog = box(
-    t("Add people to {room}", { room: room.name }),
+    t("Add people to {room}", { room: room.title ?? room.name }),
     make("p", "soft", t("New members can read the room’s whole history.")),
     field.whole,
     make("div", "choices-box", rows, users.foot),

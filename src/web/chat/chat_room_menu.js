@@ -21,7 +21,9 @@ export function roomMenuItems(state) {
   });
   /** @param {"showDetails" | "addPeople" | "editTopic" | "rename" | "makePrivate" | "archive" | "unarchive"} dialog */
   const open = (dialog) => async (/** @type {Room} */ room, /** @type {RoomInfo} */ info) =>
-    (await loadRoomDialogs())[dialog](herald, { ...info, uuid: room.uuid }, () => state.refresh());
+    (await loadRoomDialogs())[dialog](herald, { ...info, uuid: room.uuid, title: info.participants && room.title }, () =>
+      state.refresh(),
+    );
   /** @param {boolean} blocked */
   const block = (blocked) => async (/** @type {Room} */ room, /** @type {RoomInfo} */ info) =>
     (await loadBlocks()).setBlocked(herald, { uuid: room.uuid, name: room.title, login: info.with ?? "" }, blocked, () =>

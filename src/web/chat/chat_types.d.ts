@@ -59,7 +59,11 @@ interface RoomInfo extends RoomFields {
 }
 
 // What the dialogs need to know of a room. Both an entry of GET /v1/read and a user room provide it.
-type RoomSummary = { uuid: string; name: string } & Pick<RoomInfo, "to" | "user_room" | "private" | "topic" | "webhooks">;
+// Only a conversation of several users has a `title`, which is shown in place of its name.
+type RoomSummary = { uuid: string; name: string; title?: string } & Pick<
+  RoomInfo,
+  "to" | "user_room" | "private" | "topic" | "webhooks"
+>;
 type UserRoom = import("../herald.js").UserRoom;
 
 // A message as the API returns it. Only stored messages have an `id`, and only room messages have an `author`.

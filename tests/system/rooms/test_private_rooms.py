@@ -33,6 +33,7 @@ def probe(school, login, room, message, **credentials):
                 ("PUT", f"/v1/read?to={room}", {"id": 1}), ("GET", f"/v1/activities?to={room}", None),
                 ("POST", f"/v1/activities?to={room}", {"n": 0}), ("POST", f"/v1/typing?to={room}", None),
                 ("PUT", f"/v1/topic?to={room}", {"topic": "x"}), ("PUT", f"/v1/notify?to={room}", {"notify": "all"}),
+                ("GET", f"/v1/notify?to={room}", None), ("PUT", f"/v1/notify?to={room}", {"default": "all"}),
                 ("PUT", activity, {"n": 0}), ("DELETE", activity, None), ("PUT", f"{activity}/pin", None),
                 ("PUT", f"{activity}/reactions/%F0%9F%91%8D", None)]
     answers = [ask_as(school, login, *request, **credentials) for request in requests]

@@ -9,6 +9,7 @@ __all__ = ["chat", "driver", "team"]
 
 TRIO = "bob-ann-mara-402917"
 DIRECT = ".sidebar section:nth-child(2)"
+ADMIN_CHOICE = "aside [name=default]:not([hidden] *)"
 BELL = "document.querySelector('.sidebar [aria-current] [title^=Notifies]')"
 
 
@@ -58,6 +59,8 @@ def test_a_long_name_does_not_hide_the_number_of_members(team, chat):
     chat.visit("ann", TRIO).check_screen("conversation")
     chat.look(360, 640)
     chat.wait("document.querySelector('.chat-title .head-count').checkVisibility()")
+    chat.choose("Add people…")
+    chat.wait("document.querySelector('dialog h2')?.textContent.includes('Mara Keller')")
 
 
 @pytest.mark.long
@@ -84,8 +87,8 @@ def test_a_moderator_sets_the_default_and_the_bell_marks_a_different_choice(team
 @pytest.mark.long
 def test_a_new_group_notifies_of_all_messages_and_an_admin_changes_any_room(team, chat):
     def change(room, before, after):
-        chat.wait("document.querySelector('aside [name=default]')?.value === a[0]", before)
-        chat.type("aside [name=default]", after[0])
+        chat.wait("document.querySelector(a[0])?.value === a[1]", ADMIN_CHOICE, before)
+        chat.type(ADMIN_CHOICE, after[0])
         eventually(lambda: default_of(team, room) == after, "the default is saved")
     lunch = team.create("ann", "lunch", private=True)
     chat.visit("root", "7b").run("location.hash = 'groups'")
