@@ -46,6 +46,16 @@ def test_no_marked_refusal_names_an_option_to_a_member(page):
     assert [message for message in worded(page, details) if TECHNICAL.search(message)] == []
 
 
+@pytest.mark.parametrize("file, words", [
+    ("store/signin/former_logins.c", "herald app release"), ("store/directory/privacy.h", "registration is disabled"),
+    ("http/signin/credentials.c", "(Bearer)"), ("http/messaging/reactions.c", "send one emoji"),
+    ("http/messaging/push_routes.c", "must first set the"), ("http/files/download.c", "downloads at a time"),
+    ("auth/webauthn.c", "the passkey's client data"), ("stream/publish.h", "herald.public_stream")])
+def test_a_refusal_for_programs_is_reworded_for_members(page, file, words):
+    detail, *_ = re.findall(rf'"([^"\n]*{re.escape(words)}[^"\n]*)"', re.sub(r'"[\s\\]+"', "", (SOURCE / file).read_text()))
+    assert detail not in worded(page, [detail])[0]
+
+
 def test_an_admin_still_learns_the_option(page):
     marked, unmarked = worded(page, ["the message and its envelope exceed max_message; send a shorter message",
                                      "an admin must first set the server option push_origins"], admin=True)
@@ -59,8 +69,8 @@ def test_any_failure_of_the_server_is_in_the_members_language(page):
 
 def test_emoji_are_found_in_the_users_language_and_whole_words_come_first(page):
     def find(text):
-        return page.run("return import('/web/chat_emoji.js').then((emoji) => emoji.findEmoji(arguments[0]).map((one) => one.text))",
-                        text)
+        script = "return import('/web/chat_emoji.js').then((emoji) => emoji.findEmoji(arguments[0]))"
+        return [emoji["text"] for emoji in page.run(script, text)]
 
     word, whole, part = {"de": ("Herz", "❤️", "🇧🇦"), "en": ("car", "🚓", "🥕"), "es": ("sol", "🌞", "🇸🇧"),
                          "fr": ("oeil", "😉", None)}[page.language]

@@ -104,6 +104,8 @@ def test_a_server_with_mail_offers_emails_about_missed_messages(window, start, t
     window.go(f"http://127.0.0.1:{with_admin(server).http_port}/#setup")
     sign_in(window)
     window.find("[data-step=missed][data-state=open]")
+    window.look(360)
+    window.run("document.querySelector('[data-step=missed]').scrollIntoView()")
     check_screen(window, "setup-mail")
     window.press("Turn on e-mails")
     window.find("[data-step=missed][data-state=done]")

@@ -272,7 +272,7 @@ def test_a_user_room_cannot_pass_for_an_official_room(team, chat):
     team.create("bob", "7B", "ann", private=True)
     chat.lists("@7B")
     assert chat.run("""return Array.from(document.querySelectorAll('.sidebar li a'), (link) =>
-        Array.from(link.querySelectorAll('use, bdi'), (one) => one.getAttribute('href') ?? one.textContent).join(' '))""")[:5] == [
+        Array.from(link.querySelectorAll('use, bdi'), (one) => one.href?.baseVal ?? one.textContent).join(' '))""")[:5] == [
         "#i-hash General", "#i-hash 7b", "#i-hash 10a", "#i-at 7B #i-lock", "#i-at 10A"]
     assert chat.run("return document.querySelectorAll('.sidebar [aria-label=\"User room\"]').length") == 4
     team.post("bob", "10A", "Over here")
