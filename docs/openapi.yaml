@@ -25,6 +25,10 @@ paths:
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
           description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Prefer
+          in: header
+          schema: {type: string}
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -533,13 +537,13 @@ paths:
       tags: [sessions]
       summary: Sign in
       description: >-
-        Signs in from a browser and sets the session cookie that authenticates later requests. The session of the cookie that it overwrites ends. If the user has an authenticator app and `code` is missing, the response is 401 `code_required`. A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`.
+        Signs in from a browser and sets the session cookie that authenticates later requests. The session of the cookie that it overwrites ends. If the user has an authenticator app and `code` is missing, the response is 401 `code_required`. A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`. The correct password of a sign-up that awaits approval gets 401 with the `field` `login`.
       security: []
       parameters:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -601,7 +605,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -734,7 +738,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4631,7 +4635,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -6787,6 +6791,43 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/signups/verify:
+    post:
+      operationId: verifySignup
+      tags: [identities]
+      summary: Verify the address of a sign-up
+      description: >-
+        Works like `POST /v1/verifications`, with the receipt of the sign-up in place of credentials.
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SignupProof'}
+            example: {link: herald_5f1c, receipt: c07b}
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Identity'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
   /v1/signups/{id}:
     delete:
       operationId: deleteSignup
@@ -6886,7 +6927,7 @@ paths:
       tags: [identities]
       summary: Approve a sign-up request
       description: >-
-        Creates the account in its groups. If the login has been taken, the request keeps waiting.
+        Creates the account in its groups, and tells its user by e-mail. If the login has been taken, the request keeps waiting.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: id
@@ -7604,6 +7645,7 @@ components:
         password_hash:
           type: [string, 'null']
           description: "Present if the `secrets` parameter is true. Null if the user has no password."
+        verification: {$ref: '#/components/schemas/SignupVerification'}
     IdentityPage:
       type: object
       required: [identities, next]
@@ -7745,6 +7787,7 @@ components:
         until: {$ref: '#/components/schemas/Time'}
         id: {$ref: '#/components/schemas/Uuid'}
         kept: {type: boolean, description: "Whether the session was created with `keep`."}
+        from_signup: {const: true, description: The account was created through a sign-up link.}
         signup_requests:
           description: For admins, the number of sign-ups that await approval. Omitted if 0.
           type: integer
@@ -9033,6 +9076,23 @@ components:
       properties:
         id: {$ref: '#/components/schemas/Uuid'}
         login: {$ref: '#/components/schemas/Login'}
+        verification: {$ref: '#/components/schemas/SignupVerification'}
+    SignupVerification:
+      description: >-
+        Only in the first response to a sign-up with `email` and `Prefer: signup-details`,
+        and only if the server sends e-mail.
+      type: object
+      required: [sent, receipt]
+      properties:
+        sent: {type: boolean, description: Whether the verification e-mail has been queued.}
+        receipt: {type: string, description: A secret that ends when the password or address changes.}
+    SignupProof:
+      type: object
+      additionalProperties: false
+      required: [link, receipt]
+      properties:
+        link: {type: string, description: "The part of the link after `#verify=`."}
+        receipt: {type: string}
     SignupRequest:
       type: object
       required: [id, login, name, email, groups, signup, created_from, created_at, expires_at]

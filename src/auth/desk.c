@@ -15,7 +15,8 @@
 #include <string.h>
 #include <utlist.h>
 
-#define WRONG TRANSLATABLE("unknown user or wrong password") // one sentence for both
+#define WRONG   TRANSLATABLE("unknown user or wrong password") // one sentence for both
+#define WAITING TRANSLATABLE("your request still awaits approval; sign in after an admin has approved it")
 
 static void on_answer(struct mail *mail, void *context);
 static void desk_go_on(struct desk *desk, const struct address *from);
@@ -72,10 +73,11 @@ static void desk_login_failed(struct desk *desk, struct request *request) {
                           buf_str(&request->secret),
                           request->looked_up ? request->account.credential_version : 0, loop_now(desk->loop));
     desk_count(&desk->failed);
+    if (request->awaits_approval) request->obstacle = "the sign-up awaits approval";
     audit_from(AUDIT_login_failed, &request->from,
                (struct audit){.login = buf_str(&request->username),
                               .details = {L_STR("reason", request->obstacle)}});
-    desk_answer(request, VERDICT_WRONG, "", WRONG);
+    desk_answer(request, VERDICT_WRONG, "", request->awaits_approval ? WAITING : WRONG);
 }
 
 // A request that is kept may outlive its client: as many may be as may wait to be hashed. False: answered.
@@ -202,6 +204,7 @@ static void desk_login_account(struct desk *desk, struct request *request) {
         desk_login_ok(desk, request);
         return;
     }
+    desk_look_up_signup(desk, request);
     desk_verify(desk, request);
 }
 

@@ -57,6 +57,8 @@ static inline bool desk_is_private(const struct desk *desk) {
 void desk_resolve(struct desk *desk, struct request *request);
 // Loads the account of request->login. Returns 1 if found, 0 if not, and -1 after it has logged an error.
 int desk_look_up(struct desk *desk, struct request *request);
+// Replaces request->credential with that of a waiting sign-up, if a browser signs in with a login that only the sign-up has.
+void desk_look_up_signup(struct desk *desk, struct request *request);
 // Returns true, with the account loaded, if the request presents a valid app password.
 bool desk_has_app_password(struct desk *desk, struct request *request);
 // Returns whether the account's sign-ins may offset the failures of their address (throttle_credit).

@@ -2,10 +2,12 @@
 #include "auth/desk_private.h"
 
 #include "auth/app_password.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/signin/apps.h"
+#include "store/signin/signups.h"
 #include "store/signin/user_credentials.h"
 
 #include <string.h>
@@ -52,6 +54,17 @@ int desk_look_up(struct desk *desk, struct request *request) {
     if (found < 0) log_error(L_MSG("cannot look up an account"), L_STR("why", err.text));
     request->looked_up = found > 0;
     return found;
+}
+
+// The query also runs for accounts, so that its time reveals nothing. After an error, the login counts as unknown.
+void desk_look_up_signup(struct desk *desk, struct request *request) {
+    struct credential password = {0};
+    request->of_signup =
+        request->opens_session &&
+        store_signup_password(desk->store, request->login.fold, clock_wall_ms(), &password, NULL) == 1 &&
+        !request->looked_up;
+    if (request->of_signup) request->credential = password;
+    secret_wipe(&password, sizeof password);
 }
 
 bool desk_has_app_password(struct desk *desk, struct request *request) {

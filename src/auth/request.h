@@ -54,6 +54,7 @@ struct request {
     char user[LOGIN_MAX_BYTES + 1]; // the account's name
     char info[200];
     const char *obstacle; // for the log only: the reason for VERDICT_WRONG
+    bool awaits_approval; // VERDICT_WRONG with opens_session: the password is that of a sign-up request.
 
     // the desk's
     struct desk *desk;
@@ -63,6 +64,7 @@ struct request {
     uint64_t foreign_ms;          // what their hash took
     struct job job;
     bool looked_up, verified, worked;
+    bool of_signup;  // `credential` belongs to a sign-up request.
     bool barred;     // The account that was looked up may not log in with its password.
     bool certain;    // LOGIN, VERIFY: all that other members had acknowledged before is looked up, too
     uint64_t due_ms; // held back until

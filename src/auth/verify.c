@@ -57,7 +57,9 @@ void verify_work(struct job *job) {
     int verified = imported_hash_is(credential->hash)
                        ? verify_foreign(request)
                        : password_verify(credential->hash, &credential->key, buf_str(&request->secret));
-    request->verified = verified > 0;
+    // The password of a sign-up request opens nothing, so it takes the path of a wrong password through the throttle.
+    request->awaits_approval = verified > 0 && request->of_signup;
+    request->verified = verified > 0 && !request->of_signup;
     request->worked = verified >= 0; // running out of memory does not count as a wrong password
 }
 

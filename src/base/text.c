@@ -181,14 +181,15 @@ static const char *broken_rule(utf8proc_int32_t character) {
     case UTF8PROC_CATEGORY_ZS:
     case UTF8PROC_CATEGORY_ZL:
     case UTF8PROC_CATEGORY_ZP: return TRANSLATABLE("a user name must not contain white space");
-    case UTF8PROC_CATEGORY_CC: return "a user name must not contain control characters";
-    case UTF8PROC_CATEGORY_CF: return "a user name must not contain invisible formatting characters";
+    case UTF8PROC_CATEGORY_CC: return TRANSLATABLE("a user name must not contain control characters");
+    case UTF8PROC_CATEGORY_CF:
+        return TRANSLATABLE("a user name must not contain invisible formatting characters");
     case UTF8PROC_CATEGORY_CN:
-    case UTF8PROC_CATEGORY_CS: return "a user name must not contain unassigned characters";
+    case UTF8PROC_CATEGORY_CS: return TRANSLATABLE("a user name must not contain unassigned characters");
     default: break;
     }
     // Variation selectors, fillers and joiners of other categories: two names would look the same.
-    return property->ignorable ? "a user name must not contain invisible characters" : NULL;
+    return property->ignorable ? TRANSLATABLE("a user name must not contain invisible characters") : NULL;
 }
 
 // Decomposes `raw` into `room` and composes it there. Returns the number of characters, -1 when `raw` is

@@ -218,7 +218,7 @@ void call_put_location(struct call *call, const char *collection, const struct u
         call->conn->doomed = true;
 }
 
-static void answer_account(struct call *call, const struct answer *answer) {
+void call_write_account(struct call *call, const struct answer *answer) {
     struct http_worker *worker = call->worker;
     call_begin_answer(call, answer);
     call_put_tag(call, answer->version);
@@ -227,6 +227,10 @@ static void answer_account(struct call *call, const struct answer *answer) {
     if (identity_write(&worker->body, &answer->account,
                        &(struct identity_more){.address = true, .own = true}) != 0)
         call->conn->doomed = true;
+}
+
+static void answer_account(struct call *call, const struct answer *answer) {
+    call_write_account(call, answer);
     call_json(call, answer->kind == CHANGE_CREATE ? 201 : 200);
 }
 

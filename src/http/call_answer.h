@@ -20,6 +20,8 @@ void call_changed(struct call *call, const struct answer *answer);
 void call_fresh(struct call *call);
 // Like call_fresh, for a successful write. Appends Idempotency-Replayed and Herald-Copies where they apply.
 void call_begin_answer(struct call *call, const struct answer *answer);
+// Begins the response to a CREATE or MODIFY, and writes its headers and the account.
+void call_write_account(struct call *call, const struct answer *answer);
 // Appends the Herald-Clock header (database revision), and Herald-Account for a request with an access token.
 void call_put_clock(struct call *call);
 void call_put_tag(struct call *call, uint64_t version); // Appends the ETag header.

@@ -102,7 +102,8 @@ const struct openapi_parameter core_parameters[] = {
      "Makes retries safe. For one day, repeating the request with the same key returns the original response "
      "and does not apply the change again."},
     {"Prefer", "header", "{type: string}",
-     "`session-details` requests the optional fields of a session, and `participants` that field of a room."},
+     "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, "
+     "and `participants` that field of a room."},
     {"Last-Event-ID", "header", "{type: string}",
      "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."},
     {"Herald-Clock", "header", "{type: string}",

@@ -55,7 +55,7 @@ static const struct route routes[] = {
      .operation = "serviceWorker", .about = "Serves the web UI's service worker.", .gives = "200,304,404"},
 
     {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
-     .steps = create_identity_steps, .headers = "Idempotency-Key", .operation = "createIdentity",
+     .steps = create_identity_steps, .headers = "Idempotency-Key Prefer", .operation = "createIdentity",
      .tag = "identities", .summary = "Create a user",
      .about =
          "Creates a user account. If the account has no password, only an admin can change it later. "
@@ -114,7 +114,8 @@ static const struct route routes[] = {
          "Signs in from a browser and sets the session cookie that authenticates later requests. "
          "The session of the cookie that it overwrites ends. If the "
          "user has an authenticator app and `code` is missing, the response is 401 `code_required`. "
-         "A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`.",
+         "A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`. "
+         "The correct password of a sign-up that awaits approval gets 401 with the `field` `login`.",
      .body = "SignIn", .gives = "201 Session,409,422"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
      .headers = "Prefer", .operation = "getSession", .tag = "sessions", .summary = "Get the current session",

@@ -69,6 +69,7 @@ const char *const core_schemas[] = {
     "          type: [string, 'null']",
     ("          description: \"Present if the `secrets` parameter is true. Null if the user has no "
      "password.\""),
+    "        verification: {$ref: '#/components/schemas/SignupVerification'}",
     "    IdentityPage:",
     "      type: object",
     "      required: [identities, next]",
@@ -232,6 +233,7 @@ const char *const core_schemas[] = {
     "        until: {$ref: '#/components/schemas/Time'}",
     "        id: {$ref: '#/components/schemas/Uuid'}",
     "        kept: {type: boolean, description: \"Whether the session was created with `keep`.\"}",
+    "        from_signup: {const: true, description: The account was created through a sign-up link.}",
     "        signup_requests:",
     "          description: For admins, the number of sign-ups that await approval. Omitted if 0.",
     "          type: integer",

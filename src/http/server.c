@@ -198,6 +198,7 @@ static void name_listener(struct http_server *server) {
     // Loopback clients do not need TLS.
     (void)snprintf(server->listener_url, sizeof server->listener_url, "%s://%s",
                    server->settings.tls && !address_is_loopback(&at) ? "https" : "http", host);
+    problem_monitor_reload(server->monitor);
 }
 
 int http_server_listen(struct http_server *server, struct listener *opened, struct err *err) {

@@ -389,7 +389,9 @@ static enum step_result take_verdict(struct call *call, const char *wait) {
     case VERDICT_WAIT: call_problem_wait(call, PROBLEM_WAIT, wait, told->wait_ms); break;
     case VERDICT_WRONG:
         call_problem(call, PROBLEM_CREDENTIALS_WRONG, told->info,
-                     call->route->who == WHO_SIGNS_IN ? "password" : "Authorization");
+                     told->awaits_approval              ? "login"
+                     : call->route->who == WHO_SIGNS_IN ? "password"
+                                                        : "Authorization");
         break;
     default: call_problem(call, PROBLEM_BUSY, told->info, NULL); break;
     }

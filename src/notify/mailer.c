@@ -50,6 +50,7 @@ const char *email_kind_name(enum email_kind kind) {
                                         [EMAIL_RESET] = "reset",
                                         [EMAIL_NOTICE] = "notice",
                                         [EMAIL_PROBLEM] = "problem",
+                                        [EMAIL_SIGNUPS] = "signups",
                                         [EMAIL_VERIFICATION] = "verification",
                                         [EMAIL_INVITATION] = "invitation",
                                         [EMAIL_MISSED] = "missed"};

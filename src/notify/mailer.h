@@ -21,6 +21,7 @@ enum email_kind {
     EMAIL_RESET,
     EMAIL_NOTICE,
     EMAIL_PROBLEM,
+    EMAIL_SIGNUPS,
     EMAIL_VERIFICATION,
     EMAIL_INVITATION,
     EMAIL_MISSED // Its failures pause only the e-mails of this kind.

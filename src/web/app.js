@@ -375,12 +375,7 @@ async function linkOwner(link) {
   return null;
 }
 
-// Returns whether the verification link has been dealt with.
-/** @param {string} link */
-async function confirmAddress(link) {
-  const module = await import("./account/account_email.js").catch(explainImport).catch((why) => void toast(why.message));
-  return module?.confirmAddress(herald, link);
-}
+const loadVerification = () => import("./account/account_email.js").catch(explainImport).catch((why) => void toast(why.message));
 
 // The Back button and a restored browser session take the page from the cache, without asking the server.
 const isRestored = () =>
@@ -415,17 +410,23 @@ async function start() {
   const owner = secret ? await linkOwner(secret) : null;
   if (!owner) forgetLink("link");
   if (secret && !owner) await resume();
+  /** @type {{login?: string, words?: string, isSpent?: true} | undefined} */
+  let prompt;
   if (signup) {
     const module = await import("./account/signup.js").catch(explainImport).catch((why) => void toast(why.message));
-    await module?.signUp(herald, signup, insist, signOut);
+    prompt = { login: await module?.signUp(herald, signup, insist, signOut) };
   }
+  if (verification && !herald.me) prompt = await (await loadVerification())?.confirmWithReceipt(herald, verification);
+  if (prompt?.isSpent) verification = "";
   for (let link = owner ? secret : "", isFresh = herald.me !== null && !isRestored(); ; link = "", isFresh = false) {
     herald.showsLink = link !== "";
     const isFirstAdmin = link !== "" && !about.has_admin;
-    if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login);
+    if (!herald.me)
+      await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login, undefined, prompt);
+    prompt = undefined;
     if (isFirstAdmin && herald.me?.admin) history.replaceState(null, "", "#setup?start");
     if (herald.me?.needs_second_factor) history.replaceState(null, "", "#account");
-    if (verification && herald.me && (await confirmAddress(verification))) verification = "";
+    if (verification && herald.me && (await (await loadVerification())?.confirmAddress(herald, verification))) verification = "";
     await stay(about, isFresh);
     document.title = siteName(about);
     await finishSignOut();

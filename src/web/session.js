@@ -19,7 +19,7 @@ const ROOMS = "/v1/read";
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 5000;
 const ATTEMPT_MS = 10_000;
-const DETAILS = { Prefer: "session-details" };
+const DETAILS = { Prefer: "session-details, signup-details" };
 export const PARTICIPANTS = { Prefer: "participants" };
 const NO_RESPONSE = t("The server is not responding.");
 

@@ -2,7 +2,7 @@
 type Herald = import("./herald.js").Herald;
 type Activity = import("./herald.js").Activity;
 // A node of release 0.2.0 reports neither the session's ID nor whether the session is kept.
-type Me = import("./herald.js").Me & { id?: string; kept?: boolean; signup_requests?: number };
+type Me = import("./herald.js").Me & { id?: string; kept?: boolean; signup_requests?: number; from_signup?: true };
 type SessionClient = import("./session.js").SessionClient;
 type Refused = import("./herald.js").Refused & { detail?: string };
 

@@ -33,7 +33,7 @@ int email_parse_stored(struct str raw, struct email *email, struct err *err) {
     bool fits = str_copy(raw, parsed.text, sizeof parsed.text) &&
                 str_copy(buf_str(&fold), parsed.fold, sizeof parsed.fold);
     buf_free(&fold);
-    if (!fits) return err_set(err, ERR_INVALID, "the e-mail address is too long");
+    if (!fits) return err_set(err, ERR_INVALID, TRANSLATABLE("the e-mail address is too long"));
     *email = parsed;
     return 0;
 }

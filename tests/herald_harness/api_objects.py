@@ -139,6 +139,13 @@ class Objects:
         self.of_user("POST", "verifications")
         return self.site.mail.wait(f"{self.user.login}@example.org").token
 
+    @cached_property
+    def signup_proof(self) -> dict[str, str]:
+        address = f"{self.unused_name()}@example.org"
+        request = self.signup.use(email=address, headers={"Prefer": "signup-details"}).json
+        self.once("POST", f"/v1/signup-requests/{request['id']}")
+        return {"link": self.site.mail.wait(address).token, "receipt": request["verification"]["receipt"]}
+
     def former(self, collection: str, item: Any, field: str) -> str:
         """Renames an object, and returns its former name, which stays reserved."""
         self.once("PATCH", f"{collection}/{item['uuid']}", {field: self.unused_name()})
@@ -216,6 +223,7 @@ ARGUMENTS: dict[str, Callable[[Objects], dict[str, Any]]] = {
     "deleteMessages": lambda o: {"by": o.user.uuid},
     "addWebhook": lambda o: {"name": o.unused_name(), "to": o.group["name"], "as": o.bot},
     "writeFile": lambda o: {"id": o.file(complete=False)},
+    "verifySignup": lambda o: o.signup_proof,
     "checkSignup": lambda o: {"signup": o.signup.secret},
     "addUnixEntry": lambda o: {"user": o.peer["login"]},
     "listUnixCandidates": lambda o: {"group": o.group["name"]},

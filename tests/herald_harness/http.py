@@ -270,7 +270,7 @@ def check_answer(method, path, answer):
         jsonschema.validate(replayed, _resolve(response["headers"]["Idempotency-Replayed"])["schema"])
     # Whoever is refused by the look of it is told nothing of the roll.
     public = ("/health", "/metrics", "/openapi.yaml", "/v1/about", "/v1/features", "/v1/links/check", "/v1/signups/check",
-              "/v1/resets", "/hooks/", "/v1/logo")
+              "/v1/signups/verify", "/v1/resets", "/hooks/", "/v1/logo")
     body_refused = answer.status in (411, 413, 415) or (
         (answer.status, answer.header("connection")) == (503, "close") and (not answer.body or answer.code == "busy"))
     if not path.startswith(public) and not body_refused and answer.status != 101:

@@ -104,6 +104,8 @@ static void read_problems(const struct value *report, struct roster_member *memb
     const struct value *problems = value_member(report, "problems"), *mailed = value_member(report, "mailed");
     uint64_t mailer = read_number(report, "mailer");
     member->mail.mailer = mailer <= ROSTER_MAILER_WORKING ? (enum roster_mailer)mailer : ROSTER_MAILER_OFF;
+    member->mail.signups.sent_ms = read_number(report, "summary_time");
+    member->mail.signups.request = read_number(report, "summary_request");
     for (enum listed_id id = 0; id < LISTED_COUNT; id++) {
         member->problems[id] = (int64_t)(read_number(problems, problem_list_name(id)) & INT64_MAX);
         if (read_number(mailed, problem_list_name(id)) != 0) member->mail.mailed |= LISTED_BIT(id);
@@ -283,6 +285,9 @@ static int write_problems(const struct roster_member *member, struct buf *out) {
     rc |= write_by_problem(out, "mailed", mailed);
     if (member->mail.mailer != ROSTER_MAILER_OFF)
         rc |= buf_printf(out, ",\"mailer\":%d", (int)member->mail.mailer);
+    if (member->mail.signups.sent_ms != 0)
+        rc |= buf_printf(out, ",\"summary_time\":%" PRIu64 ",\"summary_request\":%" PRIu64,
+                         member->mail.signups.sent_ms, member->mail.signups.request);
     return rc;
 }
 

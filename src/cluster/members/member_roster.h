@@ -46,9 +46,15 @@ struct roster_roll {            // a node's database digest at one log revision 
     char digest[ROSTER_DIGEST]; // empty if it could not be computed this time
 };
 
+struct roster_summary { // the latest e-mail about sign-up requests (http/signup/signup_summary.h)
+    uint64_t sent_ms;   // Unix time, or 0
+    uint64_t request;   // the revision of the newest request of which the admins have been told
+};
+
 struct roster_mail { // a node's part in the e-mail about problems (http/mail/problem_mail.h)
     enum roster_mailer { ROSTER_MAILER_OFF, ROSTER_MAILER_FAILING, ROSTER_MAILER_WORKING } mailer;
     uint64_t mailed; // the set of problems of which the admins have been told
+    struct roster_summary signups;
 };
 
 struct roster_member {

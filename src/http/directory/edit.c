@@ -3,6 +3,7 @@
 
 #include "auth/policy.h"
 #include "base/password.h"
+#include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "store/signin/logouts.h"
@@ -57,7 +58,8 @@ void edit_secret(struct edit *edit, struct str secret) {
 bool edit_password(struct call *call, struct str secret) {
     if (secret.len == 0 || secret.len > SECRET_MAX) {
         call_problem(call, PROBLEM_FIELD,
-                     "the password must be 1 to 1024 bytes long, or null for no password", "password");
+                     TRANSLATABLE("the password must be 1 to 1024 bytes long, or null for no password"),
+                     "password");
         return false;
     }
     struct err err;

@@ -54,7 +54,8 @@ static bool take_login(struct call *call, const struct value *value, struct chan
         return false;
     }
     if (!login_is_anonymous(&change->login)) return true;
-    call_problem(call, PROBLEM_FIELD, "the login \"anonymous\" is reserved; choose another login", "login");
+    call_problem(call, PROBLEM_FIELD,
+                 TRANSLATABLE("the login \"anonymous\" is reserved; choose another login"), "login");
     return false;
 }
 

@@ -64,6 +64,25 @@ static const struct wording verification = {
     "#verify=",
 };
 
+// Whoever holds a sign-up link chooses the recipient, so these two have no text of that visitor, not even the username.
+static const struct wording welcome = {
+    TRANSLATABLE("Verify your e-mail address for {site}"),
+    TRANSLATABLE(
+        "Hello,\n\nYour account at {site} has been created.\n"
+        "Open this link to verify your address, so that you can reset a forgotten password:\n\n{link}\n\n"
+        "The link expires in 7 days. If you did not sign up, ignore this e-mail.\n"),
+    "#verify=",
+};
+
+static const struct wording approval = {
+    TRANSLATABLE("Your account at {site} has been approved"),
+    TRANSLATABLE("Hello,\n\nAn admin has approved your account at {site}.\n"
+                 "Open this link, and sign in with the username and password that you chose:\n\n{link}\n\n"
+                 "This also verifies your address, so that you can reset a forgotten password.\n"
+                 "The link expires in 7 days. If you did not sign up, ignore this e-mail.\n"),
+    "#verify=",
+};
+
 static const struct wording *wording_of(enum email_kind kind, const struct account *account) {
     switch (kind) {
     case EMAIL_RESET: return &reset;
@@ -121,8 +140,9 @@ static int write_message(struct http_worker *worker, const struct wording *wordi
     return rc;
 }
 
-struct outgoing_email *email_compose(struct http_worker *worker, enum email_kind kind,
-                                     const struct account *account, const char *token) {
+static struct outgoing_email *compose(struct http_worker *worker, enum email_kind kind,
+                                      const struct wording *wording, const struct account *account,
+                                      const char *token) {
     struct outgoing_email *email = calloc(1, sizeof *email);
     if (email == NULL) return NULL;
     email->kind = kind;
@@ -130,7 +150,17 @@ struct outgoing_email *email_compose(struct http_worker *worker, enum email_kind
                       : kind == EMAIL_INVITATION ? INVITATION_RETRY_MS
                                                  : RETRY_MS;
     str_copy(str_of(account->email), email->to, sizeof email->to);
-    if (write_message(worker, wording_of(kind, account), account, token, email) == 0) return email;
+    if (write_message(worker, wording, account, token, email) == 0) return email;
     outgoing_email_free(email);
     return NULL;
+}
+
+struct outgoing_email *email_compose(struct http_worker *worker, enum email_kind kind,
+                                     const struct account *account, const char *token) {
+    return compose(worker, kind, wording_of(kind, account), account, token);
+}
+
+struct outgoing_email *email_compose_welcome(struct http_worker *worker, bool approved,
+                                             const struct account *account, const char *token) {
+    return compose(worker, EMAIL_VERIFICATION, approved ? &approval : &welcome, account, token);
 }

@@ -82,6 +82,18 @@ uint64_t mail_limits_verification(struct mail_limits *limits, const char *recipi
     return take(limits, limits->recipients, (struct str){key, len}, VERIFICATIONS_PER_HOUR, HOUR_US, now_ms);
 }
 
+// These keys share the table of clients, and differ in length from the keys of resets.
+bool mail_limits_signup(struct mail_limits *limits, const struct address *client, unsigned count,
+                        uint64_t now_ms) {
+    struct address_key from = address_key(client);
+    char key[sizeof from + 1] = {0};
+    memcpy(key, &from, sizeof from);
+    if (count > 0 &&
+        take(limits, limits->clients, (struct str){key, sizeof key}, count, RESET_PERIOD_US, now_ms) > 0)
+        return false;
+    return take(limits, limits->clients, STR(""), SIGNUP_EMAILS_PER_DAY, UINT64_C(24) * HOUR_US, now_ms) == 0;
+}
+
 // The limits of notices share one table. Each key starts with the limit that it belongs to.
 enum notice_limit { OF_ADDRESS_CHANGES, OF_RECIPIENT, OF_FIRST_NOTICE, OF_ALL_FIRST_NOTICES, OF_CLIENT };
 

@@ -13,6 +13,7 @@
 #include "http/mail/invitations.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "http/signup/signup_mail.h"
 #include "wire/json_writer.h"
 #include "wire/mime.h"
 
@@ -171,12 +172,22 @@ bool mailed_link_changed(struct call *call, const struct answer *answer) {
 
 // --- using a verification link ----------------------------------------------------------------------------
 
+static bool takes_receipt(const struct call *call) {
+    return call->route->steps == receipt_confirmation_steps;
+}
+
 bool verifications_confirm(struct call *call) {
-    struct field link = {.name = "link", .required = true};
-    if (!edit_new(call, CHANGE_MODIFY) || !fields_read(call, &link, 1)) return false;
+    enum { LINK, RECEIPT, FIELDS };
+    struct field fields[FIELDS] = {
+        [LINK] = {.name = "link", .required = true}, [RECEIPT] = {.name = "receipt", .required = true}};
+    if (!edit_new(call, CHANGE_MODIFY) || !fields_read(call, fields, takes_receipt(call) ? FIELDS : RECEIPT))
+        return false;
+    // An overlong receipt fails like any other wrong receipt.
+    if (takes_receipt(call))
+        (void)str_copy(value_text(fields[RECEIPT].value), call->edit->secret, sizeof call->edit->secret);
     struct change *change = &call->edit->proposal.change;
     change->request.key[0] = '\0';
-    token_digest(value_text(link.value), &change->token); // A MODIFY ignores this field.
+    token_digest(value_text(fields[LINK].value), &change->token); // A MODIFY ignores this field.
     parser_forget(call->worker->parser);
     return true;
 }
@@ -206,13 +217,20 @@ static enum step_result step_find_verification(struct call *call) {
     if (found == 0 || link.kind != SESSION_VERIFY ||
         email_parse_stored(str_of(owner.email), &change->email, NULL) != 0)
         return refuse_link(call);
-    if (!uuid_equal(&owner.uuid, &call->account.uuid)) {
-        call_problem(
-            call, PROBLEM_FORBIDDEN,
-            TRANSLATABLE("this link is for another account; sign in with the username in the e-mail"),
-            "link");
+    int is_owner = takes_receipt(call)
+                       ? signup_check_receipt(worker_store(worker), &owner, str_of(call->edit->secret), &err)
+                       : uuid_equal(&owner.uuid, &call->account.uuid);
+    if (is_owner < 0) {
+        call_broken(call, &err);
         return STEP_OVER;
     }
+    if (is_owner == 0) {
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     TRANSLATABLE("this link is for another account; sign in to that account to use it"),
+                     "link");
+        return STEP_OVER;
+    }
+    if (takes_receipt(call)) call->account = owner;
     change->uuid = owner.uuid;
     change->sets = CHANGE_SETS_EMAIL;
     change->verified = true;
@@ -244,4 +262,13 @@ const struct step confirmation_steps[] = {
     STEP(step_propose),
     STEP(step_verified),
     STEP_GOTO(write_result_steps),
+};
+
+static enum step_result step_read_receipt(struct call *call) {
+    return step_done_if(verifications_confirm(call));
+}
+
+const struct step receipt_confirmation_steps[] = {
+    STEP(step_read_receipt), STEP(step_started),  STEP(step_find_verification),
+    STEP(step_propose),      STEP(step_verified), STEP_GOTO(write_result_steps),
 };

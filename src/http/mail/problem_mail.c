@@ -18,7 +18,6 @@
 #define RETRY_FIRST_MS 60000u // after the mail server has rejected every copy
 #define RETRY_MAX_MS   (3600u * 1000)
 #define LASTS_MS       (24u * 3600 * 1000)
-#define RECIPIENTS_MAX 100u
 
 #define OUTAGES (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE))
 // By the time that an e-mail about an outage of the mail server could arrive, the outage is over.
@@ -176,7 +175,7 @@ static void begin_mailing(struct problem_mail *mail, uint64_t problems, const st
     if (mail->mailing != NULL) {
         mail->mailing->problems = problems;
         mail->mailing->references = 1;
-        (void)store_verified_admins(mail->store, RECIPIENTS_MAX, send_copy, &letter, NULL);
+        (void)store_verified_admins(mail->store, MAILED_ADMINS_MAX, send_copy, &letter, NULL);
     }
     buf_free(&letter.subject);
     buf_free(&letter.body);

@@ -4,7 +4,9 @@
 #include "cluster/members/member.h"
 #include "http/mail/problem_mail.h"
 #include "http/ops/problem_checks.h"
+#include "http/server.h"
 #include "http/server_private.h"
+#include "http/signup/signup_summary.h"
 #include "net/thread.h"
 
 #include <stdlib.h>
@@ -19,11 +21,13 @@ struct problem_monitor {
     // Fields of the thread.
     struct problem_checks checks;
     struct problem_mail *mail;
+    struct signup_summary *summary;
     struct member_view *view; // NULL on a single server
 
     pthread_mutex_t lock; // protects the remaining fields
     pthread_cond_t changed;
     struct problem_sender sender;
+    char home[HTTP_HOME_SIZE];
     bool stopping;
 };
 
@@ -32,11 +36,15 @@ static void *run(void *context) {
     pthread_mutex_lock(&monitor->lock);
     while (!monitor->stopping) {
         struct problem_sender sender = monitor->sender;
+        char home[HTTP_HOME_SIZE];
+        (void)str_copy(str_of(monitor->home), home, sizeof home);
         pthread_mutex_unlock(&monitor->lock);
         if (monitor->view != NULL) member_look(monitor->server->member, monitor->view);
         problem_checks_run(&monitor->checks);
         // An outdated e-mail is withdrawn at once, and replaced before the check of the mail queue can see the gap.
-        member_note_mail(monitor->server->member, problem_mail_run(monitor->mail, &sender, monitor->view));
+        struct roster_mail report = problem_mail_run(monitor->mail, &sender, monitor->view);
+        report.signups = signup_summary_run(monitor->summary, home, report.mailer, monitor->view);
+        member_note_mail(monitor->server->member, report);
         problem_checks_mail(&monitor->checks);
         if (monitor->view == NULL) store_record_damage(monitor->checks.store);
         pthread_mutex_lock(&monitor->lock);
@@ -54,7 +62,9 @@ static int start(struct problem_monitor *monitor, struct err *err) {
     if (server->member != NULL) monitor->view = malloc(sizeof *monitor->view);
     monitor->checks = (struct problem_checks){.server = server, .store = store, .view = monitor->view};
     monitor->mail = problem_mail_open(server->mailer, store, server->on.directory);
-    if (monitor->mail == NULL || (server->member != NULL && monitor->view == NULL))
+    monitor->summary = signup_summary_open(server->mailer, store, server->on.directory);
+    if (monitor->mail == NULL || monitor->summary == NULL ||
+        (server->member != NULL && monitor->view == NULL))
         return err_set(err, ERR_MEMORY, "out of memory");
     problem_monitor_reload(monitor);
     int failure = thread_start(&monitor->thread, "problems", run, monitor);
@@ -81,6 +91,7 @@ void problem_monitor_reload(struct problem_monitor *monitor) {
     pthread_mutex_lock(&monitor->lock);
     (void)str_copy(str_of(settings->name), monitor->sender.name, sizeof monitor->sender.name);
     (void)str_copy(str_of(settings->address), monitor->sender.address, sizeof monitor->sender.address);
+    http_server_home(monitor->server, monitor->home);
     pthread_mutex_unlock(&monitor->lock);
 }
 
@@ -92,6 +103,7 @@ void problem_monitor_close(struct problem_monitor *monitor) {
     pthread_mutex_unlock(&monitor->lock);
     if (monitor->started) pthread_join(monitor->thread, NULL);
     problem_mail_close(monitor->mail);
+    signup_summary_close(monitor->summary);
     store_close(monitor->checks.store);
     pthread_cond_destroy(&monitor->changed);
     pthread_mutex_destroy(&monitor->lock);

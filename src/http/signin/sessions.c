@@ -23,6 +23,7 @@
 #include "http/signin/extension.h"
 #include "http/signin/local_token.h"
 #include "http/signin/token.h"
+#include "store/directory/privacy.h"
 #include "store/signin/signups.h"
 #include "wire/json_writer.h"
 
@@ -297,6 +298,11 @@ static void give(struct call *call, unsigned status, const struct session_lifeti
     json_put_bool(&json, "admin", call->account.admin);
     if (call->lacks_factor) json_put_bool(&json, "needs_second_factor", true);
     json_put_time(&json, "until", session_ends_at(&call->session));
+    enum creator creator;
+    if (call_prefers(call, "signup-details") &&
+        store_creator(worker_store(call->worker), &call->account.uuid, &creator, NULL) == 1 &&
+        creator == CREATOR_LINK)
+        json_put_bool(&json, "from_signup", true);
     if (call_prefers(call, "session-details")) {
         json_put_uuid(&json, "id", &call->session.id);
         json_put_bool(&json, "kept", call->session.kept);

@@ -9,6 +9,7 @@
 #include "http/qr_code.h"
 #include "http/signin/credentials.h"
 #include "http/signin/sessions.h"
+#include "http/signup/signup_mail.h"
 #include "http/signup/signup_routes.h"
 #include "http/worker.h"
 
@@ -220,7 +221,8 @@ static enum step_result step_level(struct call *call) {
     return step_done_if(features_require_level(call, BATCH_JOINING));
 }
 
-static const struct step result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_respond)};
+static const struct step result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_welcome),
+                                           STEP(step_respond)};
 
 const struct step signup_admin_steps[] = {
     STEP(step_request), STEP(step_started),

@@ -1,6 +1,8 @@
 // The routes of sign-up links, and their part of the OpenAPI document. See signup_routes.h.
 #include "http/signup/signup_routes.h"
 
+#include "http/mail/mail_routes.h"
+
 #define SIGNUPS  "/v1/signups"
 #define REQUESTS "/v1/signup-requests"
 
@@ -18,6 +20,10 @@ static const struct route routes[] = {
      .operation = "checkSignup", .tag = "identities", .summary = "Check a sign-up link",
      .about = "Returns what the link offers, or `signup_invalid` with a `reason`. The check spends no use.",
      .body = "SignupCheck", .gives = "200 SignupOffer,400,403,422,429,503"},
+    {METHOD_POST, "/v1/signups/verify", WHO_ANYONE, TAKES_JSON, JSON_MAX, .steps = receipt_confirmation_steps,
+     .operation = "verifySignup", .tag = "identities", .summary = "Verify the address of a sign-up",
+     .about = "Works like `POST /v1/verifications`, with the receipt of the sign-up in place of credentials.",
+     .body = "SignupProof", .gives = "200 Identity,400,403,409,422,503"},
     {METHOD_DELETE, SIGNUPS "/{id}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = signup_prepare_delete,
      .steps = signup_admin_steps, .headers = "Idempotency-Key", .operation = "deleteSignup",
      .tag = "identities", .summary = "Delete a sign-up link",
@@ -30,7 +36,8 @@ static const struct route routes[] = {
     {METHOD_POST, REQUESTS "/{id}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = signup_prepare_decision,
      .steps = signup_admin_steps, .headers = "Idempotency-Key", .operation = "approveSignupRequest",
      .tag = "identities", .summary = "Approve a sign-up request",
-     .about = "Creates the account in its groups. If the login has been taken, the request keeps waiting.",
+     .about = "Creates the account in its groups, and tells its user by e-mail. "
+              "If the login has been taken, the request keeps waiting.",
      .gives = "201 Identity,404,409"},
     {METHOD_DELETE, REQUESTS "/{id}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = signup_prepare_decision,
      .steps = signup_admin_steps, .headers = "Idempotency-Key", .operation = "rejectSignupRequest",
@@ -107,6 +114,23 @@ static const char *const schemas[] = {
     "      properties:",
     "        id: {$ref: '#/components/schemas/Uuid'}",
     "        login: {$ref: '#/components/schemas/Login'}",
+    "        verification: {$ref: '#/components/schemas/SignupVerification'}",
+    "    SignupVerification:",
+    "      description: >-",
+    "        Only in the first response to a sign-up with `email` and `Prefer: signup-details`,",
+    "        and only if the server sends e-mail.",
+    "      type: object",
+    "      required: [sent, receipt]",
+    "      properties:",
+    "        sent: {type: boolean, description: Whether the verification e-mail has been queued.}",
+    "        receipt: {type: string, description: A secret that ends when the password or address changes.}",
+    "    SignupProof:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [link, receipt]",
+    "      properties:",
+    "        link: {type: string, description: \"The part of the link after `#verify=`.\"}",
+    "        receipt: {type: string}",
     "    SignupRequest:",
     "      type: object",
     "      required: [id, login, name, email, groups, signup, created_from, created_at, expires_at]",
@@ -144,6 +168,7 @@ static const struct openapi_example examples[] = {
     {"SignupCheck", NULL, "{signup: herald_5f1c}"},
     {"SignupOffer", NULL, "{needs_approval: false, " GROUPS ", password_min: 8}"},
     {"SignupReceipt", NULL, "{" RECEIPT "}"},
+    {"SignupProof", NULL, "{link: herald_5f1c, receipt: c07b}"},
     {"SignupRequests", NULL,
      "{requests: [{" RECEIPT ", name: Alice Smith, email: '', " GROUPS ", signup: " LINK_ID
      ", created_from: 192.0.2.7, " TIMES "}], next: null}"},

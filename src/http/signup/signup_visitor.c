@@ -8,6 +8,7 @@
 #include "http/directory/edit.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "http/signup/signup_mail.h"
 #include "http/signup/signup_routes.h"
 #include "store/directory/privacy.h"
 
@@ -208,7 +209,9 @@ void signup_respond_account(struct call *call) {
     creation.version = creation.account.version;
     // Federated servers do not learn the password, so the account's clients must not be redirected to them.
     if (creation.outcome == OUTCOME_DONE) desk_alone(call->worker->server->on.desk, creation.account.created);
-    call_changed(call, &creation);
+    call_write_account(call, &creation);
+    signup_add_verification(call);
+    call_json(call, 201);
 }
 
 static void respond_waiting(struct call *call, const struct answer *answer) {
@@ -217,6 +220,7 @@ static void respond_waiting(struct call *call, const struct answer *answer) {
     json_put_uuid(&json, "id", &answer->account.uuid);
     json_put_text(&json, "login", answer->account.login);
     if (json_end(&json) != 0) call->conn->doomed = true;
+    signup_add_verification(call);
     call_json(call, 202);
 }
 
@@ -241,7 +245,8 @@ static enum step_result step_respond(struct call *call) {
     return STEP_OVER;
 }
 
-static const struct step result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_respond)};
+static const struct step result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_welcome),
+                                           STEP(step_respond)};
 
 static const struct step use_steps[] = {
     STEP(step_current),

@@ -2,6 +2,7 @@
 //
 // While any application exists, only admins change logins. A login that is freed by a rename or a deletion then
 // stays reserved for the UUID that had it, until an admin releases it.
+#include "base/translatable.h"
 #include "store/signin/apps.h"
 #include "store/signin/signin_private.h"
 
@@ -45,10 +46,11 @@ enum outcome login_permit(struct store *store, const struct change *change, cons
     if (before == NULL && strchr(change->login.fold, '@') == NULL) return OUTCOME_DONE;
     int guarded = store_has_apps(store, err);
     if (guarded <= 0) return guarded < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
-    return refuse_with(answer, OUTCOME_FORBIDDEN,
-                       before != NULL
-                           ? "other applications know users by their login, so only an admin can change it"
-                           : "only an admin can create a login that contains @; choose another login");
+    return refuse_with(
+        answer, OUTCOME_FORBIDDEN,
+        before != NULL
+            ? "other applications know users by their login, so only an admin can change it"
+            : TRANSLATABLE("only an admin can create a login that contains @; choose another login"));
 }
 
 int store_login_refusal(struct store *store, const struct login *login, const char **refusal,

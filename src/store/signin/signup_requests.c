@@ -25,11 +25,8 @@ static int next_request(struct row *row, struct signup_request *request, struct 
     return whole ? 1 : row_damaged(row, err);
 }
 
-int store_signup_request(struct store *store, const struct uuid *id, int64_t now_ms,
-                         struct signup_request *request, struct credential *password, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST);
-    row_put_number(&row, now_ms);
-    row_put_id(&row, id);
+static int read_request(struct row row, struct signup_request *request, struct credential *password,
+                        struct err *err) {
     int found = next_request(&row, request, err);
     if (found == 1 && password != NULL &&
         (!row_bytes(&row, 11, password->key.bytes, sizeof password->key.bytes) ||
@@ -37,6 +34,29 @@ int store_signup_request(struct store *store, const struct uuid *id, int64_t now
         found = row_damaged(&row, err);
     row_end(&row);
     return found;
+}
+
+int store_signup_request(struct store *store, const struct uuid *id, int64_t now_ms,
+                         struct signup_request *request, struct credential *password, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST);
+    row_put_number(&row, now_ms);
+    row_put_id(&row, id);
+    return read_request(row, request, password, err);
+}
+
+int store_signup_password(struct store *store, const char *fold, int64_t now_ms, struct credential *password,
+                          struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_NAMED);
+    row_put_number(&row, now_ms);
+    row_put_text(&row, fold);
+    return read_request(row, &(struct signup_request){0}, password, err);
+}
+
+int store_newest_signup_request(struct store *store, int64_t now_ms, struct signup_request *request,
+                                struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_NEWEST);
+    row_put_number(&row, now_ms);
+    return read_request(row, request, NULL, err);
 }
 
 int store_signup_requests(struct store *store, int64_t now_ms, uint64_t after, unsigned limit,
@@ -121,8 +141,9 @@ static enum outcome check_groups(struct store *store, const struct signup_groups
         int found = store_group(store, &groups->uuids[i], &group, err);
         if (found < 0) return OUTCOME_FAILED;
         if (found == 1 && group.members >= GROUP_MEMBERS_MOST)
-            return answer_refuse(answer, OUTCOME_FULL,
-                                 "a group of this sign-up link is full; an admin must remove members first");
+            return answer_refuse(
+                answer, OUTCOME_FULL,
+                TRANSLATABLE("a group of this sign-up link is full; an admin must remove members first"));
     }
     return OUTCOME_DONE;
 }
@@ -166,10 +187,7 @@ static enum outcome check_login(struct store *store, const struct signup_request
     const struct change create = creation_of(request, request->created_ms);
     enum outcome outcome = account_permit_login(store, &create, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_NAMED);
-    row_put_number(&row, request->created_ms);
-    row_put_text(&row, request->login.fold);
-    int taken = row_exists(&row, err);
+    int taken = store_signup_password(store, request->login.fold, request->created_ms, NULL, err);
     if (taken == 0) taken = store_find(store, request->login.fold, &(struct account){0}, NULL, err);
     return outcome_of(taken < 0 ? -1 : !taken, OUTCOME_TAKEN);
 }

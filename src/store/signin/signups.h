@@ -65,6 +65,11 @@ struct signup_request {
 // `password` may be NULL.
 int store_signup_request(struct store *store, const struct uuid *id, int64_t now_ms,
                          struct signup_request *request, struct credential *password, struct err *err);
+// Finds the request for a folded login. `password` may be NULL.
+int store_signup_password(struct store *store, const char *fold, int64_t now_ms, struct credential *password,
+                          struct err *err);
+int store_newest_signup_request(struct store *store, int64_t now_ms, struct signup_request *request,
+                                struct err *err);
 int store_signup_requests(struct store *store, int64_t now_ms, uint64_t after, unsigned limit,
                           bool (*each)(const struct signup_request *request, void *context), void *context,
                           struct err *err);

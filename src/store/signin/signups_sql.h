@@ -71,7 +71,8 @@
       "DELETE FROM signups WHERE expires_ms <= " SIGNUP_CUTOFF " OR ((SELECT count(*) FROM signups) > ?2 "   \
       "AND created = (SELECT min(created) FROM signups WHERE NOT " SIGNUP_IS_ACTIVE "))")                    \
     X(SIGNUP_REQUEST, true, SIGNUP_REQUEST_ROW "AND id = ?2")                                                \
-    X(SIGNUP_REQUEST_NAMED, true, "SELECT 1 " SIGNUP_REQUESTS_WAITING "AND fold = ?2")                       \
+    X(SIGNUP_REQUEST_NAMED, true, SIGNUP_REQUEST_ROW "AND fold = ?2")                                        \
+    X(SIGNUP_REQUEST_NEWEST, true, SIGNUP_REQUEST_ROW "ORDER BY created DESC LIMIT 1")                       \
     X(SIGNUP_REQUESTS, true, SIGNUP_REQUEST_ROW "AND created > ?2 ORDER BY created LIMIT ?3")                \
     X(SIGNUP_REQUESTS_COUNT, true, "SELECT count(*) " SIGNUP_REQUESTS_WAITING)                               \
     X(SIGNUP_REQUEST_ADD, false,                                                                             \

@@ -1,7 +1,7 @@
 // The account page's section for the e-mail address, and the use of a verification link.
 import { section } from "./account_section.js";
 import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
-import { forgetLink } from "./detours.js";
+import { forgetLink, receiptKey } from "./detours.js";
 import { mayEditProfile } from "./signin.js";
 import { t, withNodes } from "../language.js";
 
@@ -141,4 +141,34 @@ export async function confirmAddress(herald, link) {
     forgetLink("verify");
     return true;
   }
+}
+
+/**
+ * Uses a verification link while nobody is signed in, which works only in the browser of the sign-up.
+ * Returns what the sign-in page should show. With `isSpent`, the link is of no further use.
+ * @param {Herald} herald @param {string} link @returns {Promise<{words: string, login?: string, isSpent?: true}>}
+ */
+export async function confirmWithReceipt(herald, link) {
+  const receipt = localStorage.getItem(receiptKey(herald)),
+    result = receipt && (await herald.request("POST", "/v1/signups/verify", { link, receipt }).catch((why) => why));
+  if (!result?.login && result?.status !== 422)
+    return {
+      words: t(
+        "Sign in with your username to verify your e-mail address. If you have forgotten your password, open the link in the browser in which you signed up, or ask an admin.",
+      ),
+    };
+  forgetLink("verify");
+  if (!result.login)
+    return {
+      words: t(
+        "This link has been used or has expired. Sign in to check your address in the account settings. If you cannot sign in, ask an admin.",
+      ),
+      isSpent: true,
+    };
+  localStorage.removeItem(receiptKey(herald));
+  return {
+    words: t("Your e-mail address is verified. You can now sign in, or reset a forgotten password."),
+    login: result.login,
+    isSpent: true,
+  };
 }

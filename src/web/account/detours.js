@@ -26,6 +26,10 @@ export function pendingLink(kind) {
 /** @param {"link" | "verify" | "signup"} kind */
 export const forgetLink = (kind) => sessionStorage.removeItem(`token ${kind}`);
 
+// The key in localStorage for the receipt of this browser's latest sign-up, which is of use only with the verification link.
+/** @param {Herald} herald */
+export const receiptKey = (herald) => `sign-up receipt ${herald.address}`;
+
 /**
  * Remembers the request of the open login page. All tabs can read it, because a link in an e-mail opens a new tab.
  * @param {"reset" | "factor"} detour @param {string} name The application's name.

@@ -4,7 +4,7 @@ import { leaveApplication } from "./detours.js";
 import { t } from "../language.js";
 
 /** @param {string} title @param {string[]} paragraphs */
-function inform(title, ...paragraphs) {
+export function inform(title, ...paragraphs) {
   const close = closer(t("Close"));
   close.className = "main";
   box(title, ...paragraphs.map((text) => make("p", {}, text)), inRow(close));
@@ -27,6 +27,9 @@ export function forgotPassword({ herald, about }, app) {
         inform(
           t("Check your e-mail"),
           t("If the account has a verified e-mail address, a link is on its way. It works for one hour."),
+          t(
+            "If your address is not verified yet, first open the verification link from your e-mail in the browser in which you signed up.",
+          ),
           t(
             "If nothing arrives, check your spam folder, try again in five minutes, or ask an admin. Admin accounts cannot be reset by e-mail.",
           ),

@@ -197,9 +197,10 @@ export function showGate(about, title, words, content, more) {
  * @param {string} [owner] The username of the link's owner.
  * @param {{name: string, destination: Content[0], login?: string}} [app] The application that the user signs in to, the
  * paragraph that says where the browser goes afterwards, and the username to suggest.
+ * @param {{login?: string, words?: string}} [prompt] The username and the instruction that follow from a sign-up or its e-mail.
  * @returns {Promise<void>}
  */
-export function gate(page, secret, owner, app) {
+export function gate(page, secret, owner, app, prompt) {
   const { herald, about } = page;
   options = undefined;
   return new Promise((done) => {
@@ -233,9 +234,9 @@ export function gate(page, secret, owner, app) {
           ? t("Sign in to continue to {application}.", { application: app.name })
           : location.hash === "#my-apps"
             ? t("Sign in to open your applications.")
-            : t("Sign in to read and send messages."),
+            : (prompt?.words ?? t("Sign in to read and send messages.")),
         signInForm(
-          [{ ...LOGIN, value: app?.login }, PASSWORD, CODE, keepField()],
+          [{ ...LOGIN, value: (app ?? prompt)?.login }, PASSWORD, CODE, keepField()],
           t("Sign in"),
           async ({ login, password, keep, code }) => {
             await herald.signIn(login, password, keep, code);

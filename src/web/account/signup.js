@@ -1,7 +1,8 @@
 // The pages that a visitor sees after opening a sign-up link (#signup=SECRET).
 import { form, make, name, setPasswordMin, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
-import { forgetLink } from "./detours.js";
+import { forgetLink, receiptKey } from "./detours.js";
+import { inform } from "./forgot_password.js";
 import { link, newAccountFields, showGate } from "./signin.js";
 import { language, t } from "../language.js";
 
@@ -23,13 +24,18 @@ const EMAIL = {
 };
 
 /** @typedef {{needs_approval: boolean, groups: {uuid: string, name: string}[], password_min: number}} Offer */
-/** @typedef {{unanswered?: string, waiting?: string}} Progress The username of a request that got no response, or awaits approval. */
+/**
+ * @typedef {{unanswered?: string, waiting?: string, email?: string}} Progress The username of a request that got no response,
+ * or the username and address of a request that awaits approval.
+ */
 
 // The history entry keeps the progress across a reload. Opening the link again starts afresh, as the next visitor needs.
 /** @returns {Progress} */
 const progress = () => history.state ?? {};
 /** @param {Progress} state */
 const record = (state) => history.replaceState(state, "");
+
+const loginInput = () => /** @type {HTMLInputElement} */ (document.querySelector(".gate [name=login]"));
 
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 
@@ -43,12 +49,27 @@ const perhapsDone = (login) =>
     { username: login },
   );
 
+// Tablets do not count, because schools and families share them.
+const isPhone = () => matchMedia("(pointer: coarse)").matches && Math.min(screen.width, screen.height) < 600;
+
+/** @param {boolean} isSent @param {string} address */
+const explainVerification = (isSent, address) =>
+  inform(
+    t("Verify your e-mail address"),
+    isSent
+      ? t("A verification link is on its way to {address}.", { address })
+      : t("The verification e-mail could not be sent. Request it later in your account settings."),
+    t("Until you open the link, you cannot reset a forgotten password or sign in with your address."),
+  );
+
 class Visit {
+  // The last username that was questioned because it looks like an e-mail address.
+  #questioned = "";
   // A repeat of the same values has the same idempotency key, so that it gets the response that was lost.
   /** @type {Map<string, string>} */
   #keys = new Map();
 
-  /** @param {SessionClient} herald @param {string} secret @param {() => void} done */
+  /** @param {SessionClient} herald @param {string} secret @param {(login?: string) => void} done */
   constructor(herald, secret, done) {
     this.herald = herald;
     this.secret = secret;
@@ -57,7 +78,9 @@ class Visit {
 
   /** @param {string} title @param {string} words @param {string} [note] */
   #showResult(title, words, note) {
-    const next = form(note ? [make("p", {}, note)] : [], t("Continue to sign-in"), async () => this.done());
+    const next = form(note ? [make("p", {}, note)] : [], t("Continue to sign-in"), async () =>
+      this.done(progress().waiting ?? progress().unanswered),
+    );
     showGate(this.herald.about, title, words, next);
     // The focus is on the button, so a screen reader would otherwise skip the result.
     next.querySelector("div")?.setAttribute("role", "alert");
@@ -65,12 +88,13 @@ class Visit {
 
   /** @param {string} login */
   showWaiting(login) {
+    const { email } = progress();
     this.#showResult(
       t("Your request awaits approval"),
       t("When an admin has approved it, you can sign in as {username} with the password that you chose.", { username: login }),
-      t(
-        "You will not be notified, so try to sign in later. Until the approval, the sign-in reports an incorrect username or password.",
-      ),
+      email && this.herald.about.mail
+        ? t("You will then get an e-mail at {address}.", { address: email })
+        : t("You will not be notified, so try to sign in later."),
     );
   }
 
@@ -100,7 +124,7 @@ class Visit {
   /** @param {Offer} offer */
   showForm(offer) {
     const { about } = this.herald,
-      [login, fullName, ...rest] = newAccountFields(),
+      [login, fullName, password, keep] = newAccountFields(),
       groups = new Intl.ListFormat(language, { type: "unit" }).format(offer.groups.map((group) => group.name));
     setPasswordMin(offer.password_min);
     showGate(
@@ -113,12 +137,13 @@ class Visit {
         [
           { ...login, value: progress().unanswered },
           about.private ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
-          EMAIL,
-          ...rest.filter((field) => field.name !== "keep" || !offer.needs_approval),
+          about.mail ? { ...EMAIL, hint: t("Optional. You need it to reset a forgotten password.") } : EMAIL,
+          password,
+          ...(offer.needs_approval ? [] : [{ ...keep, checked: keep.checked || isPhone() }]),
         ],
         offer.needs_approval ? t("Request account") : t("Create account"),
         (values) => this.#submit(offer, values),
-        link(t("Already have an account? Sign in"), this.done),
+        link(t("Already have an account? Sign in"), () => this.done(loginInput().value.trim())),
       ),
       groups &&
         make(
@@ -129,8 +154,18 @@ class Visit {
     );
   }
 
-  // Returns whether the account has been created. Otherwise the request awaits approval.
-  /** @param {Record<string, string>} account */
+  // Offers the sign-in below the username, because a returning user would otherwise create a second account.
+  /** @param {string} login */
+  #offerSignIn(login) {
+    const input = loginInput(),
+      offer = make("button", { type: "button", onclick: () => this.done(login) }, t("Sign in with this username"));
+    input.closest("label")?.after(offer);
+    input.addEventListener("input", () => offer.remove(), { once: true });
+    input.form?.addEventListener("submit", () => offer.remove(), { once: true });
+  }
+
+  // The response has no `uuid` if the request awaits approval.
+  /** @param {Record<string, string>} account @returns {Promise<{uuid?: string, verification?: {sent: boolean, receipt: string}}>} */
   async #create(account) {
     const values = JSON.stringify(account),
       key = this.#keys.get(values) ?? newKey(),
@@ -138,10 +173,8 @@ class Visit {
     this.#keys.set(values, key);
     record({ unanswered: account.login });
     try {
-      return (
-        "uuid" in
-        (await this.herald.attempt("POST", "/v1/identities", { ...account, signup: this.secret }, { "Idempotency-Key": key }))
-      );
+      const headers = { "Idempotency-Key": key, Prefer: "signup-details" };
+      return await this.herald.attempt("POST", "/v1/identities", { ...account, signup: this.secret }, headers);
     } catch (why) {
       if (!(why instanceof Refused)) throw new Error(t("The server did not respond. Check your connection, and try again."));
       if (why.code && why.status < 500) {
@@ -159,16 +192,27 @@ class Visit {
       if (group) history.replaceState(null, "", `#stream?room=${group.uuid}`);
       this.done();
     };
+    // Some sites do use addresses as usernames, so the server decides if the visitor insists.
+    if (login.includes("@") && login !== this.#questioned) {
+      this.#questioned = login;
+      const detail = t("Other users see your username, so choose a name without @. Your e-mail address has its own field below.");
+      throw new Refused(422, { field: "login", detail }, 0);
+    }
+    email = email.trim();
     try {
-      if (await this.#create({ login, name: fullName.trim(), email: email.trim(), password }))
-        return await signIn().catch(() =>
-          this.#showResult(
-            t("Your account has been created"),
-            t("Sign in as {username} with the password that you chose.", { username: login }),
-          ),
-        );
-      record({ waiting: login });
-      this.showWaiting(login);
+      const { uuid, verification } = await this.#create({ login, name: fullName.trim(), email, password });
+      if (verification) localStorage.setItem(receiptKey(this.herald), verification.receipt);
+      if (!uuid) {
+        record({ waiting: login, email });
+        return this.showWaiting(login);
+      }
+      await signIn().catch(() =>
+        this.#showResult(
+          t("Your account has been created"),
+          t("Sign in as {username} with the password that you chose.", { username: login }),
+        ),
+      );
+      if (verification) explainVerification(verification.sent, email);
     } catch (why) {
       if (!(why instanceof Refused)) throw why;
       if (why.code === "signup_invalid") return this.showInvalid(why);
@@ -177,8 +221,9 @@ class Visit {
       const isRepeat = progress().unanswered === login;
       Object.assign(why, {
         field: "login",
-        message: isRepeat ? perhapsDone(login) : t("This username is taken. Choose another."),
+        message: isRepeat ? perhapsDone(login) : t("This username is taken. If it is yours, sign in. Otherwise choose another."),
       });
+      this.#offerSignIn(login);
       if (!isRepeat) throw why;
       await signIn().catch(() => Promise.reject(why));
     }
@@ -186,7 +231,7 @@ class Visit {
 }
 
 /**
- * Resolves when the visitor has signed up and is signed in, or has left the link's pages.
+ * Resolves when the visitor has signed up and is signed in, or has left the link's pages. Returns the username to suggest.
  * @param {SessionClient} herald @param {string} secret
  * @param {(ask: () => Promise<any>) => Promise<any>} insist Repeats a request until the server responds. @param {() => unknown} signOut
  */
@@ -202,8 +247,9 @@ export async function signUp(herald, secret, insist, signOut) {
       return Object.assign(why, { reason: "unknown" });
     });
   const offer = await insist(check).catch((why) => why);
-  await new Promise((done) => {
-    const visit = new Visit(herald, secret, () => done(null)),
+  /** @type {string | undefined} */
+  const login = await new Promise((done) => {
+    const visit = new Visit(herald, secret, done),
       { waiting } = progress();
     if (herald.me) visit.showSignedIn(offer, signOut);
     else if (waiting) visit.showWaiting(waiting);
@@ -213,4 +259,5 @@ export async function signUp(herald, secret, insist, signOut) {
   left.abort();
   forgetLink("signup");
   record({});
+  return login;
 }

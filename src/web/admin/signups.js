@@ -34,6 +34,9 @@ class RequestSelection extends Selection {
       () => this.apply(dialog, requests, approves ? "approved" : "rejected", send),
       { className: approves ? "main" : "main alarm" },
     );
+    const notice = /** @type {SessionClient} */ (this.herald).about.mail
+      ? "Users who gave an address get an e-mail."
+      : "The users are not notified.";
     const dialog = box(
       approves ? `Approve ${people(requests.length)}?` : `Reject ${people(requests.length)}?`,
       nameList(requests),
@@ -41,7 +44,7 @@ class RequestSelection extends Selection {
         "p",
         "soft",
         approves
-          ? "Check that no username belongs to somebody else in one of your applications. The users are not notified."
+          ? `Check that no username belongs to somebody else in one of your applications. ${notice}`
           : "This deletes the requests. The users are not notified.",
       ),
       inRow(confirm, focusedCloser("Cancel")),

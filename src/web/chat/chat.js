@@ -298,7 +298,10 @@ class ChatView {
       id = Number(query.get("message")) || 0;
     this.#sidebar.render(this.#open?.room);
     const { order } = this.#sidebar,
-      fallback = order.find(({ key }) => key === last.get()) ?? order.find((room) => state.isAvailable(room));
+      // Users of a sign-up link have come for its group, and an empty General would look like a mistake to them.
+      joined =
+        /** @type {Me | null} */ (me)?.from_signup && order.find(({ isGeneral, info }) => (isGeneral ? info?.last : info?.group)),
+      fallback = order.find(({ key }) => key === last.get()) || joined || order.find((room) => state.isAvailable(room));
     const room = state.room(me ? requestedKey(query, me.uuid) || (fallback?.key ?? NO_ROOM) : PUBLIC);
     last.set(room.key);
     this.#linked = id;

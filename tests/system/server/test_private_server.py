@@ -14,7 +14,8 @@ from herald_harness.server import ROOT, run
 
 PUBLIC = {"GET /openapi.yaml", "GET /v1/about", "GET /v1/features", "GET /health/live", "GET /health/ready"}
 # These routes are part of signing in, so they need no credentials.
-SIGN_IN = {"POST /v1/challenges": 409, "POST /v1/resets": 202, "POST /v1/authorizations": 422, "POST /v1/signups/check": 403}
+SIGN_IN = {"POST /v1/challenges": 409, "POST /v1/resets": 202, "POST /v1/authorizations": 422, "POST /v1/signups/check": 403,
+           "POST /v1/signups/verify": 422}
 HOOK = {"POST /hooks/{secret}": 404}  # The URL is the credential.
 LOGO = {"GET /v1/logo": 404}  # The sign-in page shows the logo.
 # The server validates a body before it checks permissions, so each route gets a valid one.

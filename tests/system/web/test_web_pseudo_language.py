@@ -109,7 +109,7 @@ def test_sign_up(page, site):
     page.visit(f"{site.issuer}/#signup={link.secret}")
     page.check("sign-up", "Request account")
     page.submit(login="bob", password=PASSWORD)
-    page.check("sign-up-taken", "This username is taken. Choose another.")
+    page.check("sign-up-taken", "This username is taken. If it is yours, sign in. Otherwise choose another.")
     page.submit(login="ann", email="ann")
     page.check("sign-up-wrong-address", selector="[name=email][aria-invalid=true]")
     page.submit(email=EMAIL)

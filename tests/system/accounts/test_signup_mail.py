@@ -1,0 +1,226 @@
+"""The e-mails about sign-ups over real SMTP, the receipt of a sign-up, and signing in while a request waits."""
+
+import time
+
+import pytest
+from herald_harness import eventually, new_name
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.command import DONE, herald_run, url
+from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.mail_requests import add_user, reset, use
+from herald_harness.mail_server import MailServer
+from herald_harness.openid import SAME_ORIGIN, Provider, User
+from herald_harness.places import WallClock
+from herald_harness.replicas import await_equal_tables
+from herald_harness.signups import PASSWORD, REQUESTS, Link
+
+DETAILS = {"Prefer": "signup-details"}
+HOUR, DAY = 3600, 86400
+
+
+@pytest.fixture
+def smtp(start, tmp_path):
+    return start.keep(MailServer(tmp_path))
+
+
+@pytest.fixture
+def site(start, smtp):
+    return Provider(start(**smtp.options()))
+
+
+def join(link, login="", **fields):
+    """Signs up with an address, and returns the response's fields and that address."""
+    email = fields.pop("email", f"{new_name()}@example.org")
+    response = link.use(login, headers=DETAILS, email=email, **fields)
+    assert response.status in (201, 202), response
+    return response.json | response.json["verification"] | {"email": email}
+
+
+def verify(site, token, receipt):
+    return site.request("POST", "/v1/signups/verify", {"link": token, "receipt": receipt})
+
+
+def sign_in(site, login, password=PASSWORD):
+    return site.request("POST", "/v1/sessions", {"login": login, "password": password}, headers=SAME_ORIGIN | DETAILS)
+
+
+def all_recipients(site, smtp):
+    eventually(lambda: site.manage("GET", "/v1/mail")["queued"] == 0, "the mail queue is empty")
+    return [one.recipients[0] for one in smtp.received]
+
+
+def add_admin(site, **fields):
+    admin = add_user(site, **fields)
+    site.control("admin_add", login=admin.login)
+    return admin.email
+
+
+def summaries(smtp, address):
+    """Returns the number of requests in each summary."""
+    return [int(one.text.split(": ")[1].split()[0]) for one in smtp.sent_to(address) if "/#signups" in one.text]
+
+
+def expect_summaries(smtp, address, numbers, quiet=0):
+    """No event shows that a summary is held back, so the mailbox is watched for `quiet` further seconds."""
+    eventually(lambda: len(summaries(smtp, address)) >= len(numbers), "the summary arrives")
+    until = time.monotonic() + quiet
+    eventually(lambda: summaries(smtp, address) != numbers or time.monotonic() >= until, "the observation ends")
+    assert summaries(smtp, address) == numbers
+
+
+def test_only_a_link_sends_the_verification_once_and_without_the_visitors_text(site, smtp):
+    link = Link(site, uses=9)
+    assert site.request("POST", "/v1/identities", {"login": "bob", "password": PASSWORD, "email": "b@example.org"}).status == 201
+    assert "verification" not in link.use(headers=DETAILS).json
+    for _ in range(2):
+        response = link.use("pills.example", name="Cheap pills", email="ann@example.org", headers={"Idempotency-Key": "once"})
+        assert response.status == 201 and "verification" not in response.json
+    assert all_recipients(site, smtp) == ["ann@example.org"]
+    mail = smtp.received[0]
+    assert "pills" not in mail.text + str(mail.message.items())
+    assert sign_in(site, "ann@example.org").status == 401
+    assert site.request("POST", "/v1/verifications", {"link": mail.token}, user=("pills.example", PASSWORD)).status == 200
+    assert sign_in(site, "ann@example.org").json["from_signup"] and "from_signup" not in sign_in(site, "bob").json
+
+
+def test_the_link_and_the_receipt_recover_a_password_only_together(site, smtp):
+    add_admin(site)
+    site.manage("PUT", "/v1/settings/herald.private", b"on")
+    link = Link(site, uses=2)
+    ann = join(link, "ann")
+    token, other = smtp.wait(ann["email"]).token, join(link, email=ann["email"])
+    assert [verify(site, token, wrong).status for wrong in ("", other["receipt"], ann["receipt"] * 9)] == [403] * 3
+    assert (verify(site, "wrong", ann["receipt"]).status, use(site, token).status) == (422, 401)
+    assert reset(site, "ann")[1] == "no_verified_address"
+    verified = verify(site, token, ann["receipt"])
+    assert verified.json["email_verified"] and verified.header("set-cookie") is None
+    assert verify(site, token, ann["receipt"]).status == 422
+    assert verify(site, smtp.wait(ann["email"], 2).token, other["receipt"]).code == "email_taken"
+    assert reset(site, ann["email"])[1] == "queued"
+    assert use(site, smtp.wait_link(ann["email"])).json["login"] == "ann"
+
+
+def test_a_receipt_ends_with_the_password_the_address_or_the_access(site, smtp):
+    link = Link(site, uses=4)
+    for change in {"password": "another password"}, {"password": None}, {"email": "new@example.org"}:
+        user = join(link)
+        site.manage("PATCH", f"/v1/identities/{user['uuid']}", change)
+        site.manage("POST", f"/v1/identities/{user['uuid']}/verifications")
+        all_recipients(site, smtp)
+        assert verify(site, smtp.received[-1].token, user["receipt"]).status == 403
+    user = join(link)
+    site.manage("PATCH", f"/v1/identities/{user['uuid']}", {"disabled": True})
+    assert verify(site, smtp.wait(user["email"]).token, user["receipt"]).status == 422
+
+
+def test_a_mailbox_and_a_client_get_few_emails_and_resets_still_work(start, smtp):
+    site = Provider(start(registers_per_minute=6, **smtp.options()))
+    link, guarded = Link(site, uses=9), Link(site, uses=2, approve=True)
+    assert [join(link, email=f"victim+{n}@example.org")["sent"] for n in range(6)] == [True] * 5 + [False]
+    assert [join(link)["sent"] for _ in range(2)] == [True, False]
+    for address in "victim@example.org", "ann@example.org":
+        site.manage("POST", f"{REQUESTS}/{join(guarded, email=address)['id']}")
+    assert all_recipients(site, smtp)[6:] == ["ann@example.org"]
+    site.server.wait_log(msg="sign-up e-mail not sent", count=3)
+    assert reset(site, add_user(site).login)[1] == "queued"
+
+
+@pytest.mark.long
+def test_all_links_together_send_a_hundred_emails(start, smtp):
+    site = Provider(start(registers_per_minute=0, **smtp.options()))
+    links = [Link(site, uses=99) for _ in range(2)]
+    assert [join(link)["sent"] for link in links * 51] == [True] * 100 + [False] * 2
+    assert reset(site, add_user(site).login)[1] == "queued"
+
+
+def test_an_approval_sends_a_link_for_seven_days_in_the_language_of_the_site(start, smtp, home, tmp_path):
+    clock = WallClock(tmp_path)
+    site = Provider(start(env=clock.env, **smtp.options()))
+    site.manage("PUT", "/v1/settings/herald.language", b"de")
+    link = Link(site, uses=3, approve=True)
+    early, late, rejected = (join(link, f"pills{n}", name="Cheap pills") for n in range(3))
+    site.manage("DELETE", f"{REQUESTS}/{rejected['id']}")
+    assert not early["sent"] and all_recipients(site, smtp) == []
+    admin, _ = add_admin(site), add_admin(site, verified=False)
+    expect_summaries(smtp, admin, [2])
+    assert f"{site.issuer}/#signups" in smtp.wait(admin).text
+    words = "signup", "approve", "pills0", "pills1", "--server", url(site.server)
+    assert herald_run(home, *words, HERALD_TOKEN=site.admin).returncode == DONE
+    assert all_recipients(site, smtp) == [admin, early["email"], late["email"]]
+    assert all(one.text.startswith("Guten Tag") and "pills" not in one.text + str(one.message.items()) for one in smtp.received)
+    for user, age, status in (early, 7 * DAY - HOUR, 200), (late, 7 * DAY + HOUR, 422):
+        clock.jump(age)
+        assert verify(site, smtp.wait(user["email"]).token, user["receipt"]).status == status
+
+
+def test_only_the_right_password_reveals_a_request_and_guesses_are_throttled(start):
+    site = Provider(start(login_failures=3, login_delay="10m", login_delay_max="10m"))
+    link, unknown = Link(site, uses=4, approve=True), sign_in(site, "nobody").json
+    ids = {login: link.use(login).json["id"] for login in ("ann", "guessed", "rejected", "taken")}
+    for _ in range(4):
+        waits = sign_in(site, "ANN")
+        assert (waits.status, waits.json["field"], waits.header("set-cookie")) == (401, "login", None)
+    assert "awaits approval" in waits.json["detail"]
+    assert site.request("GET", "/v1/read", user=("ann", PASSWORD)).json["detail"] == unknown["detail"]
+    assert [sign_in(site, "guessed", f"guess {n}").json for n in range(3)] == [unknown] * 3
+    assert sign_in(site, "guessed").status == 429
+    site.manage("DELETE", f"{REQUESTS}/{ids['rejected']}")
+    site.sign_in(site.add_user("taken"))
+    assert sign_in(site, "rejected").json == sign_in(site, "taken").json == unknown
+    site.manage("POST", f"{REQUESTS}/{ids['ann']}")
+    site.sign_in(User("", "ann", PASSWORD))
+
+
+@pytest.mark.long
+def test_admins_get_one_summary_an_hour_despite_a_crash_a_rejection_and_a_restore(start, smtp, home, tmp_path):
+    clock, data = WallClock(tmp_path), tmp_path / "data"
+    options = {"data": data, "env": clock.env} | smtp.options()
+    site = Provider(start(**options))
+    admin, link = add_admin(site), Link(site, uses=9, approve=True)
+    link.use()
+    expect_summaries(smtp, admin, [1])
+    link.use()
+    link.use()
+    site.server.kill()
+    site.server = start(**options)
+    expect_summaries(smtp, admin, [1], quiet=4)
+    smtp.replies[admin] = ["550 5.1.1 No such user"]
+    clock.jump(HOUR + 60)
+    site.server.wait_log("e-mail not sent.* kind=signups")
+    clock.jump(3 * HOUR)
+    expect_summaries(smtp, admin, [1, 3], quiet=2)
+    clock.jump(5 * HOUR)
+    assert herald_run(home, "backup", home / "backup", "--server", url(site.server), HERALD_TOKEN=site.admin).returncode == DONE
+    site.server.stop()
+    for file in data.glob("state.db*"):
+        file.unlink()
+    restored = herald_run(home, "restore", home / "backup", "--data", data)
+    assert restored.returncode == DONE, restored.stderr
+    site.server = start(**options)
+    expect_summaries(smtp, admin, [1, 3], quiet=4)
+    Link(site, approve=True).use()
+    expect_summaries(smtp, admin, [1, 3, 4])
+
+
+@needs_etcd
+@pytest.mark.long
+def test_a_cluster_with_a_released_node_sends_one_summary_also_after_its_sender_fails(start, smtp, tmp_path):
+    cluster = Cluster(lambda **options: start(address="https://id.example.org", **smtp.options() | options), tmp_path)
+    cluster.found(program=earlier(LEVEL_18))
+    cluster.grow(3)
+    cluster.await_voters(3)
+    site = Provider(cluster.members[2])
+    admin, link = add_admin(site), Link(site, uses=9, approve=True)
+    ann = join(link, "ann")
+    expect_summaries(smtp, admin, [1], quiet=3)
+    assert sign_in(site.at(cluster.members[1]), "ann").json["field"] == "login"
+    site.manage("POST", f"{REQUESTS}/{ann['id']}")
+    assert verify(site.at(cluster.members[1]), smtp.wait(ann["email"]).token, ann["receipt"]).status == 200
+    link.use()
+    await_equal_tables(cluster)
+    eventually(lambda: all((node.directory / "signup_summary").exists() for node in cluster.members[1:]), "both nodes know")
+    [sender] = [number for number in (1, 2) if cluster.members[number].count_log("kind=signups")]
+    cluster.kill(sender)
+    for _ in range(3):
+        expect_summaries(smtp, admin, [1], quiet=7)
+    assert len(smtp.sent_to(ann["email"])) == 1
