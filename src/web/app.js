@@ -2,6 +2,7 @@
 // current view, such as #people?begins=car.
 import { account } from "./account/account.js";
 import { forgetLink, pendingLink } from "./account/detours.js";
+import { untilAttended, watchAttention } from "./attention.js";
 import {
   box,
   byId,
@@ -127,7 +128,7 @@ async function watchServers(page, left) {
   /** @type {import("./admin/problems.js").Banner | undefined} */
   let banner;
   page.refreshBanner = (withReminders) => banner?.refresh(withReminders);
-  for (; !left.aborted && herald.me?.admin; await pause(3000)) {
+  for (; !left.aborted && herald.me?.admin; await pause(3000).then(untilAttended)) {
     if (document.hidden || herald.state !== "active") continue;
     await Promise.allSettled([
       import("./admin/problems.js").then(({ Banner }) => (banner ??= new Banner(page, left)).refresh()),
@@ -165,7 +166,8 @@ async function watchAbout(page, left) {
     toast(t("Guests can no longer read the public stream."));
   };
   herald.on("change", changed, left);
-  for (await pause(GUEST_CHECK_MS); !left.aborted; await pause(GUEST_CHECK_MS)) if (!document.hidden) await load();
+  const due = () => pause(GUEST_CHECK_MS).then(untilAttended);
+  for (await due(); !left.aborted; await due()) await load();
 }
 
 // Finds out whether the user may open any application. An admin may give the user access later.
@@ -398,6 +400,7 @@ async function start() {
   navigator.serviceWorker?.addEventListener("message", ({ data }) => {
     if (data?.type === "clicked" && data.hash) location.hash = data.hash;
   });
+  watchAttention();
   watchBranding();
   await finishSignOut();
   const secret = pendingLink("link"),

@@ -5,7 +5,7 @@
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
 // &message=ID opens a room at that message. A link to a direct message has `with` twice, once for each user.
 import { Notifier, showCountInIcon } from "./chat_alerts.js";
-import { watchAttention } from "./chat_attention.js";
+import { onReturn } from "../attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_member_list.js";
@@ -17,7 +17,7 @@ import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadLevels, loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar, unreadCount } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
-import { Timeline } from "./chat_timeline.js";
+import { isWatched, Timeline } from "./chat_timeline.js";
 import { explainImport, fill, icon, isComposing, isStrayTyping, make, name, shortcutLetter, toast } from "../dom.js";
 import { t, tn, withNodes } from "../language.js";
 import { tabStorage } from "../session.js";
@@ -223,11 +223,9 @@ class ChatView {
     addEventListener("keydown", (event) => this.#followAddress(event), { signal, capture: true });
     addEventListener("keydown", (event) => this.#pressed(event), { signal });
     // The user can see the messages again.
-    addEventListener("focus", this.#changed, { signal });
-    watchAttention(this.#changed, signal);
+    onReturn(this.#changed, { signal });
     addEventListener("close", this.#changed, { signal, capture: true });
     wide.addEventListener("change", () => this.#panel === "search" || this.#showPanel(this.#defaultPanel()), { signal });
-    document.addEventListener("visibilitychange", this.#changed, { signal });
     this.#searchField.oninput = () => this.#open?.room.isPublic && this.#open.timeline.filter(this.#searchField.value);
     this.#searchForm.onsubmit = (event) => {
       event.preventDefault();
@@ -607,8 +605,8 @@ class ChatView {
     const state = this.#state,
       { herald, directory } = state;
     if (document.hidden || !(herald.hasSubscribed || herald.offline)) return;
-    if (room.isDirect && room.info && directory) members.update(() => [room.uuid]);
-    else if (this.#panel === "members") members.update(() => list.onScreen());
+    if (room.isDirect && room.info && directory) members.update(isWatched(this.#header.element), () => [room.uuid]);
+    else if (this.#panel === "members") members.update(isWatched(list.element), () => list.onScreen());
     const source = directory ?? (room.info?.group && room);
     if (source && !members.isBusy && (members.hasDetails || !source.isLarge)) state.people.lookUpWanted(source.path);
   }

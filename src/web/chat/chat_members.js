@@ -4,6 +4,9 @@
 //   a small room     all members; events report their presence
 //   a large room     one page at a time, or the results of a search; the rows on the screen are polled for their presence
 //   a conversation   the other user's row of General, because presence is visible only within a room
+//
+// A poll that is due waits until the user looks at the members, and is then sent at once.
+import { isAttended } from "../attention.js";
 import { beginsQuery, memberPage, usersQuery } from "./chat_people.js";
 import { GENERAL, SMALL_ROOM_MAX } from "./chat_room.js";
 import { t } from "../language.js";
@@ -50,7 +53,7 @@ export class Members {
     if (room.isOutdated) state.lookUp(room);
     this.#timer = setInterval(() => {
       if (room.isOutdated && !document.hidden) state.lookUp(room);
-      if (!this.hasDetails && !document.hidden) state.loadFeatures();
+      if (!this.hasDetails && isAttended()) state.loadFeatures();
       this.#pollIsDue = true;
       changed();
     }, POLL_MS);
@@ -92,13 +95,15 @@ export class Members {
 
   /**
    * Loads what is missing or out of date. Call it at each render that shows members.
+   * @param {boolean} isWatched Whether the user is looking at them.
    * @param {() => string[]} onScreen Returns the UUIDs of the visible rows.
    */
-  update(onScreen) {
-    const { info, isLarge } = this.#source;
+  update(isWatched, onScreen) {
+    const { info, isLarge } = this.#source,
+      polls = this.#pollIsDue && isWatched;
     if (!info || this.isBusy) return;
-    if (this.#loadedAs !== this.#mode || (this.#pollIsDue && !this.hasDetails)) this.#load("");
-    else if (this.#pollIsDue && isLarge && !this.problem) {
+    if (this.#loadedAs !== this.#mode || (polls && !this.hasDetails)) this.#load("");
+    else if (polls && isLarge && !this.problem) {
       this.#pollIsDue = false;
       this.fetch(onScreen().slice(0, USERS_MAX)).catch(() => {});
     }

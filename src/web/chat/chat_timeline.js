@@ -6,7 +6,7 @@
 //
 // The read marker never passes a message that has not been on the screen, unless the user asks for that, or goes to the end of
 // the room and posts there.
-import { isAttended } from "./chat_attention.js";
+import { isAttended } from "../attention.js";
 import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_message.js";
 import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
@@ -36,7 +36,7 @@ const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
 
 // Returns whether the user is looking at an element: its window is attended, and no dialog, drawer or panel covers it.
 /** @param {HTMLElement} element */
-const isWatched = (element) =>
+export const isWatched = (element) =>
   isAttended() &&
   element.offsetParent !== null &&
   !element.closest("[inert], .covered, .concealed") &&
