@@ -15,9 +15,10 @@
 #include "stream/say.h"
 #include "wire/message.h"
 
-#define WORKER_INPUT   CONNECTION_INPUT // most bytes that the JSON parser takes at a time
-#define WORKER_DEPTH   8u               // maximum JSON nesting depth in a request body
-#define WORKER_TICK_MS 250u             // interval between deadline checks
+#define WORKER_INPUT       CONNECTION_INPUT // most bytes that the JSON parser takes at a time
+#define WORKER_DEPTH       8u               // maximum JSON nesting depth in a request body
+#define WORKER_TICK_MS     250u             // interval between deadline checks
+#define WORKER_WHEEL_SLOTS 32u              // ticks; they cover the longest wait of a follower
 
 struct http_server;
 struct call;
@@ -54,13 +55,15 @@ struct http_worker {
     struct buf body, header; // the response that is being built
     struct buf text;         // decoded parameters; later, the headers common to all responses
     char date[HTTP_DATE_SIZE];
-    int64_t date_s;               // the Unix time that `date` represents
-    struct call *parked;          // requests that wait for a database revision
-    struct follow *followers;     // Those of the change log come first.
-    struct provider *provider;    // the caches of the OpenID Connect provider
-    struct extension *extensions; // the extensions of sessions that are being written
-    uint64_t extends_from_ms;     // the monotonic time before which no further extension starts
-    bool has_paused_followers;    // Some follower has awaits_revocation.
+    int64_t date_s;                           // the Unix time that `date` represents
+    struct call *parked;                      // requests that wait for a database revision
+    struct follow *followers;                 // Those of the change log come first.
+    struct follow *wheel[WORKER_WHEEL_SLOTS]; // the followers by the tick of their next check
+    uint64_t wheel_tick;                      // the latest tick
+    struct provider *provider;                // the caches of the OpenID Connect provider
+    struct extension *extensions;             // the extensions of sessions that are being written
+    uint64_t extends_from_ms;                 // the monotonic time before which no further extension starts
+    bool has_paused_followers;                // Some follower has awaits_revocation.
     bool draining;
     bool has_published; // A request has published a message in this iteration of the event loop.
     uint64_t drain_until_ms;

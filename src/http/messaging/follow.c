@@ -17,8 +17,29 @@
 #include <string.h>
 #include <utlist.h>
 
+#define PROBES 10 // checks for a dead peer within its timeout
+
 static bool is_log(const struct follow *follow) {
     return follow->route->handle == changes_follow;
+}
+
+// --- the timer wheel ------------------------------------------------------------------------------------
+// Each follower waits in the slot of its next check. Reading all followers at every tick would be a third of an idle
+// server's work, because their memory is no longer in the CPU's cache.
+
+static struct follow **slot_of(struct http_worker *worker, uint64_t tick) {
+    return &worker->wheel[tick % WORKER_WHEEL_SLOTS];
+}
+
+static void unschedule(struct follow *follow) {
+    if (follow->slot != NULL) DL_DELETE2(*follow->slot, follow, slot_prev, slot_next);
+}
+
+// `due_ms` must not be in the past. The follower goes to the front, which a running walk of the slot has passed.
+static void schedule(struct follow *follow, uint64_t due_ms) {
+    unschedule(follow);
+    follow->slot = slot_of(follow->conn->worker, due_ms / WORKER_TICK_MS);
+    DL_PREPEND2(*follow->slot, follow, slot_prev, slot_next);
 }
 
 // --- beginning ------------------------------------------------------------------------------------------
@@ -50,11 +71,13 @@ struct follow *follow_begin(struct call *call) {
                               .asker = call->asker,
                               .admin = call_is_admins(call),
                               .principal = call->principal,
-                              .looked_ms = loop_now(call->worker->loop)};
+                              .looked_ms = loop_now(call->worker->loop),
+                              .probed_ms = loop_now(call->worker->loop)};
     if (is_log(follow))
         DL_PREPEND(call->worker->followers, follow);
     else
         DL_APPEND(call->worker->followers, follow);
+    schedule(follow, loop_now(call->worker->loop));
     call->conn->follow = follow;
     if (is_log(follow)) atomic_fetch_add_explicit(&call->worker->metrics.followers, 1, memory_order_relaxed);
     return follow;
@@ -97,6 +120,7 @@ void follow_end(struct conn *conn) {
     if (follow == NULL) return;
     if (is_log(follow)) atomic_fetch_sub_explicit(&conn->worker->metrics.followers, 1, memory_order_relaxed);
     DL_DELETE(conn->worker->followers, follow);
+    unschedule(follow);
     subscriber_end(follow->listen);
     websocket_free(follow->socket);
     free(follow);
@@ -112,11 +136,15 @@ static void dismiss(struct conn *conn, const char *reason) {
     conn_settle(conn);
 }
 
+static uint64_t heartbeat_interval_ms(const struct follow *follow) {
+    return follow->heartbeat_ms != 0 ? follow->heartbeat_ms : FOLLOW_HEARTBEAT_MS;
+}
+
 // Sends a heartbeat if the stream has been silent for long enough. Returns true if it sent one.
 static bool send_heartbeat(struct follow *follow, uint64_t now) {
     struct conn *conn = follow->conn;
     bool visible = follow->heartbeat_ms != 0;
-    if (now - follow->spoke_ms < (visible ? follow->heartbeat_ms : FOLLOW_HEARTBEAT_MS)) return false;
+    if (now - follow->spoke_ms < heartbeat_interval_ms(follow)) return false;
     follow->spoke_ms = now;
     if (conn->transport.out.len > 0) return false; // it does not even take what it is sent
     room_subscription_heartbeat(room_subscription_of(follow->listen));
@@ -127,57 +155,89 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
     return true;
 }
 
+// An admin loses the rights without a notification when the server starts to require a second factor.
+static bool polls_credentials(const struct follow *follow) {
+    return principal_needs_polling(&follow->principal) || (follow->admin && follow->asker == ASKER_ACCOUNT);
+}
+
 // Polls the database for credentials that end without a notification. A database error does not end them.
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
     if (expiry_has_passed(follow->principal.expires_ms, clock_wall_ms())) return true;
-    // An admin loses the rights without a notification when the server starts to require a second factor.
-    bool polls =
-        principal_needs_polling(&follow->principal) || (follow->admin && follow->asker == ASKER_ACCOUNT);
-    if (!polls || now - follow->looked_ms < PRINCIPAL_POLL_MS) return false;
+    if (!polls_credentials(follow) || now - follow->looked_ms < PRINCIPAL_POLL_MS) return false;
     follow->looked_ms = now;
     int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
     if (valid == 1) extension_note_stream(follow->conn, &follow->principal, &follow->extends_ms);
     return valid == 0 || (valid == 1 && follow->admin && !account.admin);
 }
 
+static uint64_t least(uint64_t one_ms, uint64_t other_ms) {
+    return one_ms < other_ms ? one_ms : other_ms;
+}
+
+static uint64_t vanishing_ms(const struct conn *conn) {
+    return least(conn->worker->settings.idle_timeout_ms, LIVENESS_GONE_MS);
+}
+
 // An SSE client never sends, but its kernel acknowledges the heartbeats. Without this check, the server's kernel
 // would repeat them for about 15 minutes.
 static bool has_vanished(struct follow *follow, uint64_t now) {
     const struct conn *conn = follow->conn;
-    uint64_t timeout_ms = conn->worker->settings.idle_timeout_ms;
-    if (timeout_ms > LIVENESS_GONE_MS) timeout_ms = LIVENESS_GONE_MS;
-    if (conn->talks || now - follow->probed_ms < timeout_ms / 10) return false;
+    uint64_t timeout_ms = vanishing_ms(conn);
+    if (conn->talks || now - follow->probed_ms < timeout_ms / PROBES) return false;
     follow->probed_ms = now;
     return liveness_gone(sock_fd(conn->transport.sock), (unsigned)timeout_ms);
 }
 
-void follow_tick(struct http_worker *worker) {
-    struct desk *desk = worker->server->on.desk;
-    uint64_t now = loop_now(worker->loop);
-    struct follow *follow, *next;
-    DL_FOREACH_SAFE(worker->followers, follow, next) {
-        struct conn *conn = follow->conn;
-        if (is_revoked(follow, now)) {
-            dismiss(conn, follow->principal.method == PRINCIPAL_SESSION
-                              ? "your session has ended; sign in again"
-                              : "your credentials have expired or were revoked; reconnect with new ones");
-            continue;
-        }
-        if (active_users_has_new_day(uses_table(desk), &follow->active_day))
-            uses_note_principal(desk, &follow->principal);
-        bool is_stranded = room_subscription_is_stranded(room_subscription_of(follow->listen), now);
-        if (is_stranded && conn->talks) {
-            websocket_close_stranded(conn);
-            conn_settle(conn);
-            continue;
-        }
-        if (is_stranded || has_vanished(follow, now)) conn->doomed = true;
-        bool changed = conn->doomed || send_heartbeat(follow, now) || conn->rests;
-        if (conn->talks && websocket_tick(conn)) changed = true;
-        if (conn->rests && conn->follow != NULL) websocket_retry(conn);
-        if (changed) conn_settle(conn);
+// Returns the time before which check() has nothing to do for a follower that it has just checked.
+static uint64_t next_check_ms(const struct follow *follow, uint64_t now) {
+    const struct conn *conn = follow->conn;
+    uint64_t due_ms = (polls_credentials(follow) ? follow->looked_ms : now) + PRINCIPAL_POLL_MS;
+    // A WebSocket has deadlines of its own, and the wall clock of an expiry can jump.
+    if (conn->talks || conn->doomed || follow->principal.expires_ms != 0 ||
+        room_subscription_is_stranded(room_subscription_of(follow->listen), due_ms))
+        return now;
+    due_ms = least(due_ms, follow->probed_ms + vanishing_ms(conn) / PROBES);
+    return least(due_ms, follow->spoke_ms + heartbeat_interval_ms(follow));
+}
+
+// Does the periodic work for a follower, which may be freed afterwards.
+static void check(struct follow *follow, uint64_t now) {
+    struct conn *conn = follow->conn;
+    struct desk *desk = conn->worker->server->on.desk;
+    if (is_revoked(follow, now)) {
+        schedule(follow, now);
+        dismiss(conn, follow->principal.method == PRINCIPAL_SESSION
+                          ? "your session has ended; sign in again"
+                          : "your credentials have expired or were revoked; reconnect with new ones");
+        return;
     }
+    if (active_users_has_new_day(uses_table(desk), &follow->active_day))
+        uses_note_principal(desk, &follow->principal);
+    bool is_stranded = room_subscription_is_stranded(room_subscription_of(follow->listen), now);
+    if (is_stranded && conn->talks) {
+        schedule(follow, now);
+        websocket_close_stranded(conn);
+        conn_settle(conn);
+        return;
+    }
+    if (is_stranded || has_vanished(follow, now)) conn->doomed = true;
+    bool changed = conn->doomed || send_heartbeat(follow, now) || conn->rests;
+    if (conn->follow != NULL) schedule(follow, next_check_ms(follow, now));
+    if (conn->talks && websocket_tick(conn)) changed = true;
+    if (conn->rests && conn->follow != NULL) websocket_retry(conn);
+    if (changed) conn_settle(conn);
+}
+
+// The slot of the previous tick is included, because it holds the followers that were not quite due. The newest slot
+// comes first, so that a follower that moves into it is not checked twice.
+void follow_tick(struct http_worker *worker) {
+    uint64_t now = loop_now(worker->loop), tick = now / WORKER_TICK_MS;
+    for (uint64_t age = 0; age <= tick - worker->wheel_tick && age < WORKER_WHEEL_SLOTS; age++) {
+        struct follow *follow, *next;
+        DL_FOREACH_SAFE2(*slot_of(worker, tick - age), follow, next, slot_next) check(follow, now);
+    }
+    worker->wheel_tick = tick;
 }
 
 void follow_told(struct http_worker *worker, const struct ended *ended) {
@@ -217,5 +277,6 @@ void follow_stop(struct http_worker *worker) {
         subscriber_end(follow->listen);
         follow->listen = NULL;
         follow->conn->doomed = true;
+        schedule(follow, loop_now(worker->loop));
     }
 }

@@ -30,6 +30,7 @@ struct follow {
     int64_t active_day; // The stream was last noted as a use of its account on this day.
     uint64_t probed_ms; // The socket was last checked for a dead peer at this time.
     struct follow *prev, *next;
+    struct follow **slot, *slot_prev, *slot_next; // its place in the worker's timer wheel
 };
 
 // What says where to begin, and where it says so (NULL: nowhere). False: has answered.
