@@ -160,6 +160,7 @@ class ChatView {
         if (this.#open?.available) this.#open.timeline.recover(gap);
         if (this.#open?.members.problem) this.#open.members.invalidate();
       },
+      purged: () => (this.#panel === "search" ? this.#search?.reload() : this.#search?.stop()),
       membershipsChanged: () => {
         const members = this.#open?.members;
         if (members?.problem || !members?.hasDetails) members?.invalidate();
@@ -347,6 +348,7 @@ class ChatView {
       wasMember = room === this.#open?.room;
     if (this.#open?.room.isPublic || room.isPublic) this.#searchField.value = "";
     this.#closeRoom();
+    if (room.forgetExpired()) state.lookUp(room);
     const timeline = new Timeline(state, room, this, this.#changed),
       members = new Members(state, room, this.#changed);
     const composer =

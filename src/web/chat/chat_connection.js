@@ -145,7 +145,7 @@ export class SharedConnection {
     if (this.leads) return;
     this.#greeted = false;
     this.#connected = null;
-    this.#apply({ type: "missedRooms" });
+    this.#apply({ type: "thawed" });
     this.#ping(FIRST_ANSWER_MS);
   }
 

@@ -16,6 +16,8 @@ export const SMALL_ROOM_MAX = 200;
 export const PARTICIPANTS_MAX = 20;
 // The number of live messages that a room keeps. For the public stream and live-only rooms, they are the only history.
 const RECENT_MAX = 400;
+/** @type {Record<string, number>} The units of an age limit. */
+const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 // Returns the key of a room, which is also its query in the URL fragment. Keys hold UUIDs, because a name could refer to a
 // different room by the time a message is sent.
@@ -181,6 +183,23 @@ export class Room {
   /** @param {number} id */
   isMentionUnread(id) {
     return id > this.read && !this.#seenMentions.has(id);
+  }
+
+  // Drops the live copies of stored messages, which the server may no longer have. They count until the next description.
+  forgetStored(before = Infinity) {
+    this.info &&= { ...this.info, unread: this.unread, last: this.last };
+    this.recent = this.recent.filter(({ id, at }) => !id || at >= before);
+  }
+
+  // No event reports that a message has reached the age limit. Returns whether a live message may have. The page does not know
+  // the site's limit, and assumes at least a day.
+  forgetExpired() {
+    const age = this.info?.max_age ?? "1d",
+      before = Date.now() - parseInt(age) * UNIT_MS[age.replace(/\d+/, "")],
+      expired = this.recent.filter(({ id, at }) => id && at < before);
+    if (this.info?.max_age) for (const { id } of expired) this.mentions.delete(id);
+    if (expired.length > 0) this.forgetStored(before);
+    return expired.length > 0;
   }
 
   get unreadMentions() {

@@ -115,6 +115,12 @@ export class Search {
     this.#clear();
   }
 
+  // Searches again, because any result may have been purged.
+  reload() {
+    if (this.#list.contains(document.activeElement)) this.#status.focus();
+    this.#restart();
+  }
+
   #clear() {
     this.#isNewest = false;
     this.#listed.clear();

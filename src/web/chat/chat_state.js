@@ -28,6 +28,10 @@ const SPREAD_MS_PER_USER = 1.5;
 const SPREAD_MAX_MS = 30_000;
 // The part of that period for a change that the user may be waiting for.
 const SOON = 0.3;
+// The server reports a large purge with many events, up to a second apart. The page reloads after a period of this length
+// without one, or after the last of these periods.
+const LOSS_PERIOD_MS = 1500;
+const LOSS_PERIODS_MAX = 6;
 // This number of users is assumed if the directory is private.
 const ASSUMED_USERS = 5000;
 
@@ -39,6 +43,7 @@ const ASSUMED_USERS = 5000;
  * @property {(key: string) => void} deleted
  * @property {(key: string) => void} seen A tab has shown this message to the user.
  * @property {(gap: boolean) => void} recover Loads again what has failed, and after a gap also the loaded history.
+ * @property {() => void} purged Any number of stored messages may be gone.
  * @property {() => void} membershipsChanged The user's rooms or permissions have changed.
  * @property {(details: DetailsEvent) => void} details
  * @property {(pending: PendingMessage) => void} refused
@@ -105,6 +110,10 @@ export class ChatState {
   #refreshAgain = false;
   #savingMarkers = false;
   #wasOffline = false;
+  // The number of `missedRooms` events that wait for their reload.
+  #losses = 0;
+  // Whether a room list may count messages that the subscription will not deliver, such as imported ones.
+  #expectsUndelivered = false;
   /** @type {Set<string>} The kinds of tasks that wait for their random delay. */
   #delayed = new Set();
   #closed = new AbortController();
@@ -293,6 +302,7 @@ export class ChatState {
     /** @type {{rooms: RoomInfo[], general: boolean, direct: string, public_stream?: boolean}} */
     const { rooms, general, direct, public_stream: publicStream = true } = await this.herald.loadRooms();
     const listed = new Set(rooms.map((info) => this.#describe(info, requestedAt)));
+    if (this.#losses === 0 && !this.#refreshAgain) this.#expectsUndelivered = false;
     // The list omits direct conversations without messages, such as one that the user has just opened. A block can change those too.
     for (const room of this.rooms.values()) {
       if (listed.has(room)) continue;
@@ -361,6 +371,7 @@ export class ChatState {
   #describe(info, requestedAt) {
     const room = this.room(roomKey(info));
     if (this.loaded && !room.info && info.group) room.hasActivity = true;
+    if (this.#expectsUndelivered && (info.last > room.last || info.unread > room.unread)) this.#searched.delete(room);
     room.describe(info, requestedAt);
     for (const user of info.participants ?? []) this.people.learn(user);
     if (info.peer && info.with && info.name)
@@ -564,7 +575,11 @@ export class ChatState {
         this.#keepSeenMention(event.id);
         break;
       case "missedRooms":
+        this.#noteLoss();
+        break;
+      case "thawed":
         this.herald.recover(true);
+        this.#observer.purged();
         this.#catchUp("all", false);
         break;
       case "missedPublic":
@@ -582,6 +597,39 @@ export class ChatState {
         this.#spread("changed", SOON, () => this.#reloadSettings());
     }
     this.#observer.changed();
+  }
+
+  // Messages were purged, erased, expired or imported, and the event does not say in which rooms. The page reloads the counts and
+  // the messages that it shows. Members and names have an event of their own for a loss.
+  async #noteLoss() {
+    this.#forgetStored();
+    this.#expectsUndelivered = true;
+    if (this.#losses++ > 0) return;
+    for (let periods = 0, known = 0; known < this.#losses && periods < LOSS_PERIODS_MAX; periods++) {
+      known = this.#losses;
+      await pause(LOSS_PERIOD_MS);
+    }
+    this.#spread("loss", SOON, () => {
+      this.#losses = 0;
+      // A room without an unread mention cannot have lost one.
+      this.#searched = new Set([...this.#searched].filter((room) => room.unreadMentions === 0));
+      this.#reloadCountsAndMarks();
+      this.#observer.recover(true);
+      this.#observer.purged();
+    });
+  }
+
+  // The edits and deletions of the stored messages that arrived live may have been missed.
+  #forgetStored() {
+    for (const room of this.rooms.values()) room.forgetStored();
+    this.#prefetched = null;
+  }
+
+  #reloadCountsAndMarks() {
+    for (const room of this.rooms.values()) room.mentions.clear();
+    this.marks.distrust();
+    this.outbox.forgetSent();
+    this.refresh();
   }
 
   #reloadSettings() {
@@ -661,16 +709,9 @@ export class ChatState {
   #recover(gap) {
     this.connection.start(); // A request has failed, so the room list may be much newer than the history.
     if (gap) {
-      // The edits and deletions of the stored messages that arrived live may have been missed.
-      for (const room of this.rooms.values()) {
-        room.recent = room.recent.filter(({ id }) => !id);
-        room.mentions.clear();
-      }
-      this.marks.distrust();
+      this.#forgetStored();
       this.#searched = new Set();
-      this.#prefetched = null;
-      this.outbox.forgetSent();
-      this.refresh();
+      this.#reloadCountsAndMarks();
     }
     this.people.retry();
     this.#observer.recover(gap);

@@ -142,7 +142,7 @@ type ChatEvent =
   | ({ type: "reacted" } & MarkClick)
   | { type: "features"; features: string[] }
   | { type: "details"; details: DetailsEvent }
-  | { type: "changed" | "missedRooms" | "disconnected" }
+  | { type: "changed" | "missedRooms" | "thawed" | "disconnected" }
   | { type: "missedPublic"; count: number }
   // `resumed` is false for a new subscription, before which events may have been missed. With `since`, the tab has missed no
   // event of a stored message after that ID.
