@@ -7,6 +7,8 @@ from shared.figures import NONE, judged, number, table, verdicts
 
 SMALL, MEDIUM, LARGE = SIZES = (500, 5000, 20000)
 RELEASE = "0.2.0"
+# The idle minute is compared with this release, in which every visible page polls.
+BASELINE, IDLE_SHARE = "0.3.0", 0.3
 ONE_PAGE = {"load": "One page load", "switch": "Switching to a class and back to General",
             "mention": "A search for a user to mention"}
 # The events run in this order. Each is a method of scenarios.Organization.
@@ -33,6 +35,8 @@ METHOD = """## Method
 - A client varies each recorded pause of more than a second between zero and twice its length, as the page's random delays do.
 - Periodic polls count only in the idle minute, but work that a page postpones until its next poll counts towards the event.
   Heartbeats count wherever they occur.
+- In the idle minute, a tenth of the pages are in use. The others are visible, but have had no input for ten minutes. Both kinds
+  are recorded from the measured build. `--baseline HERALDD` measures 0.3.0 in the same run and with the same data.
 - The users arrive within 30 s, or as fast as 32 simultaneous page loads allow. Each signs in with a cheap password hash.
 - The first three rows are for one page, and are medians of seven batches of 20 clients.
   The other rows are totals. A change of a user or topic that ends within 3 s is the median of five runs, and the rest run once.
@@ -55,7 +59,7 @@ def peak_mib(figures: Figures) -> float | None:
     return max((result["memory"] / 2**20 for result in figures.values()), default=None)
 
 
-def checks(results: dict[int, Figures], earlier: Figures) -> Iterator[list[str]]:
+def checks(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> Iterator[list[str]]:
     small, medium, large = (results.get(size, {}) for size in SIZES)
     for event, title in ONE_PAGE.items():
         yield judged(f"{title}: bytes, 20,000 ÷ 500 users", ratio(large, small, event, "bytes"), most=1.5)
@@ -63,6 +67,7 @@ def checks(results: dict[int, Figures], earlier: Figures) -> Iterator[list[str]]
             yield judged(f"{title}: CPU with 20,000 users, ms", large[event]["cpu"] * 1000, most=5)
         else:
             yield judged(f"{title}: CPU, 20,000 ÷ 500 users", ratio(large, small, event, "cpu"), most=3)
+    yield judged(f"{EVENTS['idle']}: CPU ÷ {BASELINE}", ratio(medium, baseline, "idle", "cpu"), most=IDLE_SHARE)
     for event, share in SHARES.items():
         for field in ["wait"] if event == "forward" else ["cpu", "bytes"]:
             title = f"{EVENTS[event]}: {NAMES[field]}"
@@ -75,8 +80,8 @@ def checks(results: dict[int, Figures], earlier: Figures) -> Iterator[list[str]]
     yield judged("Peak memory with 20,000 users, MiB", peak_mib(large), most=256)
 
 
-def targets(results: dict[int, Figures], earlier: Figures) -> str:
-    return "\n".join(verdicts(row for row in checks(results, earlier) if row[1] != NONE))
+def targets(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> str:
+    return "\n".join(verdicts(row for row in checks(results, earlier, baseline) if row[1] != NONE))
 
 
 def duration(seconds: float) -> str:
@@ -105,13 +110,14 @@ def costs(results: dict[int, Figures], earlier: Figures) -> str:
                            [*rows, ["Peak memory, MiB", *(number(peak_mib(figures)) for figures in named.values())]]))
 
 
-def page(results: dict[int, Figures], earlier: Figures) -> str:
-    runs = [[name, run] for name, figures in columns(results, earlier).items()
+def page(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> str:
+    runs = [[name, run] for name, figures in (columns(results, earlier) | {f"{BASELINE}, idle": baseline}).items()
             for run in sorted({result["run"] for result in figures.values()})]
     return "\n".join([
         "# A whole organization", "",
         "`scripts/bench organization` measures what ordinary events cost the server when two fifths of the users have the web UI",
         f"open. The figures of release {RELEASE} are from another run, and are kept in `bench/organization/earlier.json`.",
+        f"The idle minute of {BASELINE} is kept in `bench/organization/baseline.json`.",
         "The CPU time of one request varies by a factor of up to 1.8 on this machine, so ratios of times are approximate.", "",
         costs(results, earlier), "## Targets", "", "A check that names no size is for 5,000 users.", "",
-        targets(results, earlier), METHOD, "", *table(["Column", "Measured with"], runs)])
+        targets(results, earlier, baseline), METHOD, "", *table(["Column", "Measured with"], runs)])

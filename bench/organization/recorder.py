@@ -20,12 +20,14 @@ from web.visits import OBSERVER, Relay, Request
 
 QUIET_SECONDS = 0.5
 DEADLINE = 120.0
+ABSENCE_MS = 600_000    # A page that is not in use has had no input for this long.
 
 # Math.random() stays near its mean, so that a recording has the average of each random delay.
 TIMERS = """{
-  const { setTimeout: start, clearTimeout: stop } = window, random = Math.random;
+  const { setTimeout: start, clearTimeout: stop } = window, random = Math.random, now = Date.now;
   const timeouts = new Set(), intervals = new Map();
-  window.timers = { timeouts, intervals };
+  window.timers = { timeouts, intervals, skipped: 0 };
+  Date.now = () => now() + timers.skipped;
   Math.random = () => 0.5 + random() / 1000;
   window.setTimeout = (action, ms = 0, ...values) => {
     const id = start(() => (timeouts.delete(id), action(...values)), ms);
@@ -115,10 +117,22 @@ class Recorder:
         """Fires each periodic timer once. Returns the requests by the period in seconds."""
         return {ms / 1000: self.capture(lambda: self.window.run(POLL, ms)) for ms in self.window.run(PERIODS)}
 
-    def record(self, action: Callable[[], object]) -> list[Step]:
-        self.window.keys("Shift")   # Without input, the page would stop marking messages as read.
+    def use(self) -> None:
+        """Presses a key, and lets the page do its postponed work. Without input, it would neither poll nor mark messages as read."""
+        self.window.keys("Shift")
         self.settle()
         self.poll()
+
+    def poll_unused(self) -> dict[float, list[Step]]:
+        """Works like poll(), for a page that is still on the screen after its user has left."""
+        self.window.run("timers.skipped = arguments[0]", ABSENCE_MS)
+        polls = self.poll()
+        self.window.run("timers.skipped = 0")
+        self.use()
+        return polls
+
+    def record(self, action: Callable[[], object]) -> list[Step]:
+        self.use()
         steps = self.capture(action)
         first = self.poll()
         second = self.poll() if any(first.values()) else {}

@@ -35,6 +35,7 @@ from herald_harness.forward import Site  # shared.servers has put the tests on t
 from herald_harness.openid import SAME_ORIGIN, Provider
 
 ARRIVAL_SECONDS, IDLE_SECONDS, REACTION_SECONDS = 30, 60, 20
+PAGES_PER_USED_PAGE = 10    # in the idle minute
 PARTICIPANTS = 200      # users who disconnect or react
 ARRIVING = 32           # simultaneous page loads; a slow server stretches the arrivals
 BATCHES, BATCH = 7, 20  # replays of one page's action
@@ -210,10 +211,11 @@ class Organization:
         return result
 
     def idle(self) -> Result:
-        self.page.poll()
-        polls, seconds, start, tasks = self.page.poll(), IDLE_SECONDS * self.pace, time.monotonic(), []
-        for period, steps in polls.items():
-            for client in self.clients.all:
+        self.page.use()
+        used, unused = self.page.poll(), self.page.poll_unused()
+        seconds, start, tasks = IDLE_SECONDS * self.pace, time.monotonic(), []
+        for index, client in enumerate(self.clients.all):
+            for period, steps in (unused if index % PAGES_PER_USED_PAGE else used).items():
                 offset = self.clients.random.uniform(0, period)
                 while offset < seconds:
                     tasks.append(self.clients.replay(client, steps, start + offset))
@@ -223,7 +225,7 @@ class Organization:
             self.run(tasks)
             time.sleep(max(0, start + seconds - time.monotonic()))
 
-        result = self.measure(sum(polls.values(), []), wait)
+        result = self.measure(sum([*used.values(), *unused.values()], []), wait)
         self.check_online()
         return result
 
