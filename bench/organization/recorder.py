@@ -118,7 +118,7 @@ class Recorder:
         return {ms / 1000: self.capture(lambda: self.window.run(POLL, ms)) for ms in self.window.run(PERIODS)}
 
     def use(self) -> None:
-        """Presses a key, and lets the page do its postponed work. Without input, it would neither poll nor mark messages as read."""
+        """Presses a key, and lets the page do its postponed work. Without input, it stops polling and marking as read."""
         self.window.keys("Shift")
         self.settle()
         self.poll()
