@@ -20,7 +20,7 @@ struct missed_entry {
 };
 
 static struct push_message *messages_of(const struct missed_selector *selector) {
-    return (struct push_message *)(void *)selector->messages.data;
+    return (struct push_message *)selector->messages.data;
 }
 
 static size_t count_messages(const struct missed_selector *selector) {

@@ -217,12 +217,13 @@ static bool check_use(struct sender *sender) {
 
 // Moves to the state that the cluster and the database call for. Returns true if the transports may have a step.
 static bool update_state(struct sender *sender) {
+    static const struct change barrier;
     if (!check_term(sender)) return false;
     if (!check_use(sender)) {
         become_dormant(sender);
     } else if (sender->state == DORMANT && sender->member == NULL) {
         become_active(sender);
-    } else if (sender->state == DORMANT && submit(sender, &(struct change){0}, on_barrier) != NULL) {
+    } else if (sender->state == DORMANT && submit(sender, &barrier, on_barrier) != NULL) {
         sender->state = CATCHING_UP;
     }
     return sender->state == ACTIVE;

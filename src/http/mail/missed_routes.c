@@ -65,7 +65,7 @@ static enum step_result send_confirmation(struct call *call) {
 static enum step_result step_check_token(struct call *call) {
     struct store *store = worker_store(call->worker);
     struct uuid token, account;
-    struct missed_user user;
+    struct missed_user user = {0};
     struct err err;
     bool is_token = hex_read(call->conn->params[0], &token, sizeof token);
     int found = is_token ? store_missed_token_owner(store, &token, &account, &err) : 0;
