@@ -107,7 +107,7 @@ function missedMessages(herald, refresh) {
     fill(
       counts,
       `In the last 24 hours: ${sent.toLocaleString()} sent, ${dropped.toLocaleString()} dropped`,
-      trouble && make("span", "wrong line", `These e-mails are not being sent: ${trouble}`),
+      trouble && make("span", "wrong line", `Problem: ${trouble}`),
     );
   };
   whole.hidden = true;

@@ -216,10 +216,10 @@ def test_an_admin_limits_the_e_mails_about_missed_messages_and_sees_their_counts
     with contextlib.closing(driver.open("about:blank")) as window:
         show(Chat(window, team).visit("root"), "health")
         enter("many")
-        window.press("Save limit")
+        window.keys("Enter")
         window.reads("a whole number from 0 to 10000")
         enter("2")
-        window.press("Save limit")
+        window.keys("Enter")
         window.reads("The limit was saved.")
         enter("200")
         for login in "ann", "bob", "mara":
@@ -227,6 +227,9 @@ def test_an_admin_limits_the_e_mails_about_missed_messages_and_sees_their_counts
         clock.jump(16 * 60)
         window.reads("In the last 24 hours: 2 sent, 1 dropped")
         assert window.run("return document.querySelector('[name=missed]').value") == "200"
+        window.reads("Problem: the links in these e-mails")
+        window.look(360, 740)
+        window.run("document.activeElement.form.scrollIntoView()")
         check_screen(window, "missed-limit")
         window.run("localStorage.language = 'de'")
         window.go("about:blank")
