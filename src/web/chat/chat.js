@@ -4,14 +4,13 @@
 //
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
 // &message=ID opens a room at that message. A link to a direct message has `with` twice, once for each user.
-import { Notifier, showCountInIcon } from "./chat_alerts.js";
+import { NotificationOffer, Notifier, showCountInIcon } from "./chat_alerts.js";
 import { onReturn } from "../attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
-import { NotificationOffer } from "./chat_offer.js";
 import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadLevels, loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";

@@ -7,10 +7,9 @@
 // The read marker never passes a message that has not been on the screen, unless the user asks for that, or goes to the end of
 // the room and posts there.
 import { isAttended } from "../attention.js";
-import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_message.js";
+import { dayLabel, messageRow, pendingRow, Receipt, repliedId, separator } from "./chat_message.js";
 import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
-import { Receipt } from "./chat_receipt.js";
 import { merge, UNREAD_MAX } from "./chat_room.js";
 import { fill, icon, loadFailure, make, name, toast } from "../dom.js";
 import { t, tn } from "../language.js";
