@@ -1,7 +1,6 @@
 // The message field of one room, with its draft, files, replies, edits and the completion of @mentions and emoji.
 import { avatarOf } from "../avatar.js";
 import { cellsAsCode } from "./chat_cells.js";
-import { everyoneWarning, meansEveryone } from "./chat_everyone.js";
 import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
@@ -357,7 +356,7 @@ export class Composer {
     this.#draft.edit = this.#editing ? { message: this.#editing, text: this.#field.value } : undefined;
     this.#storage.set(this.#draft.text || this.#draft.reply || this.#draft.edit ? this.#draft : null);
     this.#problem.textContent = "";
-    if (this.#mentions === undefined && /[@＠]/.test(this.#field.value)) this.#loadMentions();
+    if (this.#mentions === undefined && /[@＠]/.test(this.#field.value)) this.#loadMentions().then(() => this.#warn());
     this.#resize();
     this.#suggest();
   }
@@ -400,7 +399,7 @@ export class Composer {
 
   /** @param {string} typed */
   #translate(typed) {
-    return meansEveryone(typed, this.#room, this.#state.people) ? "all" : typed;
+    return this.#mentions?.meansEveryone(typed) ? "all" : typed;
   }
 
   // Returns null once #matches() knows the server's results. Otherwise, call it again when the promise has resolved.
@@ -474,9 +473,8 @@ export class Composer {
 
   // A word that still has suggestions gets no warning, because it may become a name.
   #warn() {
-    const { people } = this.#state,
-      draft = this.#suggestions.element.hidden ? this.#field.value : "",
-      warning = everyoneWarning(draft, this.#room, people) || everyoneWarning(this.#sentText, this.#room, people);
+    const draft = this.#suggestions.element.hidden ? this.#field.value : "",
+      warning = this.#mentions?.warning(draft) || this.#mentions?.warning(this.#sentText) || "";
     if (this.#warning.textContent !== warning) this.#warning.textContent = warning;
   }
 

@@ -1,4 +1,5 @@
 // Searches the server for the users whom the user can write to or mention.
+import { everyoneWarning, meansEveryone } from "./chat_everyone.js";
 import { replaceFullNames } from "./chat_full_names.js";
 import { beginsQuery, byDisplayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
 
@@ -86,6 +87,16 @@ export class Mentions {
   /** @param {string} text */
   replaceFullNames(text) {
     return replaceFullNames(this.#state, this.#room, this.#members, text);
+  }
+
+  /** @param {string} word */
+  meansEveryone(word) {
+    return meansEveryone(word, this.#room, this.#state.people);
+  }
+
+  /** @param {string} text */
+  warning(text) {
+    return everyoneWarning(text, this.#room, this.#state.people);
   }
 
   // Forgets the results, because no event keeps them current.

@@ -26,7 +26,8 @@ def test_the_markers_of_lists_and_quotes_are_shown_copied_and_quoted(team, chat)
 
 TABLE = "<table><tr><td>cells</td></tr></table>"
 ALIGNED = {
-    "Item\tEUR\r\nSheet music\t-350,00\r\nTea\t5,00\r\n": ["Item             EUR", "Sheet music  -350,00", "Tea             5,00"],
+    "Item\tEUR\r\nSheet music\t-350,00\r\nTea\t5,00\r\n":
+        ["Item             EUR", "Sheet music  -350,00", "Tea             5,00"],
     "\tMon\tTue\nAnn\t\tx\n\t\t\nBob\tx\t": ["     Mon  Tue", "Ann       x", "", "Bob  x"],
     'a\t"one\n""two"""\tb\r\nc\td\te\r\n': ["a  one    b", '   "two"', "c  d      e"],
     '"Faust"\t"\n5" disk\t"\n': ['"Faust"  "', '5" disk  "'],
@@ -162,7 +163,9 @@ def test_a_translation_of_all_is_completed_unless_a_user_has_that_name(team, cha
 @pytest.mark.long
 def test_a_user_who_types_past_the_offer_of_all_is_warned_before_and_after_sending(team, chat):
     warning = "@alle notifies nobody. To notify everyone in this room, write @all."
-    chat.visit("ann", "7b").write("`@tous` @allergy ")
+    chat.visit("ann", "7b").write("@alle, hello")
+    chat.reads(warning)
+    chat.keys("Control+a", "`@tous` @allergy ")
     assert chat.run(f"return {WARNING}") == ""
     chat.keys("Control+a", "@alle: no rehearsal today")
     chat.reads(warning)
