@@ -1,6 +1,7 @@
 """The e-mails about sign-ups over real SMTP, the receipt of a sign-up, and signing in while a request waits."""
 
 import time
+from contextlib import closing
 
 import pytest
 from herald_harness import eventually, new_name
@@ -18,9 +19,11 @@ DETAILS = {"Prefer": "signup-details"}
 HOUR, DAY = 3600, 86400
 
 
-@pytest.fixture
-def smtp(start, tmp_path):
-    return start.keep(MailServer(tmp_path))
+@pytest.fixture(autouse=True)
+def smtp(tmp_path):
+    """As the first fixture, the mail server outlives the servers that are connected to it."""
+    with closing(MailServer(tmp_path)) as server:
+        yield server
 
 
 @pytest.fixture
