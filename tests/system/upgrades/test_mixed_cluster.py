@@ -443,6 +443,8 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_retired_secret(Site(cluster.members[2], ADDRESS))
     write_logouts(Site(cluster.members[2], ADDRESS))
     assert opt_out(Site(cluster.members[2], ADDRESS)).status == 204
+    Site(cluster.members[2], ADDRESS).manage("PUT", f"/v1/notify?to={Site(cluster.members[2], ADDRESS).add_group()['name']}",
+                                             {"default": "all"})
     assert write_expiry(Site(cluster.members[2], ADDRESS)) > 0
     write_at(cluster, 2)
     assert turn_off_public_stream(Site(cluster.members[2], ADDRESS)).status == 201
