@@ -237,3 +237,28 @@ def test_a_room_does_not_open_with_a_message_that_expired_after_the_page_receive
     chat.enter("10a")
     assert chat.texts() == []
     chat.counts()
+
+
+@pytest.mark.long
+def test_the_reload_finds_a_mention_that_the_subscription_did_not_deliver(team, chat):
+    # A merge after a split imports messages, and reports them only with the same event as a purge.
+    chat.tell("Page.addScriptToEvaluateOnNewDocument", source=r"""{
+        const real = fetch;
+        let rest = "";
+        const transform = (text, output) => {
+            const events = (rest + text).split("\n\n");
+            rest = events.pop();
+            for (const event of events) if (!event.includes("imported")) output.enqueue(`${event}\n\n`);
+        };
+        window.fetch = async (address, how) => {
+            const response = await real(address, how);
+            return !address.includes("/activities") ? response : new Response(response.body.pipeThrough(new TextDecoderStream())
+                .pipeThrough(new TransformStream({ transform })).pipeThrough(new TextEncoderStream()), response);
+        };
+    }""")
+    visit(chat, "ann", "7b")
+    team.post("mara", "10a", "imported, @ann")
+    team.post("bob", "General", "spam")
+    chat.counts(General=1)
+    reload_after(team, chat, "DELETE", "/v1/messages?by=bob")
+    assert mention_badges(chat) == ["10a"]
