@@ -14,6 +14,9 @@ from pathlib import Path
 
 import pytest
 
+from .clock import eventually
+from .http import Closed
+
 JOURNAL = ["sh", "-c", 'JOURNAL_STREAM=$(stat -Lc %d:%i /proc/self/fd/2); export JOURNAL_STREAM; exec "$@"', "journal"]
 
 
@@ -153,3 +156,11 @@ class FakeTime:
         self.now, draft = seconds, self.file.with_suffix(".new")
         draft.write_text(f"+{seconds}\n")
         draft.replace(self.file)
+
+    def set_for(self, site, seconds):
+        """A worker that is busy during the jump still has the old time, so its next connection can time out at once."""
+        def every_worker_responds():
+            with contextlib.suppress(Closed, ConnectionError):
+                return all(site.request("GET", "/health/live").status == 200 for _ in range(4))
+        self.set(seconds)
+        eventually(every_worker_responds, "the workers have the new time")

@@ -4,13 +4,11 @@ Both of the server's clocks advance, so the database also deletes what has expir
 
 import os
 import subprocess
-from contextlib import suppress
 
 import pytest
 from herald_harness import eventually
 from herald_harness.client_libraries import HERALD_JS, manual_program
 from herald_harness.forward import Site, attributes_of, cookie_of
-from herald_harness.http import Closed
 from herald_harness.lifetimes import DAY, HOUR, Sessions
 from herald_harness.places import FakeTime
 from herald_harness.push import PushService
@@ -65,12 +63,7 @@ class Story:
         self.herald.server = self.start.restart(self.herald.server, **self.options)
 
     def jump(self, seconds):
-        """A worker that is busy during the jump still has the old time, so its next connection can time out at once."""
-        def every_worker_responds():
-            with suppress(Closed, ConnectionError):
-                return all(self.herald.request("GET", "/health/live").status == 200 for _ in range(4))
-        self.clock.set(seconds)
-        eventually(every_worker_responds, "the workers have the new time")
+        self.clock.set_for(self.herald, seconds)
 
     def cookie(self, name):
         return self.cookies[name].sent() if name in self.cookies else None

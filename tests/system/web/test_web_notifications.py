@@ -15,29 +15,9 @@ from herald_harness.factors import Site
 from herald_harness.lifetimes import full_disk
 from herald_harness.proxies import SUB_PATH, Proxy
 from herald_harness.push import PushService, vapid_of
+from herald_harness.push_stubs import ANDROID, STUB_QUESTION, STUB_SUBSCRIBE, accept
 from herald_harness.unreliable_proxy import UnreliableProxy
 
-# `calls` lists the new subscriptions, each as its server key in base64url, and their ends. localStorage has the current key.
-STUB_SUBSCRIBE = """
-    window.calls = [];
-    if (window.PushManager) Object.assign(PushManager.prototype, {
-        async getSubscription() {
-            const device = %s, { subscribed } = localStorage;
-            return !subscribed ? null : {
-                endpoint: device.endpoint,
-                options: { applicationServerKey: Uint8Array.fromBase64(subscribed, { alphabet: "base64url" }).buffer },
-                toJSON: () => device,
-                unsubscribe: async () => (calls.push("unsubscribe"), delete localStorage.subscribed),
-            };
-        },
-        async subscribe({ applicationServerKey: key, userVisibleOnly }) {
-            if (localStorage.subscribed) return this.getSubscription();
-            await window.pushService?.();
-            if (window.unreachable || !userVisibleOnly) throw new DOMException("push service error", "AbortError");
-            calls.push((localStorage.subscribed = key.toBase64({ alphabet: "base64url", omitPadding: true })));
-            return this.getSubscription();
-        },
-    });"""
 SHOWN = """return navigator.serviceWorker.getRegistration().then((worker) => worker?.getNotifications() ?? [])
     .then((all) => all.map(({ title, body }) => [title, body ?? ""]))"""
 SCOPES = "return navigator.serviceWorker.getRegistrations().then((all) => all.map(({ scope }) => scope))"
@@ -55,16 +35,10 @@ REPORT_SHOWN = """registration.showNotification = (...values) =>
 CLICK = """clients.openWindow = report;
     registration.getNotifications()
         .then(([notification]) => dispatchEvent(new NotificationEvent("notificationclick", { notification })));"""
-# A headless browser shows no question. `asked` says whether it was requested during a click, and answer() closes it.
-STUB_QUESTION = """if (window.Notification) Notification.requestPermission = () => {
-    window.asked = window.event?.type === "click";
-    return new Promise((resolve) => (window.answer = resolve));
-};"""
 HOLD_FEATURES = """{
     const real = fetch, released = new Promise((resolve) => (window.release = resolve));
     window.fetch = async (address, how) => (`${address}`.endsWith("/v1/features") && (await released), real(address, how));
 }"""
-ANDROID = "Object.defineProperty(navigator, 'userAgent', { value: 'Android' })"
 IPHONE = "delete window.Notification; delete window.PushManager; navigator.standalone = false"
 PUSHES = "This device notifies you even while the page is closed."
 OFFER = "On a shared computer, choose “Not now”."
@@ -704,12 +678,6 @@ def newcomer(window, team, device=ANDROID):
 def banner(page):
     """Returns its text without waiting for it, because it must be there as soon as the conversation is."""
     return page.ready().run("return document.querySelector('.notification-offer:not([hidden])')?.innerText ?? ''")
-
-
-def accept(page, answer="granted"):
-    page.click(".notification-offer .main")
-    assert page.run("return window.asked")
-    page.permit(answer).wait("Notification.permission === a[0] && !answer()", answer.replace("prompt", "default"))
 
 
 def change_user(page, login):
