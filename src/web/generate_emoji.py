@@ -76,7 +76,7 @@ def main() -> None:
     notices = (WEB.parents[1] / "packaging/debian/copyright").read_text(encoding="utf-8")
     (WEB / "chat/chat_emoji_data.js").write_text(
         f"// The emoji of Unicode {version}. src/web/generate_emoji.py generates this file.\n"
-        f"/*\n{notices[notices.index('The emoji names'):]}*/\n\n"
+        f"/*!\n{notices[notices.index('The emoji names'):]}*/\n\n"  # esbuild keeps a comment with this mark.
         "// A row is EMOJI|NAME|SHORT NAMES|KEYWORDS|VARIANTS WITH SKIN TONES. Spaces separate the items of a list.\n"
         "export const EMOJI_ROWS = [\n" + "".join(f"  {json.dumps(one, ensure_ascii=False)},\n" for one in rows) + "];\n",
         encoding="utf-8")

@@ -41,7 +41,6 @@ UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest", "sw.js")
 APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"
 WAITING_MODULES = ("language.js",)  # These use `await` outside a function.
-FORMER_CLIENT = "herald_lean.js"  # The modules of releases 0.2 and 0.3 import the client by this name.
 # Without a target, esbuild would shorten the code with any syntax that it knows. Without --format, it keeps global names.
 ESBUILD_OPTIONS = ("--minify", "--target=es2022", "--charset=utf8", "--log-level=warning")
 
@@ -200,6 +199,15 @@ def versioned(files: Files) -> Files:
             for name, data in files.items()}
 
 
+def former_modules(client: bytes) -> Files:
+    """Returns the modules of releases 0.2 and 0.3 that have no source file of their name."""
+    return {"herald_lean.js": b'export * from "./herald.js";',
+            "herald_transfer.js": client + b"export const define = () => Transfer;",
+            "chat_attention.js": b'import * as shared from "./attention.js"; shared.watchAttention();'
+                                 b"export const { isAttended } = shared;"
+                                 b"export const watchAttention = (returned, signal) => shared.onReturn(returned, { signal });"}
+
+
 # --- the table ---
 
 
@@ -256,8 +264,8 @@ def main() -> None:
     loaded = versioned(loaded)
     stamp = digest(b"".join(loaded.values()))
     loaded[names[0]] = loaded[names[0]].replace(b'name="scripts" content=""', f'name="scripts" content="{stamp}"'.encode())
-    served = files | loaded | {"herald.js": sources["herald.js"], FORMER_CLIENT: b'export * from "./herald.js";\n'}
-    for_login = {"herald.js", FORMER_CLIENT, "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
+    served = files | loaded | {"herald.js": sources["herald.js"]} | former_modules(sources["herald.js"])
+    for_login = {"herald.js", "herald_lean.js", "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
     pathlib.Path(out).write_text(table(served, loaded.keys() - UNVERSIONED, for_login), encoding="ascii")
     pathlib.Path(f"{out}.d").write_text(catalogs.dependency_rule(out), encoding="utf-8")
 

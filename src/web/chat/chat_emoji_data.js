@@ -1,5 +1,5 @@
 // The emoji of Unicode 15.1. src/web/generate_emoji.py generates this file.
-/*
+/*!
 The emoji names in src/web/chat/chat_emoji_data.js and chat_emoji_LANGUAGE.json are a modified extract of two sources.
 
 Names and keywords: Unicode's emoji-test.txt and the annotations of CLDR.

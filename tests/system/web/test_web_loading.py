@@ -227,3 +227,12 @@ def test_a_tab_does_not_take_a_module_from_a_node_of_another_version(start, team
     team.proxy.rule = balance
     chat.press("Groups")
     chat.reads("This page could not be loaded.")
+
+
+@pytest.mark.long
+def test_former_modules_keep_their_addresses_and_the_emoji_keep_their_license(team, chat):
+    chat.visit("ann", "7b")
+    assert chat.run("""return Promise.all([import("/web/herald_transfer.js"), import("/web/chat_attention.js")])
+        .then(([{ define }, { isAttended, watchAttention }]) => (watchAttention(() => {}), [define().name, typeof isAttended()]))
+        """) == ["Transfer", "boolean"]
+    assert "Unicode, Inc" in chat.run("return fetch('/web/chat_emoji_data.js').then((response) => response.text())")
