@@ -6010,7 +6010,7 @@ paths:
       tags: [files]
       summary: Download a file
       description: >-
-        Returns a file of a message that the user can read, or the user's own unattached file. A PNG, JPEG, GIF, WebP, MP4, WebM, MP3 or Ogg file has its own media type. A download that fails after it has begun ends before its `Content-Length`.
+        Returns a file of a message that the user can read, or the user's own unattached file. A PNG, JPEG, GIF, WebP, MP4, QuickTime, WebM, MP3 or Ogg file has its own media type. A download that fails after it has begun ends before its `Content-Length`.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: id

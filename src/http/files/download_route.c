@@ -60,8 +60,8 @@ static const struct route routes[] = {
      .headers = "If-None-Match Range If-Range", .operation = "downloadFile", .tag = "files",
      .summary = "Download a file",
      .about = "Returns a file of a message that the user can read, or the user's own unattached file. A PNG, "
-              "JPEG, GIF, WebP, MP4, WebM, MP3 or Ogg file has its own media type. A download that fails "
-              "after it has begun ends before its `Content-Length`.",
+              "JPEG, GIF, WebP, MP4, QuickTime, WebM, MP3 or Ogg file has its own media type. A download "
+              "that fails after it has begun ends before its `Content-Length`.",
      .gives = "200 FileContents,206 FileContents,304,404,409,416"},
 };
 
