@@ -148,6 +148,7 @@
       "whether members see messages from before they joined")                                                \
     X(max_age, "--max-age", NULL, "TIME", ONE, CLI_IN(group),                                                \
       "delete messages after TIME, such as 90d, or default")                                                 \
+    X(notify, "--notify", NULL, "all|mentions", ONE, CLI_IN(group), "the default notification level")        \
     X(mail, "--mail", NULL, NULL, NONE, CLI_IN(link), "send the link to the user's e-mail address")          \
     X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail), "skip members who have a valid invitation")        \
     X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook), "a group, @general, or @NAME for a user room") \

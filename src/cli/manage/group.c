@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #define GROUPS "/v1/groups"
+#define NOTIFY "/v1/notify?to="
 
 struct talk {
     struct api *api;
@@ -258,7 +259,25 @@ static enum exits demote(struct api *api) {
         api, &(struct deed){"{\"moderator\":false}", true, "is not a moderator", "\"moderator\":false"});
 }
 
-static enum exits print_options(struct talk *talk, const struct value *group) {
+// Returns false also if the server has no default levels, or does not show them to this user.
+static bool notifies_of_all(struct talk *talk) {
+    struct ask ask;
+    api_fill(talk->api, &ask, "GET", NOTIFY, str_of(talk->uuid));
+    bool all = api_wait(talk->api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200 &&
+               str_equal_text(value_member_text(api_value(talk->api, &ask), "default"), "all");
+    ask_fini(&ask);
+    return all;
+}
+
+static enum exits set_default_level(struct talk *talk, const char *level) {
+    char body[32];
+    (void)snprintf(body, sizeof body, "{\"default\":\"%s\"}", level);
+    enum exits outcome = server_features_require(talk->api, "notifications", "default notification levels");
+    return outcome == EXIT_DONE ? exchange_write(talk->api, "PUT", NOTIFY, talk->uuid, body, NULL) : outcome;
+}
+
+// Without a `level`, the output has its released form.
+static enum exits print_options(struct talk *talk, const struct value *group, const char *level) {
     struct buf line = {0};
     struct str age = value_member_text(group, "max_age");
     if (value_member(group, "history") == NULL) {
@@ -272,6 +291,12 @@ static enum exits print_options(struct talk *talk, const struct value *group) {
                                       value_is_true(value_member(group, "history")) ? "yes" : "no") ||
                            plain_append_after(&line, ", past ", value_member_text(group, "past")) ||
                            plain_append_after(&line, ", max age ", age.len > 0 ? age : STR("default"));
+    if (status == 0 && level != NULL && talk->api->args->json) {
+        line.len--; // Reopen the object.
+        status = buf_printf(&line, ",\"notify_default\":\"%s\"}", level);
+    } else if (status == 0 && level != NULL) {
+        status = buf_printf(&line, ", notify %s", level);
+    }
     return output_line(&line, status);
 }
 
@@ -280,7 +305,8 @@ static enum exits options(struct api *api) {
     struct talk talk = {.api = api};
     const struct args *args = api->args;
     const char *history = args_listed(args, CLI_OPTION_keep_history),
-               *past = args_listed(args, CLI_OPTION_past), *age = args_listed(args, CLI_OPTION_max_age);
+               *past = args_listed(args, CLI_OPTION_past), *age = args_listed(args, CLI_OPTION_max_age),
+               *level = args_listed(args, CLI_OPTION_notify);
     const struct value *group;
     struct buf body = {0};
     char path[128];
@@ -288,18 +314,26 @@ static enum exits options(struct api *api) {
         say("--history: must be yes or no");
         return EXIT_USAGE;
     }
+    if (level != NULL && strcmp(level, "all") != 0 && strcmp(level, "mentions") != 0) {
+        say("--notify: must be all or mentions");
+        return EXIT_USAGE;
+    }
     enum exits outcome = need_group(&talk);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk.uuid);
     if (age != NULL && !retention_confirm_room(api, args->words[0], path, age)) return EXIT_REFUSED;
+    if (level != NULL) outcome = set_default_level(&talk, level);
+    if (outcome != EXIT_DONE) return outcome;
+    if (level == NULL && notifies_of_all(&talk)) level = "all";
     struct json_writer json = json_begin(&body);
     if (history != NULL) json_put_bool(&json, "history", boolean_parse(str_of(history)) == BOOLEAN_YES);
     if (past != NULL) json_put_text(&json, "past", past);
     if (age != NULL) json_put_text(&json, "max_age", strcmp(age, "default") == 0 ? NULL : age);
-    outcome = args->listed_count > 0 ? exchange_write_json(api, "PATCH", path, &json, &group)
-                                     : exchange_get(api, path, "", &group);
+    outcome = history != NULL || past != NULL || age != NULL
+                  ? exchange_write_json(api, "PATCH", path, &json, &group)
+                  : exchange_get(api, path, "", &group);
     buf_free(&body);
-    return outcome == EXIT_DONE ? print_options(&talk, group) : outcome;
+    return outcome == EXIT_DONE ? print_options(&talk, group, level) : outcome;
 }
 
 // Prints who can post in the group's room. Posting can be limited to the members of a second group (the
@@ -430,8 +464,8 @@ static const struct cli_row subcommands[] = {
      .more = "Moderators can delete messages and mute members. GROUP can be @general.\n" NEEDS_ADMIN},
     {"demote", "GROUP LOGIN...", 2, -1, "remove the moderator role from members", .action = demote,
      .more = "GROUP can be @general.\n" NEEDS_ADMIN},
-    {"options", "GROUP", 1, 1, "show or change how the room keeps its history", .action = options,
-     .options = "--history --past --max-age --yes", .more = "A change needs an admin."},
+    {"options", "GROUP", 1, 1, "show or change the room's history and notifications", .action = options,
+     .options = "--history --past --max-age --notify --yes", .more = "A change needs an admin."},
     {0},
 };
 

@@ -110,6 +110,12 @@ def test_backends_room_options_and_bulk_deletion(rooms):
     changed = rooms.group("options", "7b", "--history", "no", "--max-age", "default")
     assert changed == "7b: history no, past all, max age default\n"
     assert "past" in rooms.group("options", "7b", "--past", "some", status=REFUSED)
+    for room in "7b", "@general":
+        assert rooms.group("options", room, "--notify", "all").endswith(", notify all\n")
+        assert json.loads(rooms.group("options", room, "--json"))["notify_default"] == "all"
+        assert rooms.group("options", room, "--notify", "mentions").endswith(", notify mentions\n")
+        assert "notify" not in rooms.group("options", room)
+    assert "all or mentions" in rooms.group("options", "7b", "--notify", "none", status=USAGE)
     assert "not stored" in rooms.post("tina", "--to", "7b", "--key", "live", "hello")
     rooms.group("mute", "@general", "otto")
     rooms.post("otto", "--to", "@general", "hello", status=REFUSED)
