@@ -424,8 +424,10 @@ async function start() {
   for (let link = owner ? secret : "", isFresh = herald.me !== null && !isRestored(); ; link = "", isFresh = false) {
     herald.showsLink = link !== "";
     const isFirstAdmin = link !== "" && !about.has_admin;
-    if (!herald.me)
-      await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login, undefined, prompt);
+    const signsIn = !herald.me;
+    if (signsIn) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login, undefined, prompt);
+    if (signsIn && !verification && about.mail && herald.me?.from_signup)
+      await (await loadVerification())?.offerVerification(herald);
     prompt = undefined;
     if (isFirstAdmin && herald.me?.admin) history.replaceState(null, "", "#setup?start");
     if (herald.me?.needs_second_factor) history.replaceState(null, "", "#account");

@@ -16,6 +16,7 @@ const rewordings = () => [
   [/max_message|^body_too_large/, t("This is too long to be sent. Shorten it.")],
   [/\boff\b.*herald\.files|^uploads_off/, t("Uploads are off on this site. Ask an admin.")],
   [/herald\.files\.user/, t("Your storage is too full for this file. Delete some of your files.")],
+  [/herald\.files\.max/, t("This file is too large. Send a smaller file.")],
   [/herald\.files|^storage_full/, t("The server cannot store this file. Ask an admin.")],
   [/herald\.public_stream/, t("The public stream is turned off. Write in a room instead.")],
   [/your browser's push service/, t("This site does not support your browser’s push service. Ask an admin.")],
@@ -36,7 +37,7 @@ const rewordings = () => [
 const withoutTerms = (text) =>
   text
     .replace(/ \((\S+ )?(\w+_\w+|herald\.\w+|directory)\)|check the UUID(;|, or) | or UUID/g, "")
-    .replace("UUID", "name")
+    .replace("UUID", "ID")
     .replace("wait for the time in Retry-After", "try again later");
 
 // Translates a sentence whose key may have placeholders for the values in it. The key with the most text of its own wins.

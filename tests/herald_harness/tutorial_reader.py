@@ -55,7 +55,7 @@ class Reader:
         self.enter(admin, "Password", "harbour lights")
         self.choose(admin, "Sign in")
         self.enter(admin, "Site name", from_page("Harbour School"))
-        self.choose(admin, "Save both")
+        self.choose(admin, "Save")
         admin.reads("1 of 5 steps")
         self.camera(admin, "setup")
         self.choose(admin, "Private", "Save choice")

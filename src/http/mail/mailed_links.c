@@ -265,7 +265,7 @@ const struct step confirmation_steps[] = {
 };
 
 static enum step_result step_read_receipt(struct call *call) {
-    return step_done_if(verifications_confirm(call));
+    return step_done_if(call_check(call) && call_read_concern(call) && verifications_confirm(call));
 }
 
 const struct step receipt_confirmation_steps[] = {

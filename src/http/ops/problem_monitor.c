@@ -92,6 +92,7 @@ void problem_monitor_reload(struct problem_monitor *monitor) {
     (void)str_copy(str_of(settings->name), monitor->sender.name, sizeof monitor->sender.name);
     (void)str_copy(str_of(settings->address), monitor->sender.address, sizeof monitor->sender.address);
     http_server_home(monitor->server, monitor->home);
+    if (settings->web != WEB_YES) monitor->home[0] = '\0'; // The summary then names a command.
     pthread_mutex_unlock(&monitor->lock);
 }
 

@@ -340,8 +340,7 @@ static bool may(const struct call *call) {
 
 #define LACKS_FACTOR                                                                                         \
     TRANSLATABLE("this server requires a second factor for admins; set up an authenticator app or a "        \
-                 "passkey, and sign "                                                                        \
-                 "in with it")
+                 "passkey, and sign in with it")
 
 #define NEEDS_TOKEN                                                                                          \
     "send an admin token (Bearer); to create one, run on the server: herald admin token add LABEL"

@@ -101,7 +101,7 @@ enum step_result step_welcome(struct call *call) {
     const struct account *account = &answer->account;
     if (call->kept != NULL) return queue_email(call, account);
     if (answer->outcome != OUTCOME_DONE || account->created == 0 || account->email[0] == '\0' ||
-        !mailer_is_enabled(call->worker->server->mailer))
+        !mailer_is_enabled(call->worker->server->mailer) || call->worker->settings.web != WEB_YES)
         return STEP_DONE;
     const char *obstacle = find_obstacle(call, account->email);
     return obstacle != NULL ? skip_email(account, obstacle) : store_link(call, account);

@@ -49,7 +49,7 @@ enum outcome login_permit(struct store *store, const struct change *change, cons
     return refuse_with(
         answer, OUTCOME_FORBIDDEN,
         before != NULL
-            ? "other applications know users by their login, so only an admin can change it"
+            ? TRANSLATABLE("other applications know users by their login, so only an admin can change it")
             : TRANSLATABLE("only an admin can create a login that contains @; choose another login"));
 }
 
@@ -70,8 +70,8 @@ enum outcome former_login_meet(struct store *store, const struct change *change,
     if (found < 0) return OUTCOME_FAILED;
     if (found == 0 || memcmp(&former.account, &change->uuid, sizeof change->uuid) == 0) return OUTCOME_DONE;
     return refuse_with(answer, OUTCOME_TAKEN,
-                       "this login is reserved for the account that had it before; choose another login, or "
-                       "ask an admin to run herald app release LOGIN");
+                       TRANSLATABLE("this login is reserved for the account that had it before; choose "
+                                    "another login, or ask an admin to run herald app release LOGIN"));
 }
 
 int former_login_keep(struct store *store, const struct change *change, const struct account *account,

@@ -1,7 +1,7 @@
 // The account page's section for the e-mail address, and the use of a verification link.
 import { section } from "./account_section.js";
 import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
-import { forgetLink, receiptKey } from "./detours.js";
+import { forgetLink, receipts, storeReceipt } from "./detours.js";
 import { mayEditProfile } from "./signin.js";
 import { t, withNodes } from "../language.js";
 
@@ -119,6 +119,19 @@ export async function emailAddress(state) {
   );
 }
 
+// Offers a new link after a sign-in, because the e-mail of a sign-up may have been lost or held back by a limit.
+/** @param {Herald} herald */
+export async function offerVerification(herald) {
+  const { email, email_verified: verified } = await herald.request("GET", ownPath(herald)).catch(() => ({}));
+  if (!email || verified) return;
+  const words = t("{address} is not verified yet, so you cannot reset a forgotten password.");
+  const dialog = box(
+    t("Verify your e-mail address"),
+    make("p", { style: "overflow-wrap: anywhere" }, ...withNodes(words, { address: name(email) })),
+    form([], t("Send verification e-mail"), () => sendVerification(herald).then(() => dialog.close()), closer(t("Not now"))),
+  );
+}
+
 /**
  * Uses a verification link and shows the result. Resolves to false if the link belongs to another user, so that it can be tried again.
  * @param {Herald} herald @param {string} link
@@ -127,7 +140,12 @@ export async function confirmAddress(herald, link) {
   const close = closer(t("Continue"));
   close.className = "main";
   try {
-    const { email } = await herald.request("POST", "/v1/verifications", { link });
+    const { email, login } = await herald.request("POST", "/v1/verifications", { link }).catch(async (why) => {
+      // Users open a spent link again in order to reach the site.
+      const own = why.status === 422 && (await herald.request("GET", ownPath(herald)));
+      return own.email_verified ? own : Promise.reject(why);
+    });
+    storeReceipt(herald, login, null);
     box(
       t("E-mail address verified"),
       make("p", {}, ...withNodes(t("Thank you. {address} now belongs to your account."), { address: name(email) })),
@@ -149,23 +167,25 @@ export async function confirmAddress(herald, link) {
  * @param {Herald} herald @param {string} link @returns {Promise<{words: string, login?: string, isSpent?: true}>}
  */
 export async function confirmWithReceipt(herald, link) {
-  const receipt = localStorage.getItem(receiptKey(herald)),
-    result = receipt && (await herald.request("POST", "/v1/signups/verify", { link, receipt }).catch((why) => why));
-  if (!result?.login && result?.status !== 422)
+  let result;
+  // Even an empty receipt shows whether the link is spent.
+  for (const { receipt } of [...receipts(herald), { receipt: "" }]) {
+    result = await herald.request("POST", "/v1/signups/verify", { link, receipt }).catch((why) => why);
+    if (result.status !== 403) break;
+  }
+  // A node that has not been upgraded lacks the route.
+  if ([403, 404, 405].includes(result.status))
     return {
       words: t(
-        "Sign in with your username to verify your e-mail address. If you have forgotten your password, open the link in the browser in which you signed up, or ask an admin.",
+        "Sign in with your username to verify your e-mail address. If you have forgotten your username or password, open the link in the browser in which you signed up, or ask an admin.",
       ),
     };
+  if (!result.login && result.status !== 422)
+    return { words: t("Your address was not verified: {reason}", { reason: result.message }) };
   forgetLink("verify");
   if (!result.login)
-    return {
-      words: t(
-        "This link has been used or has expired. Sign in to check your address in the account settings. If you cannot sign in, ask an admin.",
-      ),
-      isSpent: true,
-    };
-  localStorage.removeItem(receiptKey(herald));
+    return { words: t("This link has been used or has expired. Sign in, or choose “Forgot password?”."), isSpent: true };
+  storeReceipt(herald, result.login, null);
   return {
     words: t("Your e-mail address is verified. You can now sign in, or reset a forgotten password."),
     login: result.login,

@@ -3,6 +3,7 @@
 const APPLICATION = "application sign-in";
 // A reset link works for this long.
 const DETOUR_MS = 3_600_000;
+const RECEIPTS_MAX = 5;
 
 /**
  * Returns the token of a password, verification or sign-up link, or an empty string. The token moves from the address bar
@@ -26,9 +27,19 @@ export function pendingLink(kind) {
 /** @param {"link" | "verify" | "signup"} kind */
 export const forgetLink = (kind) => sessionStorage.removeItem(`token ${kind}`);
 
-// The key in localStorage for the receipt of this browser's latest sign-up, which is of use only with the verification link.
 /** @param {Herald} herald */
-export const receiptKey = (herald) => `sign-up receipt ${herald.address}`;
+const receiptsKey = (herald) => `sign-up receipts ${herald.address}`;
+
+// Returns the receipts of this browser's latest sign-ups. A receipt is of use only with its verification link.
+/** @param {Herald} herald @returns {{login: string, receipt: string}[]} */
+export const receipts = (herald) => JSON.parse(localStorage.getItem(receiptsKey(herald)) || "[]");
+
+/** @param {Herald} herald @param {string} login @param {string | null} receipt null deletes the user's receipt. */
+export function storeReceipt(herald, login, receipt) {
+  const kept = receipts(herald).filter((one) => one.login.normalize() !== login.normalize());
+  if (receipt) kept.unshift({ login, receipt });
+  localStorage.setItem(receiptsKey(herald), JSON.stringify(kept.slice(0, RECEIPTS_MAX)));
+}
 
 /**
  * Remembers the request of the open login page. All tabs can read it, because a link in an e-mail opens a new tab.

@@ -1,7 +1,7 @@
 // The pages that a visitor sees after opening a sign-up link (#signup=SECRET).
 import { form, make, name, setPasswordMin, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
-import { forgetLink, receiptKey } from "./detours.js";
+import { forgetLink, storeReceipt } from "./detours.js";
 import { inform } from "./forgot_password.js";
 import { link, newAccountFields, showGate } from "./signin.js";
 import { language, t } from "../language.js";
@@ -57,7 +57,9 @@ const explainVerification = (isSent, address) =>
   inform(
     t("Verify your e-mail address"),
     isSent
-      ? t("A verification link is on its way to {address}.", { address })
+      ? t("A verification link is on its way to {address}. If none arrives, request another in your account settings.", {
+          address,
+        })
       : t("The verification e-mail could not be sent. Request it later in your account settings."),
     t("Until you open the link, you cannot reset a forgotten password or sign in with your address."),
   );
@@ -93,7 +95,7 @@ class Visit {
       t("Your request awaits approval"),
       t("When an admin has approved it, you can sign in as {username} with the password that you chose.", { username: login }),
       email && this.herald.about.mail
-        ? t("You will then get an e-mail at {address}.", { address: email })
+        ? t("You will then get an e-mail at {address}. If none arrives, try to sign in later.", { address: email })
         : t("You will not be notified, so try to sign in later."),
     );
   }
@@ -201,7 +203,7 @@ class Visit {
     email = email.trim();
     try {
       const { uuid, verification } = await this.#create({ login, name: fullName.trim(), email, password });
-      if (verification) localStorage.setItem(receiptKey(this.herald), verification.receipt);
+      if (verification) storeReceipt(this.herald, login, verification.receipt);
       if (!uuid) {
         record({ waiting: login, email });
         return this.showWaiting(login);

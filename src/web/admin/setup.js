@@ -31,8 +31,9 @@ const go = (href, text) => make("a", { href }, text);
 
 /** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
 async function nameStep({ herald, about: { site_name: saved = "" } }, next) {
-  // English needs no setting, so only an admin with another language has a choice left after naming the site elsewhere.
-  const chosen = (await readText(herald, LANGUAGE)) || (language === "en" ? language : ""),
+  // English needs no setting, so only an admin with another language has a choice left, until the setup is finished.
+  const keepsEnglish = language === "en" || (await readText(herald, SETUP)).split(" ").includes(FINISHED),
+    chosen = (await readText(herald, LANGUAGE)) || (keepsEnglish ? "en" : ""),
     done = Boolean(saved && chosen);
   const ask = (/** @type {HTMLElement | null} */ skip) => {
     const field = siteNameField(saved),
@@ -43,7 +44,7 @@ async function nameStep({ herald, about: { site_name: saved = "" } }, next) {
       await writeText(herald, "herald.name", field.input.value.trim());
       await next();
     };
-    return form([field.whole, menu.whole], "Save both", save, skip);
+    return form([field.whole, menu.whole], "Save", save, skip);
   };
   const result = () =>
     make(

@@ -35,7 +35,7 @@ class RequestSelection extends Selection {
       { className: approves ? "main" : "main alarm" },
     );
     const notice = /** @type {SessionClient} */ (this.herald).about.mail
-      ? "Users who gave an address get an e-mail."
+      ? `Users who gave an address get an e-mail (${requests.filter(({ email }) => email).length} in all).`
       : "The users are not notified.";
     const dialog = box(
       approves ? `Approve ${people(requests.length)}?` : `Reject ${people(requests.length)}?`,

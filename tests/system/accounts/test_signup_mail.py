@@ -1,7 +1,9 @@
 """The e-mails about sign-ups over real SMTP, the receipt of a sign-up, and signing in while a request waits."""
 
+import hashlib
 import time
 from contextlib import closing
+from uuid import UUID
 
 import pytest
 from herald_harness import eventually, new_name
@@ -12,7 +14,7 @@ from herald_harness.mail_requests import add_user, reset, use
 from herald_harness.mail_server import MailServer
 from herald_harness.openid import SAME_ORIGIN, Provider, User
 from herald_harness.places import WallClock
-from herald_harness.replicas import await_equal_tables
+from herald_harness.replicas import await_equal_tables, tables_of
 from herald_harness.signups import PASSWORD, REQUESTS, Link
 
 DETAILS = {"Prefer": "signup-details"}
@@ -47,9 +49,14 @@ def sign_in(site, login, password=PASSWORD):
     return site.request("POST", "/v1/sessions", {"login": login, "password": password}, headers=SAME_ORIGIN | DETAILS)
 
 
-def all_recipients(site, smtp):
+def link_mails(site, smtp):
+    """Leaves out the e-mails about problems, such as a nearly full disk, which an admin can get at any time."""
     eventually(lambda: site.manage("GET", "/v1/mail")["queued"] == 0, "the mail queue is empty")
-    return [one.recipients[0] for one in smtp.received]
+    return [one for one in smtp.received if "/#signups" in one.text or "/#verify=" in one.text]
+
+
+def all_recipients(site, smtp):
+    return [one.recipients[0] for one in link_mails(site, smtp)]
 
 
 def add_admin(site, **fields):
@@ -116,6 +123,36 @@ def test_a_receipt_ends_with_the_password_the_address_or_the_access(site, smtp):
     assert verify(site, smtp.wait(user["email"]).token, user["receipt"]).status == 422
 
 
+def test_a_receipt_needs_an_account_from_a_link_that_has_a_password(site, smtp):
+    link = Link(site, uses=2)
+    join(link, "ann")
+    site.manage("PATCH", f"/v1/identities/{join(link, 'bob')['uuid']}", {"password": None})
+    site.manage("POST", "/v1/identities", {"login": "eve", "password": PASSWORD, "email": "eve@example.org"})
+    accounts = tables_of(site.server)["accounts"]
+    for login, status in ("ann", 200), ("bob", 403), ("eve", 403):
+        uuid, key, hashed = (accounts[column][accounts["login"].index(login)] for column in ("uuid", "secret_key", "secret_hash"))
+        address = site.manage("POST", f"/v1/identities/{UUID(bytes=uuid)}/verifications")["to"]
+        key, hashed = key or bytes(32), hashed or ""
+        receipt = hashlib.blake2b(len(hashed).to_bytes(8, "little") + (hashed + address).encode(), key=key, digest_size=32)
+        assert verify(site, link_mails(site, smtp)[-1].token, receipt.hexdigest()).status == status, login
+
+
+def test_a_verification_refuses_an_unknown_parameter_or_write_concern(site, smtp):
+    ann = join(Link(site))
+    proof = {"link": smtp.wait(ann["email"]).token, "receipt": ann["receipt"]}
+    for query, concern, status in ("?bogus=1", "all", 400), ("", "nonsense", 400), ("", "all", 200):
+        assert site.request("POST", f"/v1/signups/verify{query}", proof, headers={"Herald-Write-Concern": concern}).status == status
+
+
+def test_no_email_links_to_a_web_ui_that_is_off(start, smtp):
+    site = Provider(start(web="no", **smtp.options()))
+    admin, request = add_admin(site), join(Link(site, approve=True))
+    assert not join(Link(site))["sent"]
+    eventually(lambda: any("herald signup requests" in one.text for one in smtp.sent_to(admin)), "the summary names the command")
+    site.manage("POST", f"{REQUESTS}/{request['id']}")
+    assert all_recipients(site, smtp) == []
+
+
 def test_a_mailbox_and_a_client_get_few_emails_and_resets_still_work(start, smtp):
     site = Provider(start(registers_per_minute=6, **smtp.options()))
     link, guarded = Link(site, uses=9), Link(site, uses=2, approve=True)
@@ -150,7 +187,8 @@ def test_an_approval_sends_a_link_for_seven_days_in_the_language_of_the_site(sta
     words = "signup", "approve", "pills0", "pills1", "--server", url(site.server)
     assert herald_run(home, *words, HERALD_TOKEN=site.admin).returncode == DONE
     assert all_recipients(site, smtp) == [admin, early["email"], late["email"]]
-    assert all(one.text.startswith("Guten Tag") and "pills" not in one.text + str(one.message.items()) for one in smtp.received)
+    for mail in link_mails(site, smtp):
+        assert mail.text.startswith("Guten Tag") and "pills" not in mail.text + str(mail.message.items())
     for user, age, status in (early, 7 * DAY - HOUR, 200), (late, 7 * DAY + HOUR, 422):
         clock.jump(age)
         assert verify(site, smtp.wait(user["email"]).token, user["receipt"]).status == status

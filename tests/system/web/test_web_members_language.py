@@ -56,6 +56,11 @@ def test_a_refusal_for_programs_is_reworded_for_members(page, file, words):
     assert detail not in worded(page, [detail])[0]
 
 
+def test_a_large_file_is_not_blamed_on_the_servers_storage(page):
+    large, full = worded(page, [f"ask an admin to raise herald.files.{option}" for option in ("max", "size")])
+    assert large != full
+
+
 def test_an_admin_still_learns_the_option(page):
     marked, unmarked = worded(page, ["the message and its envelope exceed max_message; send a shorter message",
                                      "an admin must first set the server option push_origins"], admin=True)

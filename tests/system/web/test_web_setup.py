@@ -91,11 +91,23 @@ def test_the_first_step_saves_the_browsers_language_for_the_poster(window, start
         window.reload()
     else:
         window.type("[name=name]", "Chor")
-    window.press("Save both")
+    window.press("Save")
     window.reads("Chor · Deutsch")
     window.press("Create a sign-up link")
     window.press("Create link")
     window.wait("document.querySelector('.poster:lang(de) h1').textContent.includes('Chor')")
+
+
+@pytest.mark.long
+def test_a_finished_site_stays_english_for_an_admin_with_another_language(window, start):
+    server = start()
+    window.prefer_language("de-AT")
+    use_admin_link(window, server)
+    steps(window, "open open open open open")
+    ask(server, "PUT", "/v1/settings/herald.name", b"Choir")
+    ask(server, "PUT", "/v1/settings/herald.setup", b"started finished")
+    window.reload()
+    window.reads("Choir · English")
 
 
 @pytest.mark.long

@@ -19,9 +19,9 @@ EMAIL = "ann@example.org"
 
 
 @pytest.fixture
-def site(start, tmp_path):
+def site(start, tmp_path, request):
     smtp = start.keep(MailServer(tmp_path))
-    site = Provider(start(registers_per_minute=1, **smtp.options()))
+    site = Provider(start(registers_per_minute=getattr(request, "param", 9), **smtp.options()))
     site.smtp, site.group = smtp, site.manage("POST", "/v1/groups", {"name": "Chor"})["uuid"]
     site.add_admin()
     site.manage("PUT", "/v1/settings/herald.private", b"on")
@@ -49,7 +49,7 @@ def new_link(site, **terms):
 def shows(page, beginning, screen=""):
     """Waits for the translation of the text with this beginning."""
     [english] = [text for text in page.texts if text.startswith(beginning)]
-    page.window.reads(page.translate(english).format(address=EMAIL))
+    page.window.reads(page.translate(english).format(address=EMAIL, reason=""))
     if screen:
         check_screen(page.window, screen)
 
@@ -62,11 +62,18 @@ def in_group(page):
     page.window.wait("document.querySelector('.chat-title h1').innerText.includes('Chor')")
 
 
+def join(site, page, login):
+    visit(page, new_link(site))
+    page.submit(login=login, email=EMAIL, password=PASSWORD)
+    shows(page, "Until you open the link")
+
+
+@pytest.mark.parametrize("site", [1], indirect=True, ids=["one e-mail for each client"])
 def test_a_member_who_forgot_the_password_before_the_verification_gets_back_in(site, page):
     visit(page, new_link(site))
     page.submit(login="ann", email=EMAIL, password=PASSWORD)
     in_group(page)
-    shows(page, "A verification link is on its way", "signup-sent")
+    shows(page, "A verification link is on its way to {address}. If none", "signup-sent")
     visit(page, f"{site.issuer}/#verify=expired")
     shows(page, "This link has been used or has expired. Sign in")
     visit(page, site.smtp.wait(EMAIL).link)
@@ -95,6 +102,54 @@ def test_an_applicant_waits_and_then_opens_the_email_in_another_browser(site, pa
     page.submit(login="ann", password=PASSWORD)
     shows(page, "E-mail address verified")
     in_group(page)
+
+
+def test_two_members_share_a_browser_and_a_mailbox_and_open_a_link_again(site, page):
+    for login in "ann", "bob":
+        join(site, page, login)
+    first, second = (site.smtp.wait(EMAIL, number).link for number in (1, 2))
+    visit(page, first)
+    shows(page, "Your e-mail address is verified.")
+    assert field(page, "login")["value"] == "ann"
+    visit(page, second)
+    shows(page, "Your address was not verified:", "signup-shared-mailbox")
+    page.window.run("localStorage.clear()")
+    visit(page, first)
+    shows(page, "This link has been used or has expired. Sign in", "signup-spent")
+    page.submit(login="ann", password=PASSWORD)
+    in_group(page)
+    assert not page.window.run("return document.querySelector('dialog')")
+    page.visit(first)
+    shows(page, "E-mail address verified")
+
+
+def test_a_member_whose_email_was_lost_is_offered_another(site, page):
+    join(site, page, "ann")
+    page.visit(f"{site.issuer}/#verify=expired")
+    shows(page, "The address was not verified")
+    visit(page, site.issuer)
+    page.submit(login="ann", password=PASSWORD)
+    in_group(page)
+    shows(page, "{address} is not verified yet", "signup-offer")
+    page.press("Send verification e-mail")
+    has_receipt = "return Object.values(localStorage).join().includes('receipt')"
+    assert page.window.run(has_receipt)
+    page.visit(site.smtp.wait(EMAIL, 2).link)
+    shows(page, "E-mail address verified")
+    assert not page.window.run(has_receipt)
+
+
+def test_the_admin_sees_how_many_emails_an_approval_sends(site, page):
+    link, admin = Link(site, uses=2, approve=True), site.add_admin()
+    link.use()
+    link.use(email=EMAIL)
+    visit(page, f"{site.issuer}/#signups")
+    page.submit(login=admin.login, password=admin.password)
+    page.window.reads(EMAIL)
+    page.window.click(".signups thead input")
+    page.window.press("Approve…")
+    page.window.reads("get an e-mail (1 in all).")
+    check_screen(page.window, "signup-approve")
 
 
 def test_only_the_sign_up_form_on_a_phone_keeps_the_session_by_default(site, page):
