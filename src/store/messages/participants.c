@@ -11,7 +11,8 @@ struct listing {
     const struct uuid *reader;
     const char *room_name;
     struct participants *others;
-    bool names_member, overflows;
+    unsigned named; // the members whose logins are in the name
+    bool starts_with_member, overflows;
 };
 
 static bool ends_with_number(const char *name) {
@@ -20,17 +21,20 @@ static bool ends_with_number(const char *name) {
            strspn(hyphen + 1, "0123456789") == NUMBER_DIGITS;
 }
 
-static bool has_part(const char *name, const char *part) {
+// Returns the "@" or "-" before the first occurrence of the part, or NULL.
+static const char *find_part(const char *name, const char *part) {
     size_t length = strlen(part);
     for (const char *before = name; before != NULL; before = strchr(before + 1, '-'))
-        if (strncmp(before + 1, part, length) == 0 && before[1 + length] == '-') return true;
-    return false;
+        if (strncmp(before + 1, part, length) == 0 && before[1 + length] == '-') return before;
+    return NULL;
 }
 
 static bool add_member(const struct account *account, const struct membership *membership, void *context) {
     struct listing *listing = context;
     (void)membership;
-    listing->names_member |= has_part(listing->room_name, account->login);
+    const char *part = find_part(listing->room_name, account->login);
+    listing->named += part != NULL;
+    listing->starts_with_member |= part == listing->room_name;
     if (uuid_equal(&account->uuid, listing->reader)) return true;
     listing->overflows = listing->others->count == PARTICIPANTS_MAX;
     if (!listing->overflows) listing->others->accounts[listing->others->count++] = *account;
@@ -42,11 +46,13 @@ int store_participants(struct store *store, const struct uuid *reader, const str
     others->count = 0;
     if (!view->is_private || !ends_with_number(view->name)) return 0;
     // The suggestion is "@room-402917" if no login fits into a name.
-    bool is_fallback = strlen(view->name) == strlen("@room-") + NUMBER_DIGITS && has_part(view->name, "room");
+    bool is_fallback =
+        strlen(view->name) == strlen("@room-") + NUMBER_DIGITS && find_part(view->name, "room") != NULL;
     struct listing listing = {.reader = reader, .room_name = view->name, .others = others};
     if (store_room_members(store, &view->ref.uuid, 0, PARTICIPANTS_MAX + 2, add_member, &listing, err) < 0)
         return -1;
-    // One login tells the room from "@invoices-202612". The other users may have left, or have new logins.
-    if (!(listing.names_member || is_fallback) || listing.overflows || others->count < 2) others->count = 0;
+    // This excludes "@onboarding-cy-202612". Not all logins must match, because users can leave or get new logins.
+    bool is_suggested = is_fallback || listing.starts_with_member || listing.named >= 2;
+    if (!is_suggested || listing.overflows || others->count < 2) others->count = 0;
     return 0;
 }

@@ -22,6 +22,13 @@ def test_only_private_rooms_with_a_suggested_name_and_three_members_have_partici
     assert not any("participants" in room for room in ask_as(school, "bob", "GET", "/v1/read").json["rooms"])
 
 
+def test_the_name_must_start_with_a_login_or_contain_two(start):
+    school = School(start(), {}, "ann", "bob", "cy")
+    for name in "onboarding-cy-202612", "ann-left-gone-123456", "left-bob-cy-123456":
+        UserRoom.create(school, "ann", name, "bob", "cy", private=True)
+    assert set(participants(school, "bob")) == {"ann-left-gone-123456", "left-bob-cy-123456"}
+
+
 def test_a_list_of_participants_is_never_incomplete(start):
     *others, last = (f"user{number}" for number in range(21))
     school = School(start(), {}, "ann", *others, last)
