@@ -1,10 +1,12 @@
 // One connection's queue of room events. See subscription.h.
 #include "stream/rooms/subscription_private.h"
 
+#include "auth/principal.h"
 #include "base/clock.h"
 #include "stream/clients/subscriber_private.h"
 #include "stream/rooms/room_lookup.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
@@ -19,6 +21,8 @@
 
 // A node without quorum closes a subscription after this time, which outlasts an election and lets health checks fail.
 #define STRANDED_MS 5000u
+static_assert(STRANDED_MS >= PRINCIPAL_POLL_MS,
+              "an idle HTTP stream notices a lost quorum only at its next poll");
 // A subscription that began without quorum lasts longer, because there may be no better node.
 #define STRANDED_AGAIN_MS 30000u
 // The subscriptions are closed one step apart, so that their clients do not all reconnect at once.
