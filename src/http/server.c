@@ -102,8 +102,8 @@ static int start_sender(struct http_server *server, struct err *err) {
     if (server->push == NULL) return -1;
     server->logouts = logout_transport_open(server->sender, err);
     if (server->logouts == NULL) return -1;
-    server->missed = missed_open(server->sender, server->on.proposer, server->push, server->mailer,
-                                 missed_email_write, err);
+    server->missed = missed_open(server->on.directory, server->sender, server->on.proposer, server->push,
+                                 server->mailer, missed_email_write, err);
     if (server->missed == NULL) return -1;
     configure_notifications(server);
     return sender_start(server->sender, err);
@@ -284,6 +284,7 @@ void http_server_stop(struct http_server *server) {
     for (unsigned i = 0; i < server->workers_open; i++) worker_stop(&server->workers[i]);
     backups_fini(&server->backups);
     mailer_stop(server->mailer);
+    missed_stop(server->missed);
     sender_stop(server->sender);
     problem_monitor_close(server->monitor);
     server->monitor = NULL;

@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "notify/missed_select.h"
-#include "wire/missed_change.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -15,8 +14,8 @@
 #define REST_MS       1000u // Rounds follow the wall clock, which can jump.
 #define QUEUE_POLL_MS 20u
 #define QUEUED_MAX    3u
-#define DEFERRED_MAX                                                                                         \
-    20u // It replaces QUEUED_MAX after a deferral, so that a few full mailboxes stop nobody else.
+// It replaces QUEUED_MAX after a deferral, so that a few full mailboxes stop nobody else.
+#define DEFERRED_MAX     20u
 #define EMAIL_LASTS_MS   3600000u
 #define UNREAD_TOTAL_MAX 1000u // The counting of one kind of room stops here.
 #define ADDRESS_SIZE     sizeof((struct push_settings *)0)->address
@@ -26,6 +25,8 @@ struct missed {
     struct proposer *proposer;
     struct mailer *mailer;
     missed_writer *write;
+    const char *directory;
+    struct store *reader; // It belongs to the mail thread.
     atomic_uint queued;
     pthread_mutex_t lock; // It protects `address`.
     char address[ADDRESS_SIZE];
@@ -102,9 +103,23 @@ static bool count_room(const struct room_view *room, void *context) {
 
 // --- proposals -----------------------------------------------------------------------------------------------
 
-static bool is_never_outdated(const struct outgoing_email *email) {
-    (void)email;
-    return false;
+struct tracked_email {
+    struct outgoing_email email; // It comes first, so that outgoing_email_free frees the whole struct.
+    struct uuid account;
+};
+
+// An e-mail can wait for an hour while the mail server fails. If the database cannot be read, the e-mail is sent.
+static bool is_outdated(const struct outgoing_email *email) {
+    const struct uuid *uuid = &((const struct tracked_email *)email)->account;
+    struct missed *missed = email->context;
+    struct missed_user user;
+    struct account account;
+    if (missed->reader == NULL) missed->reader = store_open_reader(missed->directory, NULL);
+    int found = missed->reader != NULL ? store_missed_user(missed->reader, uuid, &user, NULL) : -1;
+    if (found == 1) found = store_find_uuid(missed->reader, uuid, &account, NULL, NULL);
+    if (found != 1) return found == 0;
+    bool has_visited = user.unanswered == 0;
+    return !user.reachable || user.turned_off || has_visited || strcmp(account.email, email->to) != 0;
 }
 
 static void on_freed(const struct outgoing_email *email) {
@@ -137,9 +152,11 @@ static int submit(struct missed *missed, struct change *change, const struct cod
 // Returns NULL if the address is unsafe or memory runs out.
 static struct outgoing_email *compose(struct missed *missed, struct store *store,
                                       const struct missed_letter *letter) {
-    static const struct email_tracker tracker = {is_never_outdated, on_freed};
-    struct outgoing_email *email = malloc(sizeof *email);
-    if (email == NULL) return NULL;
+    static const struct email_tracker tracker = {is_outdated, on_freed};
+    struct tracked_email *tracked = malloc(sizeof *tracked);
+    if (tracked == NULL) return NULL;
+    struct outgoing_email *email = &tracked->email;
+    tracked->account = letter->account.uuid;
     *email = (struct outgoing_email){
         .kind = EMAIL_MISSED, .lasts_ms = EMAIL_LASTS_MS, .tracker = &tracker, .context = missed};
     missed->queued++;
@@ -249,19 +266,29 @@ static int is_used(void *context, struct store *store, struct err *err) {
     return store_missed_limit(store, &limit, err) != 0 ? -1 : limit > 0;
 }
 
-struct missed *missed_open(struct sender *sender, struct proposer *proposer, struct push *push,
-                           struct mailer *mailer, missed_writer *write, struct err *err) {
+struct missed *missed_open(const char *directory, struct sender *sender, struct proposer *proposer,
+                           struct push *push, struct mailer *mailer, missed_writer *write, struct err *err) {
     static const struct transport transport = {is_used, step, reset};
     struct missed *missed = malloc(sizeof *missed);
     if (missed == NULL) {
         (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    *missed = (struct missed){
-        .sender = sender, .proposer = proposer, .mailer = mailer, .write = write, .selector.push = push};
+    *missed = (struct missed){.directory = directory,
+                              .sender = sender,
+                              .proposer = proposer,
+                              .mailer = mailer,
+                              .write = write,
+                              .selector.push = push};
     pthread_mutex_init(&missed->lock, NULL);
     sender_add(sender, &transport, missed);
     return missed;
+}
+
+void missed_stop(struct missed *missed) {
+    if (missed == NULL) return;
+    store_close(missed->reader);
+    missed->reader = NULL;
 }
 
 void missed_close(struct missed *missed) {

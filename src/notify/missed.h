@@ -28,9 +28,10 @@ typedef int missed_writer(struct mailer *mailer, struct store *store, const stru
 
 struct missed;
 // Adds the transport to a sender that has not started, after that of `push`. Returns NULL if out of memory.
-struct missed *missed_open(struct sender *sender, struct proposer *proposer, struct push *push,
-                           struct mailer *mailer, missed_writer *write, struct err *err);
-void missed_close(struct missed *missed); // Call it after sender_close and mailer_stop. Accepts NULL.
+struct missed *missed_open(const char *directory, struct sender *sender, struct proposer *proposer,
+                           struct push *push, struct mailer *mailer, missed_writer *write, struct err *err);
+void missed_stop(struct missed *missed);  // Call it between mailer_stop and proposer_close. Accepts NULL.
+void missed_close(struct missed *missed); // Call it after sender_close and missed_stop. Accepts NULL.
 
 // --- on any thread -------------------------------------------------------------------------------------------
 

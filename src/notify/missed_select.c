@@ -44,7 +44,7 @@ static void plan_rewind(struct missed_selector *selector, int64_t at_ms) {
 static int start_round(struct missed_selector *selector, struct store *store, int64_t now_ms,
                        struct err *err) {
     struct history_state history;
-    if (llabs(now_ms - selector->started_ms) < ROUND_GAP_MS) return 0;
+    if (!selector->was_full && llabs(now_ms - selector->started_ms) < ROUND_GAP_MS) return 0;
     selector->started_ms = now_ms;
     if (store_missed_site(store, now_ms, &selector->site, err) != 0 ||
         store_history_state(store, &history, err) != 0)
@@ -90,6 +90,7 @@ static int read_message(struct missed_selector *selector, struct store *store, i
     if (counts && !waits && keep_message(selector, store, &message, err) != 0) return -1;
     if (!waits) selector->position = query.position;
     if (!waits && !query.finished) return 0;
+    selector->was_full = selector->bytes >= ROUND_BYTES;
     // Direct rooms have the lowest numbers, so a user's first cause is a direct message if there is any.
     push_messages_sort_by_room(messages_of(selector), count_messages(selector));
     selector->phase = MISSED_EXAMINING;
@@ -223,4 +224,5 @@ void missed_selector_abandon(struct missed_selector *selector) {
     while (selector->entries != NULL) missed_selector_remove_first(selector);
     selector->phase = MISSED_RESTING;
     selector->position = 0;
+    selector->was_full = false;
 }

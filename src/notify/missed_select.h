@@ -35,6 +35,7 @@ struct missed_selector { // It starts as zeros, except for `push`.
     struct push_reader reader;
     struct buf messages; // an array of struct push_message
     size_t bytes;
+    bool was_full;               // The latest round left due messages, so the next round starts at once.
     size_t room_start, room_end; // the messages of the current room
     struct buf accounts;         // the UUIDs of that room's remaining candidates
     struct missed_entry *entries;

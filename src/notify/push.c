@@ -186,7 +186,7 @@ static void on_tested(struct http_post *post) {
     struct push_test *test = post->context;
     write_error(test);
     if (post->status >= 200 && post->status < 300)
-        push_queue_note_recovery(&test->push->queue, test->subscription.device.endpoint);
+        push_queue_note_recovery(&test->push->queue, &test->subscription);
     if (push_status_is_gone(post->status))
         sender_propose(test->push->sender,
                        &(struct change){.kind = CHANGE_PUSH_REMOVE, .uuid = test->subscription.id});

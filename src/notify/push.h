@@ -23,7 +23,7 @@ int push_write_metrics(struct push *push, struct buf *out);
 const char *push_remedy(struct push *push, const char *error);
 
 // Returns 1 if the account has a working subscription, 0 if not, and -1 on error. A subscription does not work if its
-// session has expired, push_origins excludes it, or its service currently fails for all devices or for this device.
+// session has expired, push_origins excludes it, its latest push failed, or its service fails for all devices.
 // Only the step of a transport that was added later may call this.
 int push_reaches(struct push *push, struct store *store, const struct uuid *account, struct err *err);
 

@@ -187,6 +187,7 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
         .room = message->room, .group = message->group, .pair = {message->pair[0], message->pair[1]}};
     struct room_ref room = stored_message_room(&row, account);
     recipient->account = *account;
+    recipient->level_since = 0;
     int found = store_room_view(store, account, &room, &recipient->view, err);
     if (found != 1 || recipient->view.number != message->room) return found < 0 ? -1 : 0;
     if (store_notify_level(store, account, &room, &recipient->level, err) != 0 ||
@@ -196,6 +197,7 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
         struct notify_default preset;
         if (store_notify_default(store, &room, &preset, err) != 0) return -1;
         recipient->level = preset.level;
+        recipient->level_since = preset.version;
     }
     return recipient->level != NOTIFY_NONE;
 }
@@ -205,9 +207,8 @@ int push_recipient_wants(const struct push_recipient *recipient, struct store *s
     if (uuid_equal(&message->author, &recipient->account) || message->id <= recipient->read ||
         message->id <= recipient->view.floor || message->clock < recipient->view.since)
         return 0;
-    if (recipient->level != NOTIFY_ALL && !message->mentions_everyone &&
-        !is_mentioned(message, &recipient->account))
-        return 0;
+    bool wants_all = recipient->level == NOTIFY_ALL && message->clock >= recipient->level_since;
+    if (!wants_all && !message->mentions_everyone && !is_mentioned(message, &recipient->account)) return 0;
     int blocks = store_blocks(store, &recipient->account, &message->author, err);
     return blocks < 0 ? -1 : !blocks;
 }

@@ -58,7 +58,8 @@ struct push_recipient {
     struct uuid account;
     struct room_view view;
     enum notify_level level;
-    uint64_t read; // the read marker
+    uint64_t level_since; // A room's default does not apply to the messages from before this revision.
+    uint64_t read;        // the read marker
 };
 // Returns 0 if the account cannot read the message's room, or wants no notifications from it.
 int push_recipient_find(struct push_recipient *recipient, struct store *store, const struct uuid *account,

@@ -55,6 +55,37 @@ struct push_entry {
     UT_hash_handle hh;
 };
 
+// A device whose latest attempt failed. The health of its service forgets that when another device gets a push.
+struct push_failing_device {
+    struct uuid subscription;
+    UT_hash_handle hh;
+};
+
+static struct push_failing_device *find_failing(const struct push_queue *queue,
+                                                const struct uuid *subscription) {
+    struct push_failing_device *device = NULL;
+    HASH_FIND(hh, queue->failing, subscription, sizeof *subscription, device);
+    return device;
+}
+
+static void forget_failing(struct push_queue *queue, struct push_failing_device *device) {
+    if (device == NULL) return;
+    assert(queue->failing != NULL && (device == queue->failing) == (device->hh.prev == NULL));
+    HASH_DEL(queue->failing, device);
+    free(device);
+}
+
+// At the limit, it replaces the device that was added first.
+static void add_failing(struct push_queue *queue, const struct uuid *subscription) {
+    if (find_failing(queue, subscription) != NULL) return;
+    if (HASH_COUNT(queue->failing) >= PUSH_QUEUE_MAX) forget_failing(queue, queue->failing);
+    struct push_failing_device *device = calloc(1, sizeof *device);
+    if (device == NULL) return;
+    device->subscription = *subscription;
+    HASH_ADD(hh, queue->failing, subscription, sizeof device->subscription, device);
+    if (device->hh.tbl == NULL) free(device);
+}
+
 static void finish(struct push_entry *entry) {
     entry->state = FINISHED;
     entry->hold_ms = 0;
@@ -95,6 +126,7 @@ static void note_failure(struct push_entry *entry) {
     bool temporary = push_status_is_temporary(post->status);
     uint64_t until_ms = now_ms + (temporary ? post->retry_after_ms : 0);
     entry->queue->counters.failed++;
+    add_failing(entry->queue, &entry->key.subscription);
     bool noted = push_health_note_failure(&service->health, service->origin, &entry->key.subscription, post,
                                           clock_wall_ms());
     if (noted && (service->health.failures == 1 || service->failed_ms < until_ms))
@@ -111,6 +143,7 @@ static void note_failure(struct push_entry *entry) {
 
 static void note_success(struct push_entry *entry) {
     entry->queue->counters.sent++;
+    forget_failing(entry->queue, find_failing(entry->queue, &entry->key.subscription));
     push_health_note_success(&entry->service->health, &entry->key.subscription, clock_wall_ms());
     finish(entry);
     if (entry->key.room != REMINDER_ROOM) return;
@@ -348,9 +381,10 @@ void push_queue_report(const struct push_queue *queue, struct send_cursor *curso
     str_copy(str_of(worst->health.error), cursor->error, sizeof cursor->error);
 }
 
-void push_queue_note_recovery(struct push_queue *queue, const char *endpoint) {
-    struct str origin = push_origins_match(queue->settings->origins, str_of(endpoint));
+void push_queue_note_recovery(struct push_queue *queue, const struct push_subscription *subscription) {
+    struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
     struct push_service *service = NULL;
+    forget_failing(queue, find_failing(queue, &subscription->id));
     if (origin.len > 0) HASH_FIND(hh, queue->services, origin.ptr, origin.len, service);
     if (service != NULL) push_health_forget_failures(&service->health);
 }
@@ -358,11 +392,10 @@ void push_queue_note_recovery(struct push_queue *queue, const char *endpoint) {
 bool push_queue_reaches(const struct push_queue *queue, const struct push_subscription *subscription) {
     struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
     struct push_service *service = NULL;
-    if (origin.len == 0 || has_lapsed(subscription)) return false;
+    if (origin.len == 0 || has_lapsed(subscription) || find_failing(queue, &subscription->id) != NULL)
+        return false;
     HASH_FIND(hh, queue->services, origin.ptr, origin.len, service);
-    if (service == NULL || service->health.failures == 0) return true;
-    const struct push_health *health = &service->health;
-    return !(health->reported && health->widespread) && !uuid_equal(&health->subscription, &subscription->id);
+    return service == NULL || !(service->health.reported && service->health.widespread);
 }
 
 void push_queue_clear(struct push_queue *queue) {
@@ -370,6 +403,7 @@ void push_queue_clear(struct push_queue *queue) {
     struct push_service *service, *next_service;
     HASH_ITER(hh, queue->entries, entry, next_entry) free_entry(queue, entry);
     HASH_ITER(hh, queue->services, service, next_service) free_service(queue, service);
+    while (queue->failing != NULL) forget_failing(queue, queue->failing);
     push_reader_fini(&queue->reader);
     buf_free(&queue->payload.json);
     queue->counters.pending = 0;

@@ -33,6 +33,7 @@ struct push_queue {
     struct push_reader reader;
     struct push_entry *entries;
     struct push_service *services;
+    struct push_failing_device *failing;
     struct push_payload payload;
 };
 
@@ -43,8 +44,8 @@ bool push_queue_needs_sweep(const struct push_queue *queue);
 // Lowers cursor->position so that a restart repeats the pushes that await their first response. Sets the cursor's
 // status to that of the worst failing service (push_health_is_worse).
 void push_queue_report(const struct push_queue *queue, struct send_cursor *cursor);
-// Forgets the failures of an endpoint's service, which has accepted a test notification.
-void push_queue_note_recovery(struct push_queue *queue, const char *endpoint);
+// Forgets the failures of a device and of its service, which has accepted a test notification.
+void push_queue_note_recovery(struct push_queue *queue, const struct push_subscription *subscription);
 void push_queue_clear(struct push_queue *queue); // Cancels all requests and frees all entries.
 // Returns whether a subscription works, as push_reaches (push.h) defines it.
 bool push_queue_reaches(const struct push_queue *queue, const struct push_subscription *subscription);

@@ -2,6 +2,7 @@
 #include "base/expiry_date.h"
 #include "wire/change.h"
 #include "wire/coder.h"
+#include "wire/missed_change.h"
 
 enum {
 #define EXTENSION_BIT(flag, level) BIT_##flag,
@@ -31,6 +32,10 @@ bool change_can_be_recorded(const struct change *change) {
 bool change_can_retire_secret(const struct change *change) {
     return change->kind == CHANGE_APP_SECRET || change->kind == CHANGE_APP_MODIFY ||
            change->kind == CHANGE_APP_DELETE;
+}
+
+bool change_can_keep_missed(const struct change *change) {
+    return change->kind == CHANGE_SETTING_PUT && strcmp(change->setting, MISSED_SETTING) == 0;
 }
 
 uint8_t change_extension_level(const struct change_extension *extension) {
@@ -73,6 +78,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->keeps_spent || change->kind == CHANGE_GRANT_REFRESH);
     coder_require(coder, !extension->retires_secret || change_can_retire_secret(change));
     coder_require(coder, !extension->erases_conversations || change->kind == CHANGE_USER_ERASE);
+    coder_require(coder, !extension->keeps_missed || change_can_keep_missed(change));
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

@@ -26,6 +26,8 @@
 //   retires_secret  A change that ends a secret's use by Linux hosts keeps its digest (store/signin/apps.h). The storage
 //             thread sets it once every node has the level.
 //   erases_conversations  A USER_ERASE also erases both sides of direct conversations (store/directory/erasure.h).
+//   keeps_missed  A SETTING_PUT of MISSED_SETTING keeps the waiting messages (store/messages/missed_mail.h). The storage
+//             thread sets it once every node has the level.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -34,7 +36,8 @@
     X(sets_expiry, 21)                                                                                       \
     X(expired, 21)                                                                                           \
     X(retires_secret, 21)                                                                                    \
-    X(erases_conversations, 21)
+    X(erases_conversations, 21)                                                                              \
+    X(keeps_missed, 22)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
@@ -58,8 +61,9 @@ struct coder;
 
 // Returns whether `recorded` can alter the effect of this change.
 bool change_can_be_recorded(const struct change *change);
-// The same for `retires_secret`.
+// The same for `retires_secret` and `keeps_missed`.
 bool change_can_retire_secret(const struct change *change);
+bool change_can_keep_missed(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.
 uint8_t change_extension_level(const struct change_extension *extension);
 // For change.c: encodes or decodes an extension that has at least one flag.

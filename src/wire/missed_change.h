@@ -11,6 +11,7 @@
 #include "wire/change.h"
 #include "wire/coder.h"
 
+#define MISSED_SETTING     "herald.mail.missed"
 #define MISSED_CLAIM_BYTES 33u
 #define MISSED_DROPS_MAX   500u // accounts in one change
 

@@ -62,6 +62,7 @@ void batch_choose_rules(struct change *change, uint8_t level) {
     change->guarded = change_is_of_private_setting(change);
     change->extension.recorded = false; // The storage thread decides this for each attempt.
     change->extension.retires_secret = false;
+    change->extension.keeps_missed = false;
 }
 
 static bool uses_site_passwords(const struct change *change) {

@@ -299,6 +299,8 @@ static void refuse_outdated(struct proposer *proposer, struct proposal **batch) 
             proposer->replica.level >= BATCH_HISTORY && change_can_be_recorded(&p->change);
         p->change.extension.retires_secret =
             proposer->replica.level >= BATCH_LEAVERS && change_can_retire_secret(&p->change);
+        p->change.extension.keeps_missed =
+            proposer->replica.level >= BATCH_NOTIFICATIONS && change_can_keep_missed(&p->change);
         uint8_t needed = batch_level_for(&p->change);
         if (needed < BATCH_REVISED || needed <= proposer->replica.level) {
             batch = &p->next;

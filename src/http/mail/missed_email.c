@@ -22,8 +22,8 @@ static int append_count(struct buf *body, const struct language *language, const
 
 int missed_email_write(struct mailer *mailer, struct store *store, const struct missed_letter *letter,
                        struct outgoing_email *email) {
-    char name[SITE_NAME_MAX + 1], token[2 * sizeof letter->token + 1] = "", link[URL_SIZE],
-                                                                   unsubscribe[URL_SIZE];
+    char name[SITE_NAME_MAX + 1], token[2 * sizeof letter->token + 1] = "";
+    char link[URL_SIZE], unsubscribe[URL_SIZE];
     struct buf subject = {0}, body = {0};
     const struct account *account = &letter->account;
     const char *site = site_name_read(store, name) ? name : "Herald";

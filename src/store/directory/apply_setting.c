@@ -1,4 +1,5 @@
 // What changes of settings and admin tokens do.
+#include "store/messages/missed_mail.h"
 #include "store/messages/webhooks_private.h"
 #include "store/signin/signin_private.h"
 
@@ -31,6 +32,7 @@ enum outcome apply_setting_put(struct store *store, const struct change *change,
     assert(change->value.len <= CHANGE_VALUE_MAX);
     enum outcome outcome = meet(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
+    if (change->extension.keeps_missed && missed_keep_waiting(store, err) != 0) return OUTCOME_FAILED;
     struct row row = row_begin(store, STATEMENT_SETTING_PUT);
     row_put_text(&row, change->setting);
     row_put_natural(&row, store->meta.clock + 1);

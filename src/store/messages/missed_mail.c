@@ -4,22 +4,26 @@
 #include "store/messages/messages_private.h"
 #include "store/send_cursors.h"
 #include "wire/known_settings.h"
-#include "wire/missed_change.h"
 #include "wire/preference_change.h"
 
 // Only a restore sets this cursor.
 static const struct uuid floor_cursor_id = {{'m', 'i', 's', 's', 'e', 'd'}};
+// It has the revision that turned e-mails on, if the setting has been written again since then.
+static const struct uuid since_cursor_id = {{'m', 'i', 's', 's', 'e', 'd', '-', 'o', 'n'}};
 
 // --- the site ------------------------------------------------------------------------------------------------
 
 static int read_setting(struct store *store, struct missed_site *site, struct err *err) {
     struct setting setting = {0};
+    struct send_cursor cursor;
     struct buf value = {0};
     int found = store_setting(store, MISSED_SETTING, &setting, &value, err);
     *site = (struct missed_site){
         .limit = known_setting_limit(known_setting_find(STR(MISSED_SETTING)), buf_str(&value)),
         .since = setting.version};
     buf_free(&value);
+    if (found == 1) found = store_send_cursor(store, &since_cursor_id, &cursor, err);
+    if (found == 1) site->since = cursor.position;
     return found < 0 ? -1 : 0;
 }
 
@@ -57,6 +61,13 @@ int missed_skip_restored(struct store *store, struct err *err) {
     if (store_missed_limit(store, &limit, err) != 0 || store_history_state(store, &history, err) != 0)
         return -1;
     return limit > 0 ? send_cursor_start(store, &floor_cursor_id, history.last_id, err) : 0;
+}
+
+int missed_keep_waiting(struct store *store, struct err *err) {
+    struct missed_site site;
+    if (read_setting(store, &site, err) != 0) return -1;
+    return site.limit > 0 ? send_cursor_start(store, &since_cursor_id, site.since, err)
+                          : send_cursor_delete(store, &since_cursor_id, err);
 }
 
 // --- users ---------------------------------------------------------------------------------------------------

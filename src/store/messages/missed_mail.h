@@ -9,15 +9,15 @@
 #pragma once
 
 #include "store/store.h"
+#include "wire/missed_change.h"
 
-#define MISSED_SETTING        "herald.mail.missed"
 #define MISSED_DAY_MS         INT64_C(86400000)
 #define MISSED_UNANSWERED_MAX 3u
 #define MISSED_RESERVE_SHARE  4u // Only direct messages may use the last quarter of the limit.
 
 struct missed_site {
     uint64_t limit; // e-mails a day; 0 turns them off
-    // As in struct room_view. These exclude the messages from before a restore and before the setting's last change.
+    // As in struct room_view. These exclude the messages from before a restore and before e-mails were turned on.
     uint64_t floor, since;
     uint64_t sent, dropped; // in the last day
 };
@@ -59,3 +59,5 @@ enum outcome apply_missed_drop(struct store *store, const struct change *change,
                                struct err *err);
 // Keeps the messages of a restored backup from causing e-mails.
 int missed_skip_restored(struct store *store, struct err *err);
+// Call it before the setting is written. If e-mails are already on, missed_site.since then keeps its value.
+int missed_keep_waiting(struct store *store, struct err *err);

@@ -53,6 +53,25 @@ def test_only_users_who_have_missed_a_message_get_an_email(site):
     assert site.received(*members[1:], unverified, outsider, of_deleted) == [0] * 9
 
 
+def test_a_queued_email_is_withdrawn_if_its_user_should_no_longer_get_it(site, smtp):
+    users = _, disabled, opted_out, moved, deleted, reader = site.users(6)
+    smtp.quota = 0
+    message = site.post("to=@general")
+    site.advance()
+    site.await_counts(sent=6, dropped=0)
+    site.change_user(disabled, disabled=True)
+    site.act(opted_out, "PUT", SWITCH, {"enabled": False})
+    site.change_user(moved, email="new@example.org", email_verified=True)
+    site.manage("DELETE", deleted.path)
+    site.act(reader, "PUT", "/v1/read?to=@general", {"id": message})
+    site.request("POST", "/v1/mail/test", {"to": "test@example.org"}, token=site.admin)  # It waits for a running attempt.
+    smtp.quota = None
+    site.server.signal(signal.SIGHUP)
+    smtp.wait(users[0].email)
+    eventually(lambda: metric(site, "herald_mail_queued") == 0, "the queue is empty")
+    assert site.received(*users) == [1, 0, 0, 0, 0, 0]
+
+
 def test_the_email_has_counts_and_links_but_no_text_author_or_room(site, smtp):
     user = add_user(site, name="Ida")
     group, muted = site.add_group(site.author, user), site.add_group(site.author, user)
@@ -258,8 +277,53 @@ def test_only_a_working_push_subscription_replaces_the_email(start, smtp, clock)
 
 
 @pytest.mark.long
+def test_a_refused_device_does_not_work_until_it_gets_a_push_itself(start, smtp, clock):
+    service = start.keep(PushService())
+    site = MissedSite(start(env=clock.env, address=ADDRESS, push_origins=service.origin, **smtp.options()), smtp, clock.jump)
+    users = _, pushed_again, _ = site.users(3)
+    phones = [service.subscribe(site.server, user.basic) for user in users]
+    service.statuses.update({phone.path: 403 for phone in phones})
+    site.post("to=@general")
+    eventually(lambda: metric(site, "herald_push_dropped_total") == 3, "the pushes are refused")
+    service.statuses.clear()
+    site.write_to(pushed_again)
+    eventually(lambda: metric(site, "herald_push_sent_total") == 1, "the next push is accepted")
+    assert phones[2].request("POST", "/v1/push/test").status < 300
+    site.settle()
+    assert site.received(*users) == [1, 0, 0]
+
+
+@pytest.mark.long
+def test_a_default_level_does_not_apply_to_earlier_messages(site):
+    mentioned, other = site.users(2)
+    site.post("to=@general", f"hello @{mentioned.login}")
+    site.manage("PUT", "/v1/notify?to=@general", {"default": "all"})
+    site.settle()
+    assert site.received(mentioned, other) == [1, 0]
+    site.post("to=@general", "hello")
+    site.advance()
+    site.smtp.wait(other.email)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("method, value", [("PUT", b"0"), ("DELETE", None)])
+def test_a_new_limit_keeps_waiting_messages_unless_emails_were_off(site, method, value):
+    users = before, while_off, waiting = site.users(3)
+    site.write_to(before)
+    site.set_limit(100)
+    site.manage(method, SETTING, value)
+    site.write_to(while_off)
+    site.set_limit(200)
+    site.write_to(waiting)
+    site.set_limit(300)
+    site.set_limit(300)
+    site.settle()
+    assert site.received(*users) == [0, 0, 1]
+
+
+@pytest.mark.long
 def test_deferred_emails_do_not_pause_a_password_reset(site, smtp):
-    *users, forgetful = site.users(11)
+    users = site.users(20)
     for user in users:
         smtp.replies[user.email] = ["452 4.2.2 Mailbox full"] * 20
         site.write_to(user)
@@ -267,16 +331,19 @@ def test_deferred_emails_do_not_pause_a_password_reset(site, smtp):
 
     def attempts():
         return sum(20 - len(replies) for replies in smtp.replies.values())
-    eventually(lambda: attempts() == 6, "their pause has grown to 32 seconds", 120)
-    assert reset(site, forgetful.login)[1] == "queued"
-    smtp.wait_link(forgetful.email)
-    # A shared pause would have ended by now, and the next attempt would directly follow the reset.
-    assert reset(site, add_user(site).login)[1] == "queued"
-    site.await_received(2)
-    assert attempts() == 6
+
+    def two_resets_arrive_within_one_pause():
+        before = attempts()
+        for forgetful in site.users(2):
+            assert reset(site, forgetful.login)[1] == "queued"
+            smtp.wait_link(forgetful.email)
+        return attempts() == before
+    site.await_counts(sent=20, dropped=0)
+    # If the pause were shared, an attempt would directly follow each reset. A slow run tries again in a later pause.
+    assert any(two_resets_arrive_within_one_pause() for _ in range(8))
     smtp.replies.clear()
     site.server.signal(signal.SIGHUP)
-    site.await_received(12)
+    eventually(lambda: site.received(*users) == [1] * 20, "the deferred e-mails arrive")
 
 
 @pytest.mark.long

@@ -1,12 +1,14 @@
 """E-mails about missed messages stay within their limit through an @all, a crash, a restore and a failover."""
 
+import time
+
 import pytest
 from herald_harness import eventually
 from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
-from herald_harness.missed_mail import ADDRESS, NEXT_DAY, SWITCH, MissedSite, unsubscribe_path
+from herald_harness.missed_mail import ADDRESS, DELAY, NEXT_DAY, SWITCH, MissedSite, unsubscribe_path
 from herald_harness.places import FakeTime, WallClock
 
 pytestmark = pytest.mark.long
@@ -56,6 +58,22 @@ def test_a_reset_arrives_within_a_quota_of_500_after_an_all_to_5000_users_and_a_
     assert has_no_repetition(smtp)
 
 
+def test_the_round_after_a_full_round_does_not_wait_for_a_minute(start, smtp, tmp_path):
+    clock = WallClock(tmp_path)
+    site = MissedSite(start(env=clock.env, address=ADDRESS, **smtp.options()), smtp, clock.jump)
+    import_users(site, 500)
+    room, user = site.add_group(site.author), add_user(site)
+    for _ in range(550):  # The mentions of a message need 8 kB, and a round holds 4 MiB.
+        site.post(f"to={room['name']}", " ".join(f"@user{number}" for number in range(500)))
+    site.write_to(user)
+    due = time.time() + DELAY
+
+    def arrives_while_the_clock_stands():
+        clock.jump(int(due - time.time()))
+        return smtp.sent_to(user.email)
+    eventually(arrives_while_the_clock_stands, "the second round sends the e-mail", 60)
+
+
 def test_a_crash_loses_no_waiting_message_and_a_restore_mails_no_old_one(start, smtp, tmp_path, home):
     clock = WallClock(tmp_path)
     options = {"env": clock.env, "address": ADDRESS} | smtp.options()
@@ -103,6 +121,7 @@ def test_a_new_coordinator_keeps_the_counts_and_every_node_unsubscribes(start, s
     site.post("to=@general")
     waiting = add_user(site)
     site.write_to(waiting)
+    site.set_limit(12)
     cluster.kill(number)
     site.advance()
     eventually(lambda: smtp.sent_to(waiting.email), "the new coordinator sends the e-mail", 90)
