@@ -84,7 +84,10 @@ struct counting {
 static bool count_room(const struct room_view *room, void *context) {
     struct counting *counting = context;
     const struct uuid *account = &counting->letter->account.uuid;
-    struct missed_count *count = room->ref.direct ? &counting->letter->direct : &counting->letter->rooms;
+    int direct = missed_is_direct(counting->store, account, room, counting->err);
+    counting->failed = direct < 0;
+    if (counting->failed) return false;
+    struct missed_count *count = direct == 1 ? &counting->letter->direct : &counting->letter->rooms;
     struct room_view view = *room;
     struct room_unread unread;
     enum notify_level level;
@@ -170,7 +173,8 @@ static int propose_email(struct missed *missed, struct store *store, const struc
                          struct err *err) {
     const struct missed_candidate candidate = *missed_selector_first(&missed->selector);
     char address[ADDRESS_SIZE];
-    struct missed_letter letter = {.address = copy_address(missed, address)};
+    struct missed_letter letter = {.address = copy_address(missed, address),
+                                   .room = candidate.links_room ? &candidate.room : NULL};
     struct counting counting = {store, site, &letter, err, false};
     struct history_state history;
     struct missed_user user;

@@ -16,7 +16,8 @@ struct missed_count {
 };
 
 struct missed_letter {
-    const char *address; // the URL of the web UI
+    const char *address;     // the URL of the web UI
+    const struct uuid *room; // the room that the link opens, or NULL
     struct account account;
     struct uuid token;
     struct missed_count direct, rooms;

@@ -2,6 +2,8 @@
 #include "notify/missed_select.h"
 
 #include "notify/push.h"
+#include "store/directory/last_active.h"
+#include "store/messages/participants.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -91,13 +93,38 @@ static int read_message(struct missed_selector *selector, struct store *store, i
     if (!waits) selector->position = query.position;
     if (!waits && !query.finished) return 0;
     selector->was_full = selector->bytes >= ROUND_BYTES;
-    // Direct rooms have the lowest numbers, so a user's first cause is a direct message if there is any.
     push_messages_sort_by_room(messages_of(selector), count_messages(selector));
     selector->phase = MISSED_EXAMINING;
     return 0;
 }
 
 // --- one user ------------------------------------------------------------------------------------------------
+
+int missed_is_direct(struct store *store, const struct uuid *account, const struct room_view *view,
+                     struct err *err) {
+    struct participants others;
+    if (view->ref.direct) return 1;
+    return store_participants(store, account, view, &others, err) != 0 ? -1 : others.count > 0;
+}
+
+static int is_direct_message(struct store *store, const struct uuid *account,
+                             const struct push_message *message, struct err *err) {
+    struct room_view view;
+    if (message->room <= ROOM_GENERAL) return push_message_is_direct(message);
+    int found = store_room_view(store, account, &(struct room_ref){.uuid = message->group}, &view, err);
+    return found == 1 ? missed_is_direct(store, account, &view, err) : found;
+}
+
+// An answer leaves the read marker where it is if the room has older unread messages. Returns 1, 0 or -1.
+static int has_posted_after(struct store *store, const struct push_recipient *recipient, uint64_t id,
+                            struct err *err) {
+    struct message_query query = {
+        .position = id, .kinds = MESSAGE_POSTED, .scan_max = SCAN_ROWS, .author = &recipient->account};
+    struct push_message answer = {0};
+    return store_messages_in(store, &recipient->view, 1, &query, take_first, &answer, err) < 0
+               ? -1
+               : answer.id != 0;
+}
 
 // Finds the newest of one room's messages that the user has missed. Returns 1, 0 or -1.
 static int find_cause(const struct missed_selector *selector, struct store *store,
@@ -116,7 +143,11 @@ static int find_cause(const struct missed_selector *selector, struct store *stor
     candidate->cause = messages[count].id;
     // Unlike the stored marker, this one also passes the messages from before the user joined.
     if (store_unread(store, &candidate->account, &recipient.view, &unread, err) != 0) return -1;
-    return candidate->cause > unread.read;
+    if (candidate->cause <= unread.read) return 0;
+    candidate->room = recipient.view.ref.uuid;
+    candidate->links_room = !recipient.view.ref.direct && !recipient.view.is_private;
+    found = has_posted_after(store, &recipient, candidate->cause, err);
+    return found < 0 ? -1 : !found;
 }
 
 // Returns the start of the day for whose end the user must wait, or 0. A drop is stored only once while the site is at
@@ -128,8 +159,19 @@ static int64_t waits_since(const struct missed_selector *selector, const struct 
     return dropped && !missed_site_has_room(&selector->site, direct) ? user->dropped_ms : 0;
 }
 
-static int add_candidate(struct missed_selector *selector, const struct missed_candidate *candidate,
-                         struct err *err) {
+// Replaces `earlier`, which is the user's entry for another room, or NULL.
+static int add_candidate(struct missed_selector *selector, struct store *store,
+                         struct missed_candidate *candidate, struct missed_entry *earlier, struct err *err) {
+    struct account account;
+    struct last_active last;
+    int found = store_find_uuid(store, &candidate->account, &account, NULL, err);
+    if (found != 1) return found;
+    if (store_last_active(store, &account, selector->started_ms, &last, err) != 0) return -1;
+    candidate->has_signed_in = last.is_known || (last.is_older && account.has_secret);
+    if (earlier != NULL) {
+        earlier->candidate = *candidate;
+        return 0;
+    }
     struct missed_entry *entry = calloc(1, sizeof *entry);
     if (entry == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     entry->candidate = *candidate;
@@ -143,15 +185,18 @@ static int examine_account(struct missed_selector *selector, struct store *store
     const struct push_message *messages = messages_of(selector) + selector->room_start;
     size_t count = selector->room_end - selector->room_start,
            rest = selector->accounts.len - sizeof(struct uuid);
-    struct missed_candidate candidate = {.direct = push_message_is_direct(messages)};
+    struct missed_candidate candidate = {0};
     struct missed_entry *entry = NULL;
     struct missed_user user;
     memcpy(&candidate.account, selector->accounts.data + rest, sizeof candidate.account);
     buf_truncate(&selector->accounts, rest);
     HASH_FIND(hh, selector->entries, &candidate.account, sizeof candidate.account, entry);
-    if (entry != NULL) return 0;
+    if (entry != NULL && entry->candidate.direct) return 0;
     if (store_missed_user(store, &candidate.account, &user, err) < 0) return -1;
     if (!missed_user_is_subscribed(&user) || messages[count - 1].id <= user.covered) return 0;
+    int direct = is_direct_message(store, &candidate.account, messages, err);
+    if (direct < 0 || (direct == 0 && entry != NULL)) return direct;
+    candidate.direct = direct == 1;
     int64_t since_ms = waits_since(selector, &user, candidate.direct);
     if (since_ms != 0) {
         // After the extra delay, the other e-mails of that round no longer count against the site's limit either.
@@ -162,7 +207,7 @@ static int examine_account(struct missed_selector *selector, struct store *store
     candidate.awaits_rewind = !candidate.direct && selector->rewind_ms != 0 &&
                               user.mailed_ms > selector->rewound_ms - MISSED_DAY_MS;
     int found = find_cause(selector, store, &user, messages, count, &candidate, err);
-    return found == 1 ? add_candidate(selector, &candidate, err) : found;
+    return found == 1 ? add_candidate(selector, store, &candidate, entry, err) : found;
 }
 
 // --- rooms ---------------------------------------------------------------------------------------------------
@@ -180,6 +225,7 @@ static int start_room(struct missed_selector *selector, struct store *store, str
 static int compare_priority(const struct missed_entry *left, const struct missed_entry *right) {
     const struct missed_candidate *a = &left->candidate, *b = &right->candidate;
     if (a->direct != b->direct) return a->direct ? -1 : 1;
+    if (a->has_signed_in != b->has_signed_in) return a->has_signed_in ? -1 : 1;
     return (a->mailed_ms > b->mailed_ms) - (a->mailed_ms < b->mailed_ms);
 }
 

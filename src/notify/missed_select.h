@@ -16,7 +16,10 @@
 struct missed_candidate {
     struct uuid account;
     uint64_t cause; // the ID of an unread message
-    bool direct;
+    bool direct;    // See missed_is_direct.
+    bool has_signed_in;
+    bool links_room; // The message is in `room`, which is neither direct nor private.
+    struct uuid room;
     // The user may have a direct message from their day of waiting, which a planned round has yet to find. A drop would
     // cover that message too.
     bool awaits_rewind;
@@ -41,14 +44,18 @@ struct missed_selector { // It starts as zeros, except for `push`.
     struct missed_entry *entries;
 };
 
+// Returns 1 for a direct conversation, also of several users (participants.h), 0 for another room, and -1 on error.
+int missed_is_direct(struct store *store, const struct uuid *account, const struct room_view *view,
+                     struct err *err);
+
 // Does one small piece of work, in any phase but MISSED_SELECTED. The phase stays MISSED_RESTING until a round is due.
 // `store` must hold a snapshot. After -1, call missed_selector_abandon.
 int missed_select(struct missed_selector *selector, struct store *store, int64_t now_ms, struct err *err);
 // Ends the round and frees its memory. The next round goes back.
 void missed_selector_abandon(struct missed_selector *selector);
 
-// In MISSED_SELECTED, returns the first candidate, and otherwise NULL. Users with a direct message come first, and then
-// those whose last e-mail is oldest.
+// In MISSED_SELECTED, returns the first candidate, and otherwise NULL. Users with a direct message come first, then
+// those who have ever signed in, and then those whose last e-mail is oldest.
 const struct missed_candidate *missed_selector_first(const struct missed_selector *selector);
 void missed_selector_remove_first(struct missed_selector *selector); // The last removal ends the round.
 // Fills `user`, and checks that the first candidate has still missed its message. Returns 1, 0 or -1.

@@ -23,13 +23,15 @@ static int append_count(struct buf *body, const struct language *language, const
 int missed_email_write(struct mailer *mailer, struct store *store, const struct missed_letter *letter,
                        struct outgoing_email *email) {
     char name[SITE_NAME_MAX + 1], token[2 * sizeof letter->token + 1] = "";
-    char link[URL_SIZE], unsubscribe[URL_SIZE];
+    char link[URL_SIZE], unsubscribe[URL_SIZE], room[UUID_TEXT_SIZE] = "";
     struct buf subject = {0}, body = {0};
     const struct account *account = &letter->account;
     const char *site = site_name_read(store, name) ? name : "Herald";
     const struct language *language = language_of_text(language_of_site(store), opening);
     hex_write(&letter->token, sizeof letter->token, token);
-    (void)snprintf(link, sizeof link, "%s/#stream", letter->address);
+    if (letter->room != NULL) uuid_format(letter->room, room);
+    (void)snprintf(link, sizeof link, "%s/#stream%s%s", letter->address, letter->room != NULL ? "?room=" : "",
+                   room);
     (void)snprintf(unsubscribe, sizeof unsubscribe, "%s" UNSUBSCRIBE_PATH "%s", letter->address, token);
     const struct placeholder values[] = {
         {"site", str_of(site)},

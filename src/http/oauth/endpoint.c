@@ -12,6 +12,7 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/page.h"
 #include "http/oauth/provider.h"
+#include "http/ops/site_name.h"
 #include "http/routes.h"
 #include "http/signin/cookie.h"
 #include "http/signin/credentials.h"
@@ -180,6 +181,9 @@ enum step_result oauth_send_page(struct call *call, unsigned status, const char 
 enum step_result oauth_send_notice(struct call *call, unsigned status, const char *title, const char *text,
                                    const char *button) {
     struct page page = begin_page(call, title, text, NULL);
+    char site[SITE_NAME_MAX + 1];
+    if (site_name_read(worker_store(call->worker), site))
+        page.rc |= oauth_html_append(page.out, "<p><strong>", str_of(site), "</strong></p>\n");
     if (button != NULL)
         page_put(&page, "<form method=\"post\"><button class=\"main\">", button, "</button></form>\n");
     page.rc |= buf_printf(page.out, "<a href=\"%s#account\">", root_of(call));

@@ -90,7 +90,9 @@ function missedMessages(herald, refresh) {
   const field = {
     name: "missed",
     label: "E-mails about missed messages per day",
-    hint: "They go to users without push notifications. 0 turns them off. Stay well below your mail provider’s quota.",
+    hint:
+      "They go to users without push notifications. 0 turns them off. Stay well below your mail provider’s quota. " +
+      "A quarter is reserved for direct messages.",
     inputMode: "numeric",
   };
   const whole = form([field, counts], "Save limit", async ({ missed }) => {

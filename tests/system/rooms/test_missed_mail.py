@@ -1,5 +1,6 @@
 """E-mails about missed messages: who gets one, what it says, and how a user turns them off."""
 
+import html
 import re
 import signal
 
@@ -30,6 +31,13 @@ def site(start, smtp, clock):
 
 def metric(site, name):
     return int(re.search(rf"(?m)^{re.escape(name)} (\d+)", site.request("GET", "/metrics", token=site.admin).body.decode())[1])
+
+
+def private_room(site, name, *members):
+    room = site.act(site.author, "POST", "/v1/rooms", {"name": name, "private": True})["uuid"]
+    for member in members:
+        site.act(site.author, "PUT", f"/v1/rooms/{room}/members/{member.uuid}", {})
+    return room
 
 
 def test_only_users_who_have_missed_a_message_get_an_email(site):
@@ -91,6 +99,16 @@ def test_the_email_has_counts_and_links_but_no_text_author_or_room(site, smtp):
         assert private not in (email.text + email.raw.decode()).lower()
 
 
+def test_the_link_opens_the_room_unless_it_is_private(site, smtp):
+    in_group, in_private = site.users(2)
+    group = site.add_group(site.author, in_group)["uuid"]
+    for room in group, private_room(site, "secret-room", in_private):
+        site.post(f"to={room}")
+    site.advance()
+    assert f"{ADDRESS}/#stream?room={group}" in smtp.wait(in_group.email).text.splitlines()
+    assert f"{ADDRESS}/#stream" in smtp.wait(in_private.email).text.splitlines()
+
+
 def test_only_a_post_with_the_token_unsubscribes_and_the_token_does_nothing_else(site, smtp):
     user, other = site.users(2)
     site.write_to(user)
@@ -103,12 +121,14 @@ def test_only_a_post_with_the_token_unsubscribes_and_the_token_does_nothing_else
     site.write_to(user)
     site.advance(NEXT_DAY)
     smtp.wait(user.email, 2)
+    site.manage("PUT", "/v1/settings/herald.name", b"<Choir>")
 
     def revision():
         return site.request("GET", SWITCH, user=user.basic).header("herald-clock")
     before = revision()
     page = site.request("GET", path)
     assert Page(page).all("form") == [{"method": "post"}] and user.login not in page.body.decode()
+    assert b"<Choir" not in page.body and "<Choir>" in html.unescape(page.body.decode())
     assert (page.header("referrer-policy"), page.header("cache-control")) == ("no-referrer", "no-store")
     assert site.request("HEAD", path).status == 200
     for wrong in "0" * 32, token[:-2], token + "00", "x" * 32, user.uuid.replace("-", ""):
@@ -163,6 +183,43 @@ def test_direct_messages_come_first_within_a_round(site):
     site.advance()
     site.await_counts(sent=1, dropped=7)
     site.smtp.wait(users[3].email, 2)
+
+
+@pytest.mark.long
+def test_users_who_have_signed_in_come_before_unused_accounts(site):
+    site.set_limit(1)
+    user = site.users(7)[3]
+    site.sign_in(user)
+    for day in 1, 2:
+        site.post("to=@general")
+        site.advance(NEXT_DAY)
+        site.await_received(day)
+        site.await_counts(sent=1, dropped=6)
+        assert site.received(user) == [day]
+
+
+@pytest.mark.long
+def test_a_conversation_of_three_counts_as_direct_messages(site, smtp):
+    site.set_limit(4)
+    members = site.users(7)[2:4]
+    name = site.act(site.author, "GET", f"/v1/rooms?members={members[0].uuid}+{members[1].uuid}")["free_name"]
+    site.post("to=@general")
+    site.post(f"to={private_room(site, name, *members)}")
+    site.advance()
+    site.await_received(3)
+    assert site.received(*members) == [1, 1]
+    assert {"Direct messages: 1", "Messages in rooms: 1"} <= set(smtp.wait(members[0].email).text.splitlines())
+
+
+@pytest.mark.long
+def test_an_answered_message_causes_no_email(site):
+    users = answered, earlier, elsewhere = site.users(3)
+    site.act(earlier, "POST", "/v1/activities?to=@general", {"text": "hello"})
+    site.post("to=@general")
+    site.act(answered, "POST", "/v1/activities?to=@general", {"text": "yes"})
+    site.act(elsewhere, "POST", f"/v1/activities?with={site.author.login}", {"text": "hello"})
+    site.settle()
+    assert site.received(*users) == [0, 1, 1]
 
 
 @pytest.mark.long

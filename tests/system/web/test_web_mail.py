@@ -174,6 +174,7 @@ def test_the_unsubscribe_link_opens_a_page_with_a_button(driver, start, smtp, tm
     member, = site.users(1)
     site.write_to(member)
     site.advance()
+    site.manage("PUT", "/v1/settings/herald.name", b"City Choir")
     window = driver.open(f"http://127.0.0.1:{site.server.http_port}{unsubscribe_path(smtp.wait(member.email))}")
     check_screen(window, "unsubscribe")
     window.press("Unsubscribe")
