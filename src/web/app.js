@@ -413,7 +413,7 @@ async function start() {
   const owner = secret ? await linkOwner(secret) : null;
   if (!owner) forgetLink("link");
   if (secret && !owner) await resume();
-  /** @type {{login?: string, words?: string, isSpent?: true} | undefined} */
+  /** @type {{login?: string, words?: string, isSpent?: true, hasSignedUp?: true} | undefined} */
   let prompt;
   if (signup) {
     const module = await import("./account/signup.js").catch(explainImport).catch((why) => void toast(why.message));

@@ -132,6 +132,14 @@ export async function offerVerification(herald) {
   );
 }
 
+/** @param {Refused} why */
+const explain = (why) =>
+  why.code === "email_taken"
+    ? t(
+        "Another account already has this address. If it is yours, sign in with the address, or choose “Forgot password?” on the sign-in page.",
+      )
+    : why.message;
+
 /**
  * Uses a verification link and shows the result. Resolves to false if the link belongs to another user, so that it can be tried again.
  * @param {Herald} herald @param {string} link
@@ -154,7 +162,7 @@ export async function confirmAddress(herald, link) {
     forgetLink("verify");
     return true;
   } catch (why) {
-    box(t("The address was not verified"), make("p", {}, /** @type {Error} */ (why).message), inRow(close));
+    box(t("The address was not verified"), make("p", {}, explain(/** @type {Refused} */ (why))), inRow(close));
     if (/** @type {Refused} */ (why).status === 403) return false;
     forgetLink("verify");
     return true;
@@ -164,7 +172,7 @@ export async function confirmAddress(herald, link) {
 /**
  * Uses a verification link while nobody is signed in, which works only in the browser of the sign-up.
  * Returns what the sign-in page should show. With `isSpent`, the link is of no further use.
- * @param {Herald} herald @param {string} link @returns {Promise<{words: string, login?: string, isSpent?: true}>}
+ * @param {Herald} herald @param {string} link @returns {Promise<{words: string, login?: string, isSpent?: true, hasSignedUp?: true}>}
  */
 export async function confirmWithReceipt(herald, link) {
   let result;
@@ -180,15 +188,17 @@ export async function confirmWithReceipt(herald, link) {
         "Sign in with your username to verify your e-mail address. If you have forgotten your username or password, open the link in the browser in which you signed up, or ask an admin.",
       ),
     };
-  if (!result.login && result.status !== 422)
+  if (!result.login && result.status !== 422 && result.code !== "email_taken")
     return { words: t("Your address was not verified: {reason}", { reason: result.message }) };
   forgetLink("verify");
+  if (result.code === "email_taken") return { words: explain(result), isSpent: true };
   if (!result.login)
     return { words: t("This link has been used or has expired. Sign in, or choose “Forgot password?”."), isSpent: true };
   storeReceipt(herald, result.login, null);
   return {
     words: t("Your e-mail address is verified. You can now sign in, or reset a forgotten password."),
     login: result.login,
+    hasSignedUp: true,
     isSpent: true,
   };
 }

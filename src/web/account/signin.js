@@ -34,8 +34,11 @@ const CODE = {
 };
 const KEEP = { name: "keep", label: t("Keep me signed in on this device"), type: "checkbox" };
 
+// Tablets do not count, because schools and families share them.
+const isPhone = () => matchMedia("(pointer: coarse)").matches && Math.min(screen.width, screen.height) < 600;
+
 // Users install the app for push, which needs a kept session.
-const keepField = () => ({ ...KEEP, checked: isAppleApp() });
+export const keepField = (hasSignedUp = false) => ({ ...KEEP, checked: isAppleApp() || (hasSignedUp && isPhone()) });
 
 /** @returns {Field[]} */
 export const newAccountFields = () => [
@@ -96,7 +99,10 @@ function signInForm(fields, action, send, ...more) {
       send(values).catch((why) => {
         // The limit on wrong codes lasts up to an hour, which is too long for an automatic retry.
         if (values.code && why.status === 429) throw new Error(why.message);
-        if (why.code === "credentials_wrong" && why.field === "password") why.message = t("Incorrect username or password.");
+        if (why.code === "credentials_wrong" && why.field === "password")
+          why.message = values.login?.includes("@")
+            ? t("Incorrect username or password. If your e-mail address is not verified yet, enter your username.")
+            : t("Incorrect username or password.");
         if (why.code !== "code_required" || !label.hidden) throw why;
         label.hidden = false;
         code.focus();
@@ -197,7 +203,7 @@ export function showGate(about, title, words, content, more) {
  * @param {string} [owner] The username of the link's owner.
  * @param {{name: string, destination: Content[0], login?: string}} [app] The application that the user signs in to, the
  * paragraph that says where the browser goes afterwards, and the username to suggest.
- * @param {{login?: string, words?: string}} [prompt] The username and the instruction that follow from a sign-up or its e-mail.
+ * @param {{login?: string, words?: string, hasSignedUp?: true}} [prompt] The presets that follow from a sign-up or its e-mail.
  * @returns {Promise<void>}
  */
 export function gate(page, secret, owner, app, prompt) {
@@ -236,7 +242,7 @@ export function gate(page, secret, owner, app, prompt) {
             ? t("Sign in to open your applications.")
             : (prompt?.words ?? t("Sign in to read and send messages.")),
         signInForm(
-          [{ ...LOGIN, value: (app ?? prompt)?.login }, PASSWORD, CODE, keepField()],
+          [{ ...LOGIN, value: (app ?? prompt)?.login }, PASSWORD, CODE, keepField(prompt?.hasSignedUp)],
           t("Sign in"),
           async ({ login, password, keep, code }) => {
             await herald.signIn(login, password, keep, code);

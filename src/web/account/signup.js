@@ -3,7 +3,7 @@ import { form, make, name, setPasswordMin, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
 import { forgetLink, storeReceipt } from "./detours.js";
 import { inform } from "./forgot_password.js";
-import { link, newAccountFields, showGate } from "./signin.js";
+import { keepField, link, newAccountFields, showGate } from "./signin.js";
 import { language, t } from "../language.js";
 
 /** @type {Record<string, string>} */
@@ -49,9 +49,6 @@ const perhapsDone = (login) =>
     { username: login },
   );
 
-// Tablets do not count, because schools and families share them.
-const isPhone = () => matchMedia("(pointer: coarse)").matches && Math.min(screen.width, screen.height) < 600;
-
 /** @param {boolean} isSent @param {string} address */
 const explainVerification = (isSent, address) =>
   inform(
@@ -79,8 +76,8 @@ class Visit {
   }
 
   /** @param {string} title @param {string} words @param {string} [note] */
-  #showResult(title, words, note) {
-    const next = form(note ? [make("p", {}, note)] : [], t("Continue to sign-in"), async () =>
+  #showResult(title, words, note, action = t("Continue to sign-in")) {
+    const next = form(note ? [make("p", {}, note)] : [], action, async () =>
       this.done(progress().waiting ?? progress().unanswered),
     );
     showGate(this.herald.about, title, words, next);
@@ -103,7 +100,12 @@ class Visit {
   /** @param {Refused} why */
   showInvalid(why) {
     const { unanswered } = progress();
-    this.#showResult(t("This sign-up link does not work"), explain(why), unanswered && perhapsDone(unanswered));
+    this.#showResult(
+      t("This sign-up link does not work"),
+      explain(why),
+      unanswered && perhapsDone(unanswered),
+      t("Already have an account? Sign in"),
+    );
   }
 
   /** @param {Offer | Refused} offer @param {() => unknown} signOut */
@@ -113,7 +115,10 @@ class Visit {
     showGate(
       this.herald.about,
       t("You are already signed in"),
-      works ? t("This link creates a new account. To join a group with your present account, ask an admin.") : explain(offer),
+      // A member needs no new link, but an admin may be testing this link.
+      works || !this.herald.me?.admin
+        ? t("This link creates a new account. To join a group with your present account, ask an admin.")
+        : explain(offer),
       form(
         [],
         t("Continue as {username}", { username: login }),
@@ -126,7 +131,7 @@ class Visit {
   /** @param {Offer} offer */
   showForm(offer) {
     const { about } = this.herald,
-      [login, fullName, password, keep] = newAccountFields(),
+      [login, fullName, password] = newAccountFields(),
       groups = new Intl.ListFormat(language, { type: "unit" }).format(offer.groups.map((group) => group.name));
     setPasswordMin(offer.password_min);
     showGate(
@@ -141,7 +146,7 @@ class Visit {
           about.private ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
           about.mail ? { ...EMAIL, hint: t("Optional. You need it to reset a forgotten password.") } : EMAIL,
           password,
-          ...(offer.needs_approval ? [] : [{ ...keep, checked: keep.checked || isPhone() }]),
+          ...(offer.needs_approval ? [] : [keepField(true)]),
         ],
         offer.needs_approval ? t("Request account") : t("Create account"),
         (values) => this.#submit(offer, values),

@@ -2,7 +2,7 @@
 import { box, button, closer, destructive, form, inRow, make, name, toast, when } from "../dom.js";
 import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
-import { confirmRemoval, historyForm, levelChoice, levelControl, pastChoice, saveEachChoice } from "./room_options.js";
+import { confirmRemoval, GENERAL, historyForm, levelChoice, levelControl, pastChoice, saveEachChoice } from "./room_options.js";
 import { readText } from "./settings.js";
 import { unixSection } from "./unix.js";
 import { allGroups, marks } from "./users.js";
@@ -13,8 +13,6 @@ import { isMember } from "../chat/chat_user_search.js";
 
 // Maximum number of suggestions in the "Add member" search.
 const ENOUGH = 8;
-// General contains every user, so its member list here holds only its moderators and muted users.
-const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 // No group has this UUID. As a room's `speakers`, it lets only moderators post.
 const NO_GROUP = "00000000-0000-0000-0000-000000000001";
 

@@ -2,6 +2,7 @@
 import { form, make, toast, when } from "../dom.js";
 import { confirmAction, Edits } from "../panel.js";
 
+export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const DAY = 86_400_000;
 /** @type {Record<string, number>} The units of the server's durations, in milliseconds. */
 const DURATIONS = { "": 1, ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: DAY };
@@ -56,10 +57,10 @@ export const pastChoice = (value) =>
 
 // Creates the control for a room's default notification level.
 /** @param {string} value */
-export const levelChoice = (value) =>
+export const levelChoice = (value, label = "Notify members of") =>
   dropDown(
     "default",
-    "Notify members of",
+    label,
     [
       ["all", "All messages"],
       ["mentions", "Mentions"],
@@ -92,18 +93,24 @@ export function saveEachChoice(input, save, saved) {
   return wrong;
 }
 
-// Returns the control for the default level of an existing room, or an empty string while a node lacks the feature.
+// Resolves to a falsy value if the room is gone, which the caller's own request explains, or while a node lacks the feature.
+/** @param {SessionClient} herald @param {string} uuid */
+export const readLevel = async (herald, uuid) =>
+  (await herald.supports("notifications")) &&
+  herald.request("GET", `/v1/notify?to=${uuid}`).catch((why) => (why.status === 404 ? null : Promise.reject(why)));
+
+/** @param {Herald} herald @param {string} uuid @param {string} level */
+export const writeLevel = (herald, uuid, level) => herald.request("PUT", `/v1/notify?to=${uuid}`, { default: level });
+
+// Returns the control for the default level of an existing room, or an empty string.
 /** @param {SessionClient} herald @param {string} uuid */
 export async function levelControl(herald, uuid) {
-  if (!(await herald.supports("notifications"))) return "";
-  const path = `/v1/notify?to=${uuid}`;
-  // The caller's own request explains that a room is gone.
-  let saved = await herald.request("GET", path).catch((why) => (why.status === 404 ? null : Promise.reject(why)));
+  let saved = await readLevel(herald, uuid);
   if (!saved) return "";
   const { input, whole } = levelChoice(saved.default);
   /** @param {string} level */
   const save = async (level) => {
-    await herald.request("PUT", path, { default: level });
+    await writeLevel(herald, uuid, level);
     saved = { default: level };
   };
   whole.append(saveEachChoice(input, save, () => saved.default));

@@ -8,6 +8,7 @@ import { checkbox, confirmAction } from "../panel.js";
 import { tabStorage } from "../session.js";
 import { FORCED, leftovers, loadPrivacy, OPEN_MEANS, PRIVATE_MEANS, setPrivate } from "./privacy.js";
 import { differs, FINISHED, hasAddedUsers, SETUP } from "./problems.js";
+import { GENERAL, levelChoice, readLevel, writeLevel } from "./room_options.js";
 import { readText, writeText } from "./settings.js";
 import { siteLanguageField, siteNameField } from "./site.js";
 
@@ -29,22 +30,26 @@ const MISSED_PER_DAY = "200";
 /** @param {string} href @param {string} text */
 const go = (href, text) => make("a", { href }, text);
 
-/** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
-async function nameStep({ herald, about: { site_name: saved = "" } }, next) {
+/** @param {AppPage} page @param {boolean} hasUsers @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
+async function nameStep({ herald, about: { site_name: saved = "" } }, hasUsers, next) {
   // English needs no setting, so only an admin with another language has a choice left, until the setup is finished.
   const keepsEnglish = language === "en" || (await readText(herald, SETUP)).split(" ").includes(FINISHED),
     chosen = (await readText(herald, LANGUAGE)) || (keepsEnglish ? "en" : ""),
-    done = Boolean(saved && chosen);
+    done = Boolean(saved && chosen),
+    general = !done && (await readLevel(herald, GENERAL));
   const ask = (/** @type {HTMLElement | null} */ skip) => {
     const field = siteNameField(saved),
-      menu = siteLanguageField(chosen || language);
+      menu = siteLanguageField(chosen || language),
+      // A new site makes its announcements in General. A site that has users keeps its level.
+      level = general && levelChoice(hasUsers ? general.default : "all", "In the room General, notify members of");
     Object.assign(field.input, { required: true, pattern: ".*\\S.*" });
     const save = async () => {
+      if (level) await writeLevel(herald, GENERAL, level.input.value);
       await writeText(herald, LANGUAGE, menu.input.value);
       await writeText(herald, "herald.name", field.input.value.trim());
       await next();
     };
-    return form([field.whole, menu.whole], "Save", save, skip);
+    return form([field.whole, menu.whole, ...(level ? [level.whole] : [])], "Save", save, skip);
   };
   const result = () =>
     make(
@@ -130,6 +135,16 @@ const linkStep = (id, title, done, text, ...links) => ({
   content: (skip) => [make("p", "soft", text), make("div", "row step-links", ...links, skip)],
 });
 
+/** @param {AppPage} page */
+const addressStep = async ({ herald }) =>
+  linkStep(
+    "address",
+    "Verify your e-mail address",
+    Boolean((await herald.request("GET", `/v1/identities/${herald.me?.uuid}`)).email_verified),
+    "Admins with a verified address get e-mails about sign-up requests and problems.",
+    go("#account", "Go to your address"),
+  );
+
 /** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep[]>} */
 async function loadSteps(page, next) {
   const { herald } = page;
@@ -140,18 +155,20 @@ async function loadSteps(page, next) {
     herald.request("GET", `/v1/identities/${herald.me?.uuid}/credentials`),
     herald.loadAbout(),
   ]);
+  const hasUsers = await hasAddedUsers(herald, herald.me, privacy);
   return [
-    await nameStep(page, next),
+    await nameStep(page, hasUsers, next),
     accessStep(page, privacy, next),
     linkStep(
       "users",
       "Add users",
-      (await hasAddedUsers(herald, herald.me, privacy)) || (await hasSignupLink(herald)),
+      hasUsers || (await hasSignupLink(herald)),
       "Share a link with which users create their own accounts, add users one by one, or import a spreadsheet.",
       go("#signups?new", "Create a sign-up link"),
       go("#people", "Go to Users"),
       go("#import", "Import a list"),
     ),
+    ...(page.about.mail ? [await addressStep(page)] : []),
     ...(page.about.mail && (await herald.supports("notifications")) ? [await missedStep(page, next)] : []),
     linkStep(
       "application",

@@ -124,7 +124,15 @@ export async function createLink(page, changed) {
     addressWarning(page),
     form(
       [
-        { name: "uses", label: "Maximum number of users", type: "number", min: 1, max: 10_000, value: 1 },
+        {
+          name: "uses",
+          label: "Maximum number of users",
+          hint: "Raise it if several users will share the link.",
+          type: "number",
+          min: 1,
+          max: 10_000,
+          value: 1,
+        },
         groups.whole,
         expires.whole,
         approve.whole,

@@ -12,6 +12,7 @@ from herald_harness.factors import Authenticator
 from herald_harness.mail_server import MailServer
 
 STATES = "Array.from(document.querySelectorAll('[data-step]'), (one) => one.dataset.state).join(' ')"
+GENERAL_LEVEL = "/v1/notify?to=@general"
 REMINDER = "The setup is not finished."
 
 
@@ -74,6 +75,7 @@ def test_the_first_admin_names_the_site_and_makes_it_private_by_keyboard(window,
     steps(window, "done done open open open")
     window.reads("Self-registered accounts (1)")
     assert window.run("return document.title") == "Setup · Harbour School"
+    assert ask(server, "GET", GENERAL_LEVEL)["default"] == "all"
     assert register(server, "stranger") in (401, 403)
     window.press("office")
     window.reads("1 user matching “office”")
@@ -111,8 +113,25 @@ def test_a_finished_site_stays_english_for_an_admin_with_another_language(window
 
 
 @pytest.mark.long
-def test_a_server_with_mail_offers_emails_about_missed_messages(window, start, tmp_path):
-    server = start(**start.keep(MailServer(tmp_path)).options())
+@pytest.mark.parametrize("general", ["on", "off"])
+def test_naming_a_site_that_has_users_keeps_the_level_of_general(window, start, general):
+    server = with_admin(start())
+    ask(server, "POST", "/v1/identities", {"login": "ann"})
+    ask(server, "PUT", "/v1/settings/herald.general", general.encode())
+    window.go(f"http://127.0.0.1:{server.http_port}/#setup")
+    sign_in(window)
+    window.type("[name=name]", "Harbour")
+    check_screen(window, f"setup-general-{general}")
+    window.press("Save")
+    window.reads("Harbour · English")
+    ask(server, "PUT", "/v1/settings/herald.general", b"on")
+    assert ask(server, "GET", GENERAL_LEVEL)["default"] == "mentions"
+
+
+@pytest.mark.long
+def test_a_server_with_mail_asks_for_an_address_and_offers_emails_about_missed_messages(window, start, tmp_path):
+    smtp = start.keep(MailServer(tmp_path))
+    server = start(**smtp.options())
     window.go(f"http://127.0.0.1:{with_admin(server).http_port}/#setup")
     sign_in(window)
     window.find("[data-step=missed][data-state=open]")
@@ -122,6 +141,18 @@ def test_a_server_with_mail_offers_emails_about_missed_messages(window, start, t
     window.press("Turn on e-mails")
     window.find("[data-step=missed][data-state=done]")
     assert ask(server, "GET", "/v1/mail")["missed"]["limit"] == 200
+    window.find("[data-step=address][data-state=open]")
+    window.look(1200)
+    window.press("Go to your address")
+    window.press("Add address…")
+    window.type("dialog [name=email]", "admin@example.org")
+    window.press("Save")
+    link = smtp.wait("admin@example.org").link
+    window.go("about:blank")
+    window.go(link)
+    window.reads("E-mail address verified")
+    show(window, "setup")
+    window.find("[data-step=address][data-state=done]")
 
 
 @pytest.mark.long

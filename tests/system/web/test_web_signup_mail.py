@@ -95,6 +95,8 @@ def test_an_applicant_waits_and_then_opens_the_email_in_another_browser(site, pa
     page.press("Continue to sign-in")
     page.submit(password=PASSWORD)
     shows(page, "your request still awaits approval", "signup-still-waits")
+    page.submit(login=EMAIL, password=PASSWORD)
+    shows(page, "Incorrect username or password. If your e-mail address")
     site.manage("POST", f"{REQUESTS}/{site.manage('GET', REQUESTS)['requests'][0]['id']}")
     page.window.run("localStorage.clear()")
     visit(page, site.smtp.wait(EMAIL).link)
@@ -112,7 +114,7 @@ def test_two_members_share_a_browser_and_a_mailbox_and_open_a_link_again(site, p
     shows(page, "Your e-mail address is verified.")
     assert field(page, "login")["value"] == "ann"
     visit(page, second)
-    shows(page, "Your address was not verified:", "signup-shared-mailbox")
+    shows(page, "Another account already has this address.", "signup-shared-mailbox")
     page.window.run("localStorage.clear()")
     visit(page, first)
     shows(page, "This link has been used or has expired. Sign in", "signup-spent")
@@ -137,6 +139,35 @@ def test_a_member_whose_email_was_lost_is_offered_another(site, page):
     page.visit(site.smtp.wait(EMAIL, 2).link)
     shows(page, "E-mail address verified")
     assert not page.window.run(has_receipt)
+
+
+def test_an_approved_member_stays_signed_in_on_the_phone_and_needs_no_new_link(site, page):
+    page.window.tell("Emulation.setDeviceMetricsOverride", width=360, height=740, screenWidth=360, screenHeight=740,
+                     deviceScaleFactor=1, mobile=True)
+    page.window.tell("Emulation.setTouchEmulationEnabled", enabled=True)
+    link = new_link(site, approve=True)
+    visit(page, link)
+    page.submit(login="ann", email=EMAIL, password=PASSWORD)
+    shows(page, "You will then get an e-mail")
+    site.manage("POST", f"{REQUESTS}/{site.manage('GET', REQUESTS)['requests'][0]['id']}")
+    visit(page, site.smtp.wait(EMAIL).link)
+    assert field(page, "keep")["checked"]
+    page.submit(password=PASSWORD)
+    in_group(page)
+    page.visit(link)
+    shows(page, "This link creates a new account.")
+    visit(page, link)
+    shows(page, "Already have an account?", "signup-used-up-de")
+
+
+def test_a_failed_request_does_not_blame_the_browser_and_keeps_the_link(site, page):
+    join(site, page, "ann")
+    page.window.tell("Network.enable")
+    page.window.tell("Network.setBlockedURLs", urls=["*/v1/signups/verify"])
+    visit(page, site.smtp.wait(EMAIL).link)
+    shows(page, "Your address was not verified:")
+    page.submit(login="ann", password=PASSWORD)
+    shows(page, "E-mail address verified")
 
 
 def test_the_admin_sees_how_many_emails_an_approval_sends(site, page):

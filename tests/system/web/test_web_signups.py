@@ -108,6 +108,8 @@ def test_a_group_that_is_created_with_the_link_shows_its_welcome_message(server,
     window.type("dialog [name=name]", "Choir")
     window.keys("Enter")
     window.find("[name=groups]:checked")
+    window.wait("""((list) => list.nextSibling.offsetTop - list.offsetTop - list.offsetHeight > 4)
+        (document.querySelector('dialog .picklist'))""")
     check_screen(window, "signup-new-group")
     window.press("Create link")
     link = shown_link(window)
