@@ -17,6 +17,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import time
 
 import pytest
 
@@ -183,7 +184,15 @@ class Window:
                 else setTimeout(look, 20);
             };
             look();""" % expression
-        found, thrown = self.ask("POST", "/execute/async", {"script": script, "args": [*arguments, patience() * 1000]})
+        end = time.monotonic() + patience()
+        while True:
+            try:
+                found, thrown = self.ask("POST", "/execute/async", {"script": script, "args": [*arguments, patience() * 1000]})
+                break
+            except Trouble as trouble:
+                # chromedriver reports a timeout at once if the page reloads while the script runs.
+                if not str(trouble).startswith("script timeout") or time.monotonic() > end:
+                    raise
         assert found, (f"never came true: {expression} {arguments or ''} {thrown or ''}\n"
                        f"The page says:\n{self.text()}\nIts log: {self.log()}")
         return found

@@ -306,3 +306,11 @@ def test_a_lost_response_spends_one_use_and_the_visitor_learns_the_result(server
 
         assert signs_in(server, lose_response("/v1/sessions", "Your account has been created"), PASSWORD)
     assert {link["used"] for link in ask(server, "GET", "/v1/signups")["signups"]} == {1}
+
+
+@pytest.mark.long
+def test_a_wait_outlasts_reloads_such_as_that_of_a_sign_up_link(server, window):
+    visit(window, new_link(server))
+    window.run("sessionStorage.reloads = 0")
+    window.wait("""sessionStorage.reloads > 8
+        || void (window.timer ??= setTimeout(() => (sessionStorage.reloads++, location.reload()), 50))""")
