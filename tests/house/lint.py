@@ -240,7 +240,7 @@ def translated():
 @rule
 def marked_refusals():
     """The refusals of messages, files and sign-ups can be translated. Only admins and programs get those of webhooks."""
-    sources = files(["src/store/messages", "src/store/files"], ".c", ".h")
+    sources = list(files(["src/store/messages", "src/store/files"], ".c", ".h"))
     sources += [path for path in files(["src/store/signin"], ".c") if path.stem in ("signup_requests", "former_logins")]
     yield from refusals.unmarked([path for path in sources if path.stem != "webhooks"])
 

@@ -218,6 +218,7 @@ function speakersChoice(entry, all, hint) {
   return make("label", {}, "Who can post", speakers, make("small", {}, hint), wrong);
 }
 
+// General contains every user, so its member list here holds only its moderators and muted users.
 /** @param {AppPage} page @param {() => void} close */
 async function generalRoom({ herald }, close) {
   const whole = panel(close, "General"),
