@@ -159,7 +159,7 @@ class ChatView {
         if (this.#open?.available) this.#open.timeline.recover(gap);
         if (this.#open?.members.problem) this.#open.members.invalidate();
       },
-      purged: () => (this.#panel === "search" ? this.#search?.reload() : this.#search?.stop()),
+      purged: () => this.#search?.reload(),
       membershipsChanged: () => {
         const members = this.#open?.members;
         if (members?.problem || !members?.hasDetails) members?.invalidate();
@@ -299,7 +299,9 @@ class ChatView {
       // Users of a sign-up link have come for its group, and an empty General would look like a mistake to them.
       joined =
         /** @type {Me | null} */ (me)?.from_signup && order.find(({ isGeneral, info }) => (isGeneral ? info?.last : info?.group)),
-      fallback = order.find(({ key }) => key === last.get()) || joined || order.find((room) => state.isAvailable(room));
+      // The link in an e-mail about missed messages names no room.
+      missed = order.find(({ isPersonal, level, unread }) => !isPersonal && level === "all" && unread > 0),
+      fallback = order.find(({ key }) => key === last.get()) || missed || joined || order.find((room) => state.isAvailable(room));
     const room = state.room(me ? requestedKey(query, me.uuid) || (fallback?.key ?? NO_ROOM) : PUBLIC);
     last.set(room.key);
     this.#linked = id;
@@ -311,10 +313,10 @@ class ChatView {
       state.refresh();
       this.#open.members.invalidate();
     }
-    const result = this.#search?.returnedFrom;
-    if (result || !wide.matches) this.#showPanel(result ? "search" : "");
+    const hasReturned = this.#search?.hasReturned;
+    if (hasReturned || !wide.matches) this.#showPanel(hasReturned ? "search" : "");
     if (this.#open?.available && !room.loading) this.#open.timeline.open(id);
-    if (result) result.focus();
+    if (hasReturned) this.#search?.resume();
     else if (!hasTouchKeyboard() && !(id && this.#showsLinks)) this.#open?.composer?.focus();
   }
 

@@ -24,7 +24,7 @@ function parseRows(text) {
 function isTable(rows, html) {
   const filled = rows.filter((row) => row.filter(Boolean).length > 1).length;
   if (rows.length < 2 || !filled || rows.some((row) => row.length !== rows[0].length)) return false;
-  return html ? /<table/i.test(html) : filled > 1 && rows.some(([first]) => !/^([-*•]|\d+[.)])?$/.test(first));
+  return html ? /<table/i.test(html) : filled > 1 && rows.some(([first]) => !/^([-*•]|\d+[.)]|[a-z][.)])?$/.test(first));
 }
 
 // In most browser fonts, a wide character is not as wide as two others. Each kind is therefore padded with its own space.

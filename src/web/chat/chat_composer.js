@@ -15,6 +15,8 @@ const SUGGESTIONS_MAX = 8;
 const ENVELOPE_BYTES = 300;
 // A key that completes a mention waits this long for the search, and a message waits this long for the names of emoji and members.
 const SEARCH_MS = 3000;
+// Chromium lays the field out again after each line of an insertion that can be undone, which takes seconds for a long table.
+const UNDOABLE_LINES_MAX = 50;
 const TYPED_MENTION = new RegExp(`${WORD_START}(?<!\\\\)[@＠]((?:[^\\s@＠]+(?<![,:]) (?!:)){0,4}[^\\s@＠]*)$`, "u");
 const LIKELY_FULL_NAME = /[@＠]\p{Lu}.{0,60} \p{Lu}/u;
 const FORMAT_KEYS = /** @type {Record<string, string>} */ ({ b: "**", i: "_" });
@@ -549,7 +551,9 @@ export class Composer {
     const block = data && !endsInCodeBlock(before) && cellsAsCode(data.getData("text/plain"), data.getData("text/html"));
     if (!block) return;
     event.preventDefault();
-    this.#replace(start, end, /.$/.test(before) ? `\n${block}` : block);
+    // The first undo restores the text as it was copied, in case it is no table.
+    this.#replace(start, end, data.getData("text/plain"));
+    this.#replace(start, this.#field.selectionEnd, /.$/.test(before) ? `\n${block}` : block);
   }
 
   /** @param {string} mark */
@@ -564,7 +568,8 @@ export class Composer {
   /** @param {number} start @param {number} end @param {string} text */
   #replace(start, end, text) {
     this.#field.setSelectionRange(start, end);
-    if (!document.execCommand("insertText", false, text)) this.#field.setRangeText(text, start, end, "end");
+    const isLong = text.split("\n").length > UNDOABLE_LINES_MAX;
+    if (isLong || !document.execCommand("insertText", false, text)) this.#field.setRangeText(text, start, end, "end");
     this.#typed();
   }
 

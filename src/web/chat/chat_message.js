@@ -289,7 +289,7 @@ export const separator = (text, kind) => make("li", `separator ${kind}`, make("s
 export class Receipt {
   /** @type {PendingMessage | undefined} */
   #tracked;
-  #isDelivered = false;
+  #deliveredKey = "";
   #look = "";
   #show;
   element = make("div", { className: "receipt", role: "status" });
@@ -301,13 +301,27 @@ export class Receipt {
 
   /** @param {PendingMessage} [pending] Without it, the line reports only failures. */
   track(pending) {
-    [this.#tracked, this.#isDelivered] = [pending, false];
+    [this.#tracked, this.#deliveredKey] = [pending, ""];
   }
 
   // The subscription can deliver a message before its request has a response.
   /** @param {ChatMessage} message One of the user's messages. */
-  delivered({ activity }) {
-    this.#isDelivered ||= activity.id === this.#tracked?.activity.id;
+  delivered({ activity, key }) {
+    if (activity.id === this.#tracked?.activity.id) this.#deliveredKey = key;
+  }
+
+  /** @param {string} key */
+  delete(key) {
+    if (key === this.#deliveredKey) this.track();
+  }
+
+  // A sent message may have been deleted during a gap in the subscription.
+  forgetSent() {
+    if (this.#isSent) this.track();
+  }
+
+  get #isSent() {
+    return this.#deliveredKey !== "" || this.#tracked?.state === "sent";
   }
 
   /** @param {PendingMessage[]} outbox The room's undelivered messages. */
@@ -316,7 +330,7 @@ export class Receipt {
     this.#tracked = outbox.find(({ activity }) => activity.id === this.#tracked?.activity.id) ?? this.#tracked;
     const failed = outbox.find(({ state }) => state === "failed"),
       queued = this.#tracked && outbox.find(({ state }) => state === "queued"),
-      sent = this.#isDelivered || this.#tracked?.state === "sent" ? this.#tracked : undefined,
+      sent = this.#isSent ? this.#tracked : undefined,
       shown = failed ?? queued ?? sent;
     let label = queued ? t("Sending…") : t("Sent");
     if (failed) label = failureText(failed);

@@ -46,7 +46,7 @@ async function turnOn({ herald, features }) {
 /** @param {boolean} pushes */
 function summary(pushes) {
   if (pushes) return t("This device notifies you even while the page is closed.");
-  if (!isEnabled()) return t("Get notified of mentions and direct messages.");
+  if (!isEnabled()) return t("Get notified of new messages on this device.");
   return needsPush() ? t("This device cannot notify you without push.") : t("This device notifies you only while a tab is open.");
 }
 

@@ -56,7 +56,7 @@ const collator = new Intl.Collator(locale, { numeric: true });
 export const byDisplayName = (a, b) => collator.compare(displayName(a), displayName(b)) || collator.compare(a.login, b.login);
 
 // Returns whether each word of `text` starts the username or a part of the full name.
-/** @param {ChatUser} user @param {string} text */
+/** @param {{login: string, name: string}} user @param {string} text */
 export function matchesUser({ login, name }, text) {
   const parts = [login, ...name.split(/\s+/), ...name.split(/\p{P}/u)].map(fold);
   return fold(text)

@@ -26,12 +26,22 @@ function release(media) {
   Object.assign(media, { src, currentTime: ended ? 0 : currentTime });
 }
 
+// Browsers load a poster at once, even if its video is far out of view.
+/** @param {HTMLMediaElement} media @param {string} url */
+function showPosterInView(media, url) {
+  new IntersectionObserver((entries, observer) => {
+    if (!entries.some(({ isIntersecting }) => isIntersecting)) return;
+    media.setAttribute("poster", url);
+    observer.disconnect();
+  }).observe(media);
+}
+
 /** @param {SessionClient} herald @param {ShownFile} file @param {"video" | "audio"} tag @param {HTMLElement} card */
 export function player(herald, file, tag, card) {
   const src = herald.fileUrl(file.id),
     media = make(tag, { preload: "none", controls: true, playsinline: "", ariaLabel: visibleName(file.name), src }),
     notice = make("p", { className: "small", role: "alert" });
-  if (file.preview) media.setAttribute("poster", herald.fileUrl(file.preview.id));
+  if (file.preview) showPosterInView(media, herald.fileUrl(file.preview.id));
   media.classList.toggle("portrait", Number(file.height) > Number(file.width));
   let wasAvailable = false;
   // The event `error` reports a failure.

@@ -115,8 +115,9 @@ export class Search {
     this.#clear();
   }
 
-  // Searches again, because any result may have been purged.
+  // Searches again, because any result may have been purged. A hidden search waits until the user returns to it.
   reload() {
+    if (!this.element.isConnected) return this.#clear();
     if (this.#list.contains(document.activeElement)) this.#status.focus();
     this.#restart();
   }
@@ -132,9 +133,16 @@ export class Search {
     if (!this.#opened) this.stop();
   }
 
-  // Returns the link of the opened result if the user has just gone back from it, or else null.
-  get returnedFrom() {
-    return history.state?.search === this.#run ? this.#opened : null;
+  // Whether the user has just gone back from the opened result.
+  get hasReturned() {
+    return history.state?.search === this.#run && this.#opened !== null;
+  }
+
+  // Focuses the opened result, or searches again if it is no longer listed.
+  resume() {
+    if (this.#opened?.isConnected) return this.#opened.focus();
+    this.#restart();
+    this.#status.focus();
   }
 
   // Marks the current history entry as the results. Without its message, the entry differs from the address of every result.

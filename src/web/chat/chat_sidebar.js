@@ -256,11 +256,12 @@ export function findConversation(state, usersOnly) {
     // General is also found by its address, @general, in every language.
     /** @param {Room} room */
     const titleOf = (room) => (room.isGeneral && "general".startsWith(fold(text)) ? "general" : fold(room.title));
+    // A part of a name that does not find a user must not find that user's conversations with others either.
+    /** @param {Room} room */
+    const matches = (room) =>
+      room.isPersonal ? matchesUser({ login: "", name: room.title }, text) : titleOf(room).includes(fold(text));
     const rooms = [...state.rooms.values()]
-      .filter(
-        (room) =>
-          !usersOnly && !room.isDirect && (room.isPublic ? state.publicStream : room.info) && titleOf(room).includes(fold(text)),
-      )
+      .filter((room) => !usersOnly && !room.isDirect && (room.isPublic ? state.publicStream : room.info) && matches(room))
       .sort((a, b) => b.unread - a.unread)
       .map((room) => ({
         // A group precedes a user room with the same name.

@@ -154,6 +154,11 @@ export class ChatState {
     this.#subscribeIfReady();
     setTimeout(() => this.connection.start(), START_MS);
     if (tabStorage(herald, "uploads").get()) this.loadAttachments();
+    // The room list omits a direct conversation that has only a draft.
+    for (const key of Object.keys(sessionStorage)) {
+      const [owner, peer] = key.split(" draft with=");
+      if (peer && owner === herald.me?.uuid) this.lookUp(this.room(`with=${peer}`));
+    }
   }
 
   // Loads the code that uploads and shows files, which a visit without files does not need. A failure is reported once.
@@ -597,6 +602,11 @@ export class ChatState {
         this.#spread("changed", SOON, () => this.#reloadSettings());
     }
     this.#observer.changed();
+  }
+
+  // Whether a loss was reported, and its reload has not started yet.
+  get awaitsReload() {
+    return this.#losses > 0;
   }
 
   // Messages were purged, erased, expired or imported, and the event does not say in which rooms. The page reloads the counts and

@@ -136,6 +136,10 @@ export class Timeline {
     return this.#messages.filter((message) => message.id && !message.kind && this.#state.isOwn(message)).at(-1);
   }
 
+  get #mayHaveHoles() {
+    return this.#gaps !== this.#gapsAtLoad || this.#state.awaitsReload;
+  }
+
   // --- loading ---
 
   // Opens the room at a message, or else at the first unread message or the end.
@@ -187,7 +191,7 @@ export class Timeline {
       this.#keepsUnread = true;
       return this.receipt.track(this.#state.outbox.of(room.key).at(-1));
     }
-    if (isAtEnd && !this.#keepsUnread && this.#gaps === this.#gapsAtLoad) this.#state.skipTo(room, this.#lastDrawn);
+    if (isAtEnd && !this.#keepsUnread && !this.#mayHaveHoles) this.#state.skipTo(room, this.#lastDrawn);
     this.jumpToLatest();
   }
 
@@ -197,6 +201,7 @@ export class Timeline {
     this.#replayEnd = performance.now() + REPLAY_MS;
     if (gap) {
       this.#gaps++;
+      this.receipt.forgetSent();
       // The text for screen readers may be that of a purged message.
       this.#announcer.textContent = "";
       this.#unannounced = [];
@@ -312,6 +317,7 @@ export class Timeline {
 
   /** @param {string} key */
   delete(key) {
+    this.receipt.delete(key);
     // The text for screen readers may be that of the deleted message.
     this.#announcer.textContent = "";
     this.#unannounced = this.#unannounced.filter((message) => message.key !== key);
@@ -638,7 +644,7 @@ export class Timeline {
     });
     const keys = new Set(legible.map((row) => row.dataset.key));
     for (const message of this.#messages) if (keys.has(message.key)) this.#state.see(room, message);
-    if (this.#gaps !== this.#gapsAtLoad || !this.#reachesMarker()) return;
+    if (this.#mayHaveHoles || !this.#reachesMarker()) return;
     const end = this.#firstUnseen()?.id ?? Infinity;
     this.#state.markRead(room, Math.max(0, ...this.#messages.map(({ id }) => (id < end ? id : 0))));
   }

@@ -40,11 +40,13 @@ def test_go_to_finds_an_open_room_which_opens_at_its_end(team, chat):
     chat.wait("!document.querySelector('.sidebar :is(.badge, .activity-dot)')")
 
 
-def test_an_added_user_notices_the_room_and_posting_marks_a_room_as_read(team, chat):
+def test_an_added_user_notices_the_room_and_posting_at_the_end_marks_a_room_as_read(team, chat):
     team.post("bob", "7b", *(f"unread {number}" for number in range(80)))
     team.create("bob", "lunch")
     team.post("bob", "lunch", "@all hello", "Pizza?")
     chat.visit("ann", "7b").find(".member")
+    chat.click(".jump")
+    chat.wait("document.querySelector('.jump').hidden")
     chat.send("Caught up")
     eventually(lambda: team.unread("ann")["7b"] == 0, "the room is read")
     team.request("bob", "PUT", team.member_path("lunch", "ann"))

@@ -122,3 +122,22 @@ def test_without_the_feature_a_conversation_starts_with_a_mention_of_all(team, c
     chat.offers({"Edit topic…"}, {"Default notifications…"})
     chat.choose("Notification preferences")
     chat.find("[value=mentions]:checked")
+
+
+@pytest.mark.long
+def test_go_to_offers_a_conversation_only_for_names_that_also_find_its_members(team, chat):
+    team.create("bob", TRIO, "ann", "mara", private=True)
+    chat.visit("ann", "7b").keys("Control+k", "ara")
+    chat.reads("Nothing matches this name.")
+    for text in "mara bob", title_of("Bob Stone", "Mara Keller"):
+        chat.keys("Control+a", text)
+        chat.find(".finder [aria-selected=true] .head-count")
+
+
+@pytest.mark.long
+def test_a_new_tab_opens_an_unread_room_that_notifies_of_all_messages(team, chat):
+    team.ask("PUT", "/v1/notify?to=10a", {"default": "all"})
+    team.post("bob", "General", "Hello")
+    team.post("bob", "10a", "No rehearsal")
+    chat.visit("ann", "7b", True).new_tab(f"{team.address}#stream")
+    chat.is_in("10a")

@@ -278,7 +278,7 @@ def test_the_subscription_is_replaced_after_a_loss_for_another_key_and_for_a_new
     ann.wait("calls.length === 6")
     assert ann.run("return calls") == ["unsubscribe", key] * 3
     eventually(ann.is_subscribed, "the new session has the subscription")
-    ann.switch_on("Get notified of mentions and direct messages.")
+    ann.switch_on("Get notified of new messages on this device.")
     assert not ann.is_subscribed() and ann.run("return calls.at(-1)") == "unsubscribe" and ann.run(SCOPES) == []
 
 

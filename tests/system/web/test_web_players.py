@@ -191,7 +191,7 @@ def test_a_portrait_mov_is_sent_unchanged_with_an_upright_preview_and_plays(team
     [message] = team.messages(1)
     files, video = team.contents_of(message), message["files"][0]["id"]
     assert (list(files), files["IMG_1.MOV"]) == (["IMG_1.MOV", "Preview of IMG_1.jpg"], MOV)
-    chat.find("video.portrait")
+    chat.find("video.portrait[poster]")
     width, height, *colour = chat.run(POSTER)
     assert (width, height, colour) == (36, 64, pytest.approx([0, 128, 128, 255], abs=20))
     assert (team.proxy.count(GET + video), chat.run("return document.querySelectorAll('.files li').length")) == (0, 1)
@@ -236,3 +236,20 @@ def test_the_page_of_the_previous_release_shows_a_video_s_preview_as_a_picture(t
     page.shows_images(1)
     play(page, "clip.mp4")
     seek(page, 100)
+
+
+@pytest.mark.long
+def test_a_preview_loads_when_its_video_comes_into_view(team, chat):
+    chat.visit("ann", "7b").run(HOLD_TIMERS % FRAME_WAIT_MS)
+    chat.pick({"IMG_1.MOV": MOV})
+    chat.has_uploaded("IMG_1.MOV")
+    chat.send()
+    chat.find("video[poster]")
+    team.post("ann", "7b", "A line\n" * 20, *["A line"] * 40, "The end")
+    chat.receives("The end")
+    chat.enter("10a")
+    chat.enter("7b")
+    chat.wait("document.querySelector('video')")
+    assert chat.run("return document.querySelector('video').poster") == ""
+    chat.run("document.querySelector('video').scrollIntoView()")
+    chat.find("video[poster]")

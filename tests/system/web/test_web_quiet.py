@@ -239,8 +239,7 @@ def test_a_room_does_not_open_with_a_message_that_expired_after_the_page_receive
     chat.counts()
 
 
-@pytest.mark.long
-def test_the_reload_finds_a_mention_that_the_subscription_did_not_deliver(team, chat):
+def drop_imported_events(chat):
     # A merge after a split imports messages, and reports them only with the same event as a purge.
     chat.tell("Page.addScriptToEvaluateOnNewDocument", source=r"""{
         const real = fetch;
@@ -256,9 +255,53 @@ def test_the_reload_finds_a_mention_that_the_subscription_did_not_deliver(team, 
                 .pipeThrough(new TransformStream({ transform })).pipeThrough(new TextEncoderStream()), response);
         };
     }""")
+
+
+@pytest.mark.long
+def test_the_reload_finds_a_mention_that_the_subscription_did_not_deliver(team, chat):
+    drop_imported_events(chat)
     visit(chat, "ann", "7b")
     team.post("mara", "10a", "imported, @ann")
     team.post("bob", "General", "spam")
     chat.counts(General=1)
     reload_after(team, chat, "DELETE", "/v1/messages?by=bob")
     assert mention_badges(chat) == ["10a"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("posts", [False, True])
+def test_the_read_marker_does_not_pass_undelivered_messages_before_the_reload(team, chat, posts):
+    drop_imported_events(chat)
+    team.post("bob", "General", "spam")
+    team.post("ann", "7b", "Hello")
+    visit(chat, "ann", "7b")
+    team.post("mara", "7b", *["imported"] * 60, "imported, @ann", *["imported"] * 30)
+    team.ask("DELETE", "/v1/messages?by=bob")
+    set_topic(team, chat, "7b", "Deleted")
+    team.post("mara", "7b", "live")
+    chat.receives("live")
+    if posts:
+        chat.send("An answer")
+        chat.receives("An answer")
+    chat.run("return new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+    during(chat, 120)
+    assert team.unread("ann")["7b"] > 30 and mention_badges(chat) == ["7b"]
+
+
+@pytest.mark.long
+def test_back_returns_to_the_remaining_search_results_after_a_purge(team, chat):
+    team.post("bob", "10a", "cleared, @ann")
+    team.post("bob", "General", "kept, @ann")
+    visit(chat, "ann", "7b")
+    chat.click(".sidebar-mentions")
+    chat.reads("cleared")
+    chat.look(360)
+    chat.click(".search-results a")
+    chat.find(".highlighted")
+    team.ask("DELETE", "/v1/messages?to=10a")
+    team.post("bob", "General", "Done")
+    chat.receives("Done")
+    during(chat, 120)
+    chat.run("history.back()")
+    assert chat.wait("document.querySelector('.search-results')?.children.length") == 1
+    assert chat.run("return document.activeElement.matches('.search-status')")

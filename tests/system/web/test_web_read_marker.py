@@ -134,3 +134,15 @@ def test_an_answer_that_is_out_of_sight_reports_its_delay_and_its_refusal(team, 
     chat.press("Retry")
     chat.receives("One more thing")
     assert saved_unread(team, chat) == 100
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("purges", [False, True])
+def test_the_receipt_of_a_deleted_answer_disappears(team, chat, purges):
+    backlog(team, 60)
+    chat.visit("ann", "7b").find(".member")
+    chat.send("A mistake")
+    reports(chat, "Sent")
+    [answer] = team.request("ann", "GET", "/v1/messages?to=7b&limit=1")["messages"]
+    team.ask("DELETE", "/v1/messages?by=ann" if purges else f"/v1/activities/log.rooms/{answer['id']}")
+    chat.wait("document.querySelector('.receipt:empty')")

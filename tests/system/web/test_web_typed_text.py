@@ -35,7 +35,8 @@ ALIGNED = {
     "דן\t1\nAnn\t2": ["דן\u200e   1", "Ann  2"],
 }
 NOT_CELLS = [("if a:\n\tb\n", ""), ("\ta\n\tb", TABLE), ("\tint\ta;\n\tlong\tb;", ""), ("all:\ta\n\tcc a.c", ""),
-             ("int\ta;\nlong\tb;", "<div>code</div>"), ("•\ta\n•\tb", ""), ("a\tb\r\n", TABLE), ("a\r\nb\r\n", TABLE),
+             ("int\ta;\nlong\tb;", "<div>code</div>"), ("•\ta\n•\tb", ""), ("a)\tx\nb)\ty", ""),
+             ("a\tb\r\n", TABLE), ("a\r\nb\r\n", TABLE),
              ("a\t```\nb\tc", TABLE), ("a" * 500 + "\tb\n" + "c\td\n" * 50, TABLE), ("", "")]
 
 
@@ -64,6 +65,8 @@ def test_pasted_cells_can_be_undone_and_keep_their_columns_on_a_phone(team, chat
     chat.keys("Control+a", "Costs:", "Control+v")
     has_draft(f"Costs:\n{block}\n")
     chat.keys("Control+z")
+    has_draft("Costs:" + cells)
+    chat.keys("Control+z")
     has_draft("Costs:")
     chat.keys("Control+v", "Enter")
     [message] = team.messages(1)
@@ -74,6 +77,17 @@ def test_pasted_cells_can_be_undone_and_keep_their_columns_on_a_phone(team, chat
     chat.reach("pre", "Shift+Tab")
     chat.keys("\ue014")  # the right arrow
     chat.wait("document.querySelector('pre').scrollLeft > 0")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("rows", [800, 3000])
+def test_many_pasted_rows_are_not_inserted_line_by_line(team, chat, rows):
+    cells = "Soprano\tx\n" * rows
+    chat.visit("ann", "7b").run("window.inputs = 0; addEventListener('input', () => inputs++)")
+    chat.paste_clipboard({"text/plain": cells.encode(), "text/html": TABLE.encode()})
+    chat.wait("document.querySelector(a[0]).value", FIELD)
+    assert chat.run("return inputs") <= 1
+    assert chat.draft() == ("```\n" + cells.replace("\t", "  ") + "```\n" if rows == 800 else cells)
 
 
 LOOKUP = "GET /v1/read?with="
@@ -144,6 +158,14 @@ def test_the_words_return_to_the_field_if_the_direct_conversation_proves_unavail
     assert chat.draft() == "Hello\nAnybody?"
 
 
+@pytest.mark.long
+def test_the_draft_of_a_first_direct_message_stays_listed_after_a_reload(team, chat):
+    chat.visit("ann", "bob").write("A draft")
+    chat.enter("7b")
+    chat.reload()
+    chat.wait("document.querySelector('.sidebar')?.textContent.includes('Bob Stone')")
+
+
 OPTIONS = "Array.from(document.querySelectorAll('.composer [role=option] b'), (one) => one.textContent)"
 WARNING = "document.querySelector('.composer-warning').textContent"
 
@@ -176,3 +198,13 @@ def test_a_user_who_types_past_the_offer_of_all_is_warned_before_and_after_sendi
     chat.send("@all @alle see above")
     chat.receives("@all @alle see above")
     assert chat.run(f"return {WARNING}") == ""
+
+
+@pytest.mark.long
+def test_a_room_that_notifies_of_all_messages_has_no_warning_about_a_translation_of_all(team, chat):
+    team.ask("PUT", "/v1/notify?to=7b", {"default": "all"})
+    chat.visit("ann", "7b").write("@alle")
+    chat.lists_names(OPTIONS, "@all")
+    chat.keys(": no rehearsal", "Enter")
+    chat.shows("@alle: no rehearsal")
+    assert "nobody" not in chat.text()
