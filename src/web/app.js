@@ -1,6 +1,6 @@
 // Entry point of the web UI: shows the open tab and the state of the session, which session.js owns. The URL fragment holds the
 // current view, such as #people?begins=car.
-import { account } from "./account/account.js";
+import { drawAccount } from "./account/account.js";
 import { forgetLink, pendingLink } from "./account/detours.js";
 import { untilAttended, watchAttention } from "./attention.js";
 import {
@@ -97,8 +97,10 @@ function showSession(page, left) {
   const draw = () => {
     const { state, me, fullName } = herald,
       user = JSON.stringify([me?.login, fullName, herald.avatar]);
-    if (user !== shownUser)
-      fill(byId("me"), ...(me ? account(page) : [make("button", { className: "main", onclick: page.signIn }, t("Sign in"))]));
+    if (user !== shownUser) {
+      if (me) drawAccount(page, byId("me"));
+      else fill(byId("me"), make("button", { className: "main", onclick: page.signIn }, t("Sign in")));
+    }
     shownUser = user;
     byId("me").classList.toggle("has-apps", !!herald.hasApps);
     if (state === shownState) return;

@@ -1,12 +1,10 @@
 // The account menu, which opens from the user's avatar: name, password, sessions, theme, language and sign-out.
-import { explainImport, make, toast } from "../dom.js";
+import { explainImport, fill, make, toast } from "../dom.js";
 import { avatarOf, called } from "../avatar.js";
 import { mayEditProfile } from "./signin.js";
 import { languageMenu } from "../language_menu.js";
 import { inUserLanguage } from "../view_language.js";
 import { t } from "../language.js";
-
-let hasRooms = Promise.resolve(false);
 
 const loadDialogs = () => import("./account_dialogs.js").catch(explainImport);
 
@@ -30,10 +28,9 @@ function appearance() {
   );
 }
 
-// Returns the avatar button and the menu that it opens.
+// Returns the empty avatar button and the menu that it opens.
 /** @param {AppPage} page */
-export function account(page) {
-  const { uuid, login } = /** @type {Me} */ (page.herald.me);
+function account(page) {
   /** @param {string} text @param {(page: AppPage) => Promise<void>} open */
   const entry = (text, open) =>
     make(
@@ -56,8 +53,7 @@ export function account(page) {
     (await import("./blocked_users.js").catch(explainImport)).showBlockedUsers(page),
   );
   blocked.hidden = true;
-  // The menu is drawn again for each change of the name or the avatar, and a server never loses this feature.
-  (hasRooms = hasRooms.then((yes) => yes || page.herald.supports("rooms"))).then((yes) => (blocked.hidden = !yes));
+  page.herald.supports("rooms").then((yes) => (blocked.hidden = !yes));
   const menu = make(
     "div",
     { id: "account", popover: "auto", hidden: isOldBrowser(), role: "group", "aria-label": t("Your account") },
@@ -73,14 +69,19 @@ export function account(page) {
   );
   // A browser without popovers needs the menu too, for signing out.
   const onclick = isOldBrowser() ? () => void (menu.hidden = !menu.hidden) : undefined;
-  return [
-    make(
-      "button",
-      { type: "button", className: "bare", popovertarget: "account", onclick },
-      avatarOf({ uuid, login, name: page.herald.fullName, avatar: page.herald.avatar }),
-      make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(page.herald.fullName || login)),
-      make("span", "unseen", t("{username}: your account", { username: login })),
-    ),
-    menu,
-  ];
+  return [make("button", { type: "button", className: "bare", popovertarget: "account", onclick }), menu];
+}
+
+// Draws the user's current name and avatar. An existing menu is kept, because it may be open.
+/** @param {AppPage} page @param {HTMLElement} place */
+export function drawAccount(page, place) {
+  const { fullName, avatar } = page.herald,
+    { uuid, login } = /** @type {Me} */ (page.herald.me);
+  if (!place.querySelector("#account")) fill(place, ...account(page));
+  fill(
+    /** @type {HTMLElement} */ (place.firstElementChild),
+    avatarOf({ uuid, login, name: fullName, avatar }),
+    make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(fullName || login)),
+    make("span", "unseen", t("{username}: your account", { username: login })),
+  );
 }

@@ -106,6 +106,16 @@ def test_a_photo_is_turned_upright_cropped_previewed_and_saved_as_the_avatar(tea
 
 
 @pytest.mark.long
+def test_the_account_menu_stays_open_when_the_name_arrives(team, chat):
+    chat.visit("ann", "7b")
+    team.await_subscriptions(1)
+    open_account_menu(chat)
+    team.change("ann", name="Ann Stone")
+    chat.wait("document.querySelector('#me').innerText.includes('Ann Stone')")
+    assert chat.run("return document.querySelector('#account').checkVisibility()")
+
+
+@pytest.mark.long
 def test_an_avatar_is_requested_when_it_comes_on_screen_and_once_in_a_session(team, chat):
     for login in "ann", "bob":
         team.ask("PUT", avatar_path(team[login].uuid), png())
