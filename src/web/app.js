@@ -428,7 +428,7 @@ async function start() {
     const isFirstAdmin = link !== "" && !about.has_admin;
     const signsIn = !herald.me;
     if (signsIn) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login, undefined, prompt);
-    if (signsIn && !verification && about.mail && herald.me?.from_signup)
+    if (signsIn && !verification && about.mail && /** @type {Me | null} */ (herald.me)?.from_signup)
       await (await loadVerification())?.offerVerification(herald);
     prompt = undefined;
     if (isFirstAdmin && herald.me?.admin) history.replaceState(null, "", "#setup?start");

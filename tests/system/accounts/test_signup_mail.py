@@ -141,7 +141,8 @@ def test_a_verification_refuses_an_unknown_parameter_or_write_concern(site, smtp
     ann = join(Link(site))
     proof = {"link": smtp.wait(ann["email"]).token, "receipt": ann["receipt"]}
     for query, concern, status in ("?bogus=1", "all", 400), ("", "nonsense", 400), ("", "all", 200):
-        assert site.request("POST", f"/v1/signups/verify{query}", proof, headers={"Herald-Write-Concern": concern}).status == status
+        response = site.request("POST", f"/v1/signups/verify{query}", proof, headers={"Herald-Write-Concern": concern})
+        assert response.status == status
 
 
 def test_no_email_links_to_a_web_ui_that_is_off(start, smtp):
