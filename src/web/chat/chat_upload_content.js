@@ -106,7 +106,8 @@ async function videoPreview(file) {
  */
 export async function contentOf(source, keepOriginal) {
   const { type, isAnimated } = await formatOf(source),
-    unchanged = named(source, source.name, type || source.type);
+    // A browser knows the type of a MOV file only if the operating system does.
+    unchanged = named(source, source.name, type || source.type || (/\.mov$/i.test(source.name) ? "video/quicktime" : ""));
   const mayBeImage = type !== "" || /^image\/(?!svg)/.test(source.type),
     image = mayBeImage && (await decodePicture(unchanged).catch(() => null));
   const png = type === "image/png" ? await withoutMetadata(source) : null,

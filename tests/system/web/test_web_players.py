@@ -191,6 +191,7 @@ def test_a_portrait_mov_is_sent_unchanged_with_an_upright_preview_and_plays(team
     [message] = team.messages(1)
     files, video = team.contents_of(message), message["files"][0]["id"]
     assert (list(files), files["IMG_1.MOV"]) == (["IMG_1.MOV", "Preview of IMG_1.jpg"], MOV)
+    assert message["activity"]["object"]["attachment"][0]["mediaType"] == "video/quicktime"
     chat.find("video.portrait[poster]")
     width, height, *colour = chat.run(POSTER)
     assert (width, height, colour) == (36, 64, pytest.approx([0, 128, 128, 255], abs=20))
