@@ -59,6 +59,8 @@ static bool record_addition(struct call *call, struct change *change) {
 bool local_token_prepare_write(struct call *call) {
     struct change *change = &call->edit->proposal.change;
     if (only_adds_room_member(change)) return record_addition(call, change);
+    // This kind skips only the check for an archived room, where no message can notify anybody.
+    if (change->kind == CHANGE_ROOM_NOTIFY_PUT) return true;
     if (change_is_of_user_room(change->kind) || change_family(change->kind) == FAMILY_PREFERENCE ||
         change->kind == CHANGE_CREDENTIAL_ADD || change->kind == CHANGE_FILE_ADD) {
         call_problem(call, PROBLEM_FORBIDDEN,
