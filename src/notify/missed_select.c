@@ -115,17 +115,6 @@ static int is_direct_message(struct store *store, const struct uuid *account,
     return found == 1 ? missed_is_direct(store, account, &view, err) : found;
 }
 
-// An answer leaves the read marker where it is if the room has older unread messages. Returns 1, 0 or -1.
-static int has_posted_after(struct store *store, const struct push_recipient *recipient, uint64_t id,
-                            struct err *err) {
-    struct message_query query = {
-        .position = id, .kinds = MESSAGE_POSTED, .scan_max = SCAN_ROWS, .author = &recipient->account};
-    struct push_message answer = {0};
-    return store_messages_in(store, &recipient->view, 1, &query, take_first, &answer, err) < 0
-               ? -1
-               : answer.id != 0;
-}
-
 // Finds the newest of one room's messages that the user has missed. Returns 1, 0 or -1.
 static int find_cause(const struct missed_selector *selector, struct store *store,
                       const struct missed_user *user, const struct push_message *messages, size_t count,
@@ -146,8 +135,7 @@ static int find_cause(const struct missed_selector *selector, struct store *stor
     if (candidate->cause <= unread.read) return 0;
     candidate->room = recipient.view.ref.uuid;
     candidate->links_room = !recipient.view.ref.direct && !recipient.view.is_private;
-    found = has_posted_after(store, &recipient, candidate->cause, err);
-    return found < 0 ? -1 : !found;
+    return 1;
 }
 
 // Returns the start of the day for whose end the user must wait, or 0. A drop is stored only once while the site is at

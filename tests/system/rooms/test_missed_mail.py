@@ -72,7 +72,8 @@ def test_a_queued_email_is_withdrawn_if_its_user_should_no_longer_get_it(site, s
     site.change_user(moved, email="new@example.org", email_verified=True)
     site.manage("DELETE", deleted.path)
     site.act(reader, "PUT", "/v1/read?to=@general", {"id": message})
-    site.request("POST", "/v1/mail/test", {"to": "test@example.org"}, token=site.admin)  # It waits for a running attempt.
+    # This e-mail waits for a running attempt.
+    assert b"quota" in site.request("POST", "/v1/mail/test", {"to": "test@example.org"}, token=site.admin).body
     smtp.quota = None
     site.server.signal(signal.SIGHUP)
     smtp.wait(users[0].email)
@@ -212,14 +213,12 @@ def test_a_conversation_of_three_counts_as_direct_messages(site, smtp):
 
 
 @pytest.mark.long
-def test_an_answered_message_causes_no_email(site):
-    users = answered, earlier, elsewhere = site.users(3)
-    site.act(earlier, "POST", "/v1/activities?to=@general", {"text": "hello"})
+def test_a_post_does_not_cancel_the_email_about_an_unread_mention(site):
+    [user] = site.users(1)
     site.post("to=@general")
-    site.act(answered, "POST", "/v1/activities?to=@general", {"text": "yes"})
-    site.act(elsewhere, "POST", f"/v1/activities?with={site.author.login}", {"text": "hello"})
+    site.act(user, "POST", "/v1/activities?to=@general", {"text": "This answers another message."})
     site.settle()
-    assert site.received(*users) == [0, 1, 1]
+    assert site.received(user) == [1]
 
 
 @pytest.mark.long
