@@ -259,14 +259,18 @@ static enum exits demote(struct api *api) {
         api, &(struct deed){"{\"moderator\":false}", true, "is not a moderator", "\"moderator\":false"});
 }
 
-// Returns false also if the server has no default levels, or does not show them to this user.
-static bool notifies_of_all(struct talk *talk) {
+// Sets *level only if the default is "all". A server may have no default levels, or hide them from this user.
+static enum exits read_default_level(struct talk *talk, const char **level) {
     struct ask ask;
+    enum exits outcome = EXIT_DONE;
     api_fill(talk->api, &ask, "GET", NOTIFY, str_of(talk->uuid));
-    bool all = api_wait(talk->api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200 &&
-               str_equal_text(value_member_text(api_value(talk->api, &ask), "default"), "all");
+    if (!api_wait(talk->api, &ask) || ask.end != ASK_ANSWERED || ask.status >= 429)
+        outcome = refusal_say(talk->api, &ask);
+    else if (ask.status == 200 &&
+             str_equal_text(value_member_text(api_value(talk->api, &ask), "default"), "all"))
+        *level = "all";
     ask_fini(&ask);
-    return all;
+    return outcome;
 }
 
 static enum exits set_default_level(struct talk *talk, const char *level) {
@@ -322,17 +326,16 @@ static enum exits options(struct api *api) {
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk.uuid);
     if (age != NULL && !retention_confirm_room(api, args->words[0], path, age)) return EXIT_REFUSED;
-    if (level != NULL) outcome = set_default_level(&talk, level);
-    if (outcome != EXIT_DONE) return outcome;
-    if (level == NULL && notifies_of_all(&talk)) level = "all";
     struct json_writer json = json_begin(&body);
     if (history != NULL) json_put_bool(&json, "history", boolean_parse(str_of(history)) == BOOLEAN_YES);
     if (past != NULL) json_put_text(&json, "past", past);
     if (age != NULL) json_put_text(&json, "max_age", strcmp(age, "default") == 0 ? NULL : age);
-    outcome = history != NULL || past != NULL || age != NULL
-                  ? exchange_write_json(api, "PATCH", path, &json, &group)
-                  : exchange_get(api, path, "", &group);
+    if (history != NULL || past != NULL || age != NULL)
+        outcome = exchange_write_json(api, "PATCH", path, &json, &group);
     buf_free(&body);
+    if (outcome == EXIT_DONE)
+        outcome = level != NULL ? set_default_level(&talk, level) : read_default_level(&talk, &level);
+    if (outcome == EXIT_DONE) outcome = exchange_get(api, path, "", &group);
     return outcome == EXIT_DONE ? print_options(&talk, group, level) : outcome;
 }
 

@@ -115,6 +115,8 @@ def test_backends_room_options_and_bulk_deletion(rooms):
         assert json.loads(rooms.group("options", room, "--json"))["notify_default"] == "all"
         assert rooms.group("options", room, "--notify", "mentions").endswith(", notify mentions\n")
         assert "notify" not in rooms.group("options", room)
+    rooms.group("options", "7b", "--notify", "all", "--past", "some", status=REFUSED)
+    assert "notify" not in rooms.group("options", "7b")
     assert "all or mentions" in rooms.group("options", "7b", "--notify", "none", status=USAGE)
     assert "not stored" in rooms.post("tina", "--to", "7b", "--key", "live", "hello")
     rooms.group("mute", "@general", "otto")
