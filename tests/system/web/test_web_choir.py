@@ -94,6 +94,11 @@ class Choir(Provider):
     def advance(self, seconds):
         self.clock.set_for(self, self.clock.now + seconds)
 
+    def await_pushes(self, count):
+        """A jump of the clock would time out a push whose response the server has not read yet."""
+        eventually(lambda: f"herald_push_sent_total {count}\n".encode() in self.request("GET", "/metrics", token=self.admin).body,
+                   f"the server has sent {count} pushes")
+
     def await_reminders(self, count):
         """Waits until the server has decided on this many e-mails in the last day, and has sent them."""
         def state():
@@ -143,17 +148,18 @@ def test_members_get_back_in_and_the_announcement_reaches_those_who_need_it(star
     link = set_up(conductor)
 
     # On Monday, everybody joins.
-    members = [Phone(choir, login).join(link) for login in ("petra", "erika", "lena", "martin", "dieter")]
-    pushed, mailed, reader, muter, leaver = members
-    for member in pushed, leaver:
+    members = [Phone(choir, login).join(link) for login in ("petra", "erika", "lena", "martin", "moritz", "dieter")]
+    pushed, mailed, reader, muter, muter_with_push, leaver = members
+    for member in pushed, muter_with_push, leaver:
         accept(member.window)
         member.reads("This device notifies you even while the page is closed.")
     mailed.press("Not now")
-    muter.press("Room menu", "Notification preferences")
-    muter.window.click("[name=level][value=none]")
-    muter.examine("levels")
-    muter.press("Save")
-    muter.window.wait("!document.querySelector('dialog[open]')")
+    for member in muter, muter_with_push:
+        member.press("Room menu", "Notification preferences")
+        member.window.click("[name=level][value=none]")
+        member.examine("levels")
+        member.press("Save")
+        member.window.wait("!document.querySelector('dialog[open]')")
     for member in members:
         member.put_away()
 
@@ -179,7 +185,7 @@ def test_members_get_back_in_and_the_announcement_reaches_those_who_need_it(star
     # On Thursday, the rehearsal is cancelled. The announcement mentions nobody.
     choir.advance(NEXT_DAY)
     announce(conductor, ANNOUNCEMENT)
-    pushed.device.wait()
+    choir.await_pushes(1)
     assert pushed.device.texts() == [ANNOUNCEMENT]
     reader.open_chat()
     reader.has_read(ANNOUNCEMENT)
@@ -199,9 +205,10 @@ def test_members_get_back_in_and_the_announcement_reaches_those_who_need_it(star
     announce(conductor, "Nächste Woche proben wir wieder.")
     mailed.open_chat()
     mailed.has_read("Nächste Woche proben wir wieder.")
+    choir.await_pushes(2)
     assert not reader.reminders()
     choir.advance(DELAY)
     eventually(reader.reminders, "the second reminder arrives")
     choir.await_reminders(1)
-    assert [len(member.reminders()) for member in members] == [0, 1, 1, 0, 0]
-    assert not leaver.device.requests()
+    assert [len(member.reminders()) for member in members] == [0, 1, 1, 0, 0, 0]
+    assert [len(member.device.requests()) for member in members] == [2, 0, 0, 0, 0, 0]
