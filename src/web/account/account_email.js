@@ -148,17 +148,16 @@ export async function confirmAddress(herald, link) {
   const close = closer(t("Continue"));
   close.className = "main";
   try {
-    const { email, login } = await herald.request("POST", "/v1/verifications", { link }).catch(async (why) => {
-      // Users open a spent link again in order to reach the site.
+    const { email, login, isSpent } = await herald.request("POST", "/v1/verifications", { link }).catch(async (why) => {
+      // Users open a spent link again in order to reach the site. On a shared device, it can also be another user's link.
       const own = why.status === 422 && (await herald.request("GET", ownPath(herald)));
-      return own.email_verified ? own : Promise.reject(why);
+      return own.email_verified ? { ...own, isSpent: true } : Promise.reject(why);
     });
     storeReceipt(herald, login, null);
-    box(
-      t("E-mail address verified"),
-      make("p", {}, ...withNodes(t("Thank you. {address} now belongs to your account."), { address: name(email) })),
-      inRow(close),
-    );
+    const [title, text] = isSpent
+      ? [t("This link has been used or has expired"), t("The address of {username} is already verified.")]
+      : [t("E-mail address verified"), t("Thank you. {address} now belongs to your account.")];
+    box(title, make("p", {}, ...withNodes(text, { address: name(email), username: name(login) })), inRow(close));
     forgetLink("verify");
     return true;
   } catch (why) {

@@ -40,7 +40,7 @@ async function nameStep({ herald, about: { site_name: saved = "" } }, hasUsers, 
   const ask = (/** @type {HTMLElement | null} */ skip) => {
     const field = siteNameField(saved),
       menu = siteLanguageField(chosen || language),
-      // A new site makes its announcements in General. A site that has users keeps its level.
+      // A new site makes its announcements in General. A site whose admin has added users keeps its level.
       level = general && levelChoice(hasUsers ? general.default : "all", "In the room General, notify members of");
     Object.assign(field.input, { required: true, pattern: ".*\\S.*" });
     const save = async () => {

@@ -299,7 +299,7 @@ class ChatView {
       // Users of a sign-up link have come for its group, and an empty General would look like a mistake to them.
       joined =
         /** @type {Me | null} */ (me)?.from_signup && order.find(({ isGeneral, info }) => (isGeneral ? info?.last : info?.group)),
-      // The link in an e-mail about missed messages names no room.
+      // The link in an e-mail about missed messages selects no room if that room is private.
       missed = order.find(({ isPersonal, level, unread }) => !isPersonal && level === "all" && unread > 0),
       fallback = order.find(({ key }) => key === last.get()) || missed || joined || order.find((room) => state.isAvailable(room));
     const room = state.room(me ? requestedKey(query, me.uuid) || (fallback?.key ?? NO_ROOM) : PUBLIC);

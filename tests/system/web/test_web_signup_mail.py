@@ -49,7 +49,7 @@ def new_link(site, **terms):
 def shows(page, beginning, screen=""):
     """Waits for the translation of the text with this beginning."""
     [english] = [text for text in page.texts if text.startswith(beginning)]
-    page.window.reads(page.translate(english).format(address=EMAIL, reason=""))
+    page.window.reads(page.translate(english).format(address=EMAIL, reason="", username="ann"))
     if screen:
         check_screen(page.window, screen)
 
@@ -122,7 +122,7 @@ def test_two_members_share_a_browser_and_a_mailbox_and_open_a_link_again(site, p
     in_group(page)
     assert not page.window.run("return document.querySelector('dialog')")
     page.visit(first)
-    shows(page, "E-mail address verified")
+    shows(page, "The address of {username}", "signup-already-verified")
 
 
 def test_a_member_whose_email_was_lost_is_offered_another(site, page):
