@@ -4786,7 +4786,7 @@ paths:
     get:
       operationId: getNotificationDefault
       tags: [activities]
-      summary: Get the default notification level of a room
+      summary: Get the default notification level
       description: >-
         Needs a member of the room or an admin.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
@@ -7478,9 +7478,9 @@ paths:
     get:
       operationId: getEmailNotifications
       tags: [activities]
-      summary: Get the switch for e-mails about missed messages
+      summary: Get the switch for e-mail notifications
       description: >-
-        The switch starts as on. The e-mails also need a verified address.
+        E-mails about missed messages start as on. They also need a verified address.
       security: [{account: []}, {session: []}]
       parameters:
         - name: Herald-Clock
@@ -7511,9 +7511,9 @@ paths:
     put:
       operationId: setEmailNotifications
       tags: [activities]
-      summary: Turn e-mails about missed messages on or off
+      summary: Turn e-mail notifications on or off
       description: >-
-        Needs the feature `notifications`.
+        Controls the e-mails about missed messages. Needs the feature `notifications`.
       security: [{account: []}, {session: []}]
       parameters:
         - name: Herald-Clock

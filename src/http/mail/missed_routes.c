@@ -105,18 +105,19 @@ static const struct step unsubscribe_steps[] = {STEP(step_started), STEP(step_ch
 static const struct route routes[] = {
     {METHOD_GET, "/v1/notify/email", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = get_switch,
      .operation = "getEmailNotifications", .tag = "activities",
-     .summary = "Get the switch for e-mails about missed messages",
-     .about = "The switch starts as on. The e-mails also need a verified address.",
+     .summary = "Get the switch for e-mail notifications",
+     .about = "E-mails about missed messages start as on. They also need a verified address.",
      .gives = "200 EmailNotifications"},
     {METHOD_PUT, "/v1/notify/email", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = put_switch,
      .steps = preference_write_steps, .operation = "setEmailNotifications", .tag = "activities",
-     .summary = "Turn e-mails about missed messages on or off", .about = "Needs the feature `notifications`.",
+     .summary = "Turn e-mail notifications on or off",
+     .about = "Controls the e-mails about missed messages. Needs the feature `notifications`.",
      .body = "EmailNotificationsChoice", .gives = "204,422"},
     {METHOD_GET, UNSUBSCRIBE_PATH "{token}", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .steps = unsubscribe_steps,
      .operation = "unsubscribePage", .about = "Serves a page with a button that unsubscribes.",
      .gives = "200,404,503"},
     {METHOD_POST, UNSUBSCRIBE_PATH "{token}", WHO_ANYONE, TAKES_BYTES, UNSUBSCRIBE_BODY_MAX,
-     .steps = unsubscribe_steps, .optional_body = true, .operation = "unsubscribe",
+     .steps = unsubscribe_steps, .optional_body = true, .operation = "unsubscribe", .body = "UnsubscribeForm",
      .about = "Turns off e-mails about missed messages.", .gives = "200,404,503"},
 };
 
