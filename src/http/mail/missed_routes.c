@@ -117,7 +117,7 @@ static const struct route routes[] = {
      .operation = "unsubscribePage", .about = "Serves a page with a button that unsubscribes.",
      .gives = "200,404,503"},
     {METHOD_POST, UNSUBSCRIBE_PATH "{token}", WHO_ANYONE, TAKES_BYTES, UNSUBSCRIBE_BODY_MAX,
-     .steps = unsubscribe_steps, .optional_body = true, .operation = "unsubscribe", .body = "UnsubscribeForm",
+     .steps = unsubscribe_steps, .optional_body = true, .operation = "unsubscribe", .body = "Form",
      .about = "Turns off e-mails about missed messages.", .gives = "200,404,503"},
 };
 
