@@ -6,6 +6,7 @@
 //   anything else             unchanged, as a plain file
 //
 // A large image also gets a preview, which the timeline shows in its place. The preview of a video is one of its frames.
+import { pause } from "../dom.js";
 import { AUTOMATIC_MAX_BYTES } from "./chat_files.js";
 import { playerTag } from "./chat_player.js";
 import { withoutMetadata } from "./chat_png.js";
@@ -22,6 +23,7 @@ const PREVIEW_BYTES = 128 * 1024;
 const FRAME_SECONDS = 1;
 // A browser may report neither a frame nor an error, for example in a hidden tab.
 const FRAME_WAIT_MS = 2500;
+const FRAME_RETRY_MS = 50;
 const NAME_MAX_BYTES = 255;
 // The formats that the server sends as images, by the first bytes of a file.
 const SIGNATURES = {
@@ -78,18 +80,26 @@ const photoSide = ({ naturalWidth: width, naturalHeight: height }) =>
 async function videoPreview(file) {
   const src = URL.createObjectURL(file),
     video = Object.assign(document.createElement("video"), { muted: true, playsInline: true, preload: "auto", src });
+  let isLate = false;
   try {
     await new Promise((resolve, reject) => {
       video.onloadedmetadata = () =>
         video.videoWidth ? (video.currentTime = Math.min(FRAME_SECONDS, video.duration / 2)) : reject();
       video.onseeked = resolve;
       video.onerror = reject;
-      setTimeout(reject, FRAME_WAIT_MS);
+      setTimeout(() => {
+        isLate = true;
+        reject();
+      }, FRAME_WAIT_MS);
     });
-    const { blob } = await encodePicture(video, { side: PREVIEW_SIDE, maxBytes: PREVIEW_BYTES });
-    // The picture is transparent, and therefore a PNG, if the browser has drawn nothing.
-    if (blob.type === "image/png") return null;
-    return { preview: converted(blob, `Preview of ${file.name}`), width: video.videoWidth, height: video.videoHeight };
+    while (!isLate) {
+      const { blob } = await encodePicture(video, { side: PREVIEW_SIDE, maxBytes: PREVIEW_BYTES });
+      if (blob.type !== "image/png")
+        return { preview: converted(blob, `Preview of ${file.name}`), width: video.videoWidth, height: video.videoHeight };
+      // A busy browser can report the seek before it has the frame. The picture is then transparent, and therefore a PNG.
+      await pause(FRAME_RETRY_MS);
+    }
+    return null;
   } catch {
     return null;
   } finally {

@@ -254,3 +254,14 @@ def test_a_preview_loads_when_its_video_comes_into_view(team, chat):
     assert chat.run("return document.querySelector('video').poster") == ""
     chat.run("document.querySelector('video').scrollIntoView()")
     chat.find("video[poster]")
+
+
+@pytest.mark.long
+def test_the_preview_waits_for_a_frame_that_is_ready_only_after_the_seek(team, chat):
+    chat.visit("ann", "7b").run(HOLD_TIMERS % FRAME_WAIT_MS)
+    chat.run("""const pen = CanvasRenderingContext2D.prototype, { drawImage } = pen;
+        pen.drawImage = () => void (pen.drawImage = drawImage);""")
+    chat.pick({"IMG_1.MOV": MOV})
+    chat.has_uploaded("IMG_1.MOV")
+    chat.send()
+    assert list(team.contents_of(team.messages(1)[0])) == ["IMG_1.MOV", "Preview of IMG_1.jpg"]
