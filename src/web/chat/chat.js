@@ -178,8 +178,10 @@ class ChatView {
               ...withNodes(t("Your message to {conversation} had already been sent, and cannot be deleted."), values),
             ),
           );
-        else if (room !== this.#open?.room.key || root.hidden)
-          toast(make("span", {}, ...withNodes(t("Your message to {conversation} was not sent: {reason}"), values)));
+        else if (room !== this.#open?.room.key || root.hidden) {
+          const notice = make("span", {}, ...withNodes(t("Your message to {conversation} was not sent: {reason}"), values));
+          toast(notice).dataset.room = room;
+        }
       },
     });
     this.#notifier = new Notifier(this.#state, this.#changed, this.#closed.signal);
@@ -344,6 +346,8 @@ class ChatView {
 
   /** @param {Room} room */
   #openRoom(room) {
+    // The room shows its refused messages itself, and their notices would cover their buttons.
+    for (const notice of document.querySelectorAll(`#toasts [data-room="${CSS.escape(room.key)}"]`)) notice.remove();
     const state = this.#state,
       available = state.isAvailable(room),
       wasMember = room === this.#open?.room;
