@@ -438,11 +438,13 @@ def test_the_work_does_not_tell_which_accounts_exist(start):
 
         def work(name):
             before = server.cpu()
-            for _ in range(8):
-                assert http.request("DELETE", path, user=(name, new_secret())).code == "credentials_wrong"
+            assert http.request("DELETE", path, user=(name, new_secret())).code == "credentials_wrong"
             return server.cpu() - before
         work(login)
-        costs = [work(name) for name in (login, new_name("nobody"), bare)]
+        # The names take turns, and their medians count, because the machine's speed varies during the test.
+        names = login, new_name("nobody"), bare
+        rounds = [[work(name) for name in names] for _ in range(9)]
+        costs = [sorted(samples)[len(samples) // 2] for samples in zip(*rounds)]
         assert max(costs) < 2 * min(costs), costs
 
 
