@@ -74,6 +74,18 @@ function withoutPunctuation(word) {
   return word.slice(0, word[end] === ")" && word.includes("(") ? end + 1 : end);
 }
 
+// A link to a room or a message of this chat opens in place, and closes the dialog that shows it. Other links open a new tab.
+/** @param {string} text */
+function linkNode(text) {
+  const href = text.startsWith("www") ? `https://${text}` : text,
+    [, page, fragment] = /^([^?#]*)(?:\?[^#]*)?(#stream\?.*)/.exec(href) ?? [];
+  if (page !== location.origin + location.pathname)
+    return make("a", { href, target: "_blank", rel: "noopener noreferrer", dir: "ltr" }, text);
+  const link = make("a", { href: fragment, dir: "ltr" }, text);
+  link.onclick = () => link.closest("dialog")?.close();
+  return link;
+}
+
 /** @typedef {(login: string) => Node | null} MentionRenderer Returns null if the text is not a known username. */
 
 // A username can contain any character, so each possible end is tried, starting with the longest name.
@@ -128,14 +140,8 @@ function inlineNode(groups, at, paragraph) {
   if (code) return [make("code", {}, code), ""];
   if (word) return mentionNode(word, paragraph.mention);
   if (link) {
-    const text = withoutPunctuation(link),
-      href = text.startsWith("www") ? `https://${text}` : text;
-    return [
-      /^(www\.|https?:\/\/)./i.test(text)
-        ? make("a", { href, target: "_blank", rel: "noopener noreferrer", dir: "ltr" }, text)
-        : null,
-      link.slice(text.length),
-    ];
+    const text = withoutPunctuation(link);
+    return [/^(www\.|https?:\/\/)./i.test(text) ? linkNode(text) : null, link.slice(text.length)];
   }
   const content = inline(strong || strike || emphasis || "", at + markLength(groups), paragraph);
   return [make(strong ? "strong" : strike ? "s" : "em", {}, ...content), ""];

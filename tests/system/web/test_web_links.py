@@ -70,6 +70,26 @@ def test_a_link_opens_its_message_for_a_member_and_after_joining(team, chat):
     highlights(chat, "The plan")
 
 
+def test_only_links_to_this_chat_open_in_place(team, chat):
+    fragment = f"#stream?{team.key('10a')}&message={team.post('bob', '10a', 'The plan')['id']}"
+    own = [team.address + fragment, f"{team.address}?from=mail{fragment}"]
+    others = [LINK + fragment, f"{team.address}wiki/{fragment}", f"{team.address}#link=secret"]
+    team.create("ann", "plans", topic=own[0])
+    team.post("ann", "plans", *own, *others)
+    chat.visit("ann", "plans").shows(*own, *others)
+    assert chat.run("return Array.from(document.querySelectorAll('.message-text [target=_blank]'), (one) => one.href)") == others
+    for link in own:
+        chat.click_found(f"{ROW}.querySelector('.message-text a')", link)
+        highlights(chat, "The plan")
+        chat.ask("POST", "/back")
+        chat.shows(*own, *others)
+    chat.choose("Room details")
+    chat.click("dialog .topic a")
+    highlights(chat, "The plan")
+    chat.wait("!document.querySelector('dialog[open]')")
+    assert len(chat.ask("GET", "/window/handles")) == 1
+
+
 def test_links_in_a_topic_and_in_a_collapsed_message_can_be_used(team, chat):
     team.create("ann", "plans", topic=f"{LINK} <b>is</b> **new**")
     team.post("ann", "plans", "Some words. " * 99 + LINK + " and more" * 30,
