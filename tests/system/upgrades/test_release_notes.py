@@ -6,7 +6,7 @@ from herald_harness.pages import MANUAL
 from herald_harness.server import ROOT
 
 CHANGELOG = (ROOT / "CHANGES.md").read_text()
-PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "client-protocol.md", "server-protocol.md"}
+PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "upgrading-0.1.md", "client-protocol.md", "server-protocol.md"}
 
 
 def test_the_headings_of_the_changelog_are_unique():
@@ -42,6 +42,13 @@ def test_only_the_newest_version_can_be_unreleased():
 def test_the_upgrade_page_lists_every_release():
     listed = re.findall(r"(?m)^\| (\d+\.\d+\.\w+) \|", (ROOT / "docs" / "admin/upgrading.md").read_text())
     assert listed == re.findall(r"(?m)^## (\S+)", CHANGELOG)
+
+
+def test_the_upgrade_page_names_the_commit_of_each_recorded_release():
+    newest, *commits = re.findall(r"(?m)^\| \d+\.\d+\.\w+ \| `(\S+)` \|", (ROOT / "docs" / "admin/upgrading.md").read_text())
+    recorded = {path.name for path in (ROOT / "tests/released").iterdir() if re.fullmatch("[0-9a-f]{7,}", path.name)}
+    assert newest == "origin/main"
+    assert set(commits[:-1]) == recorded  # The folder of the first release is named after its version.
 
 
 def test_the_upgrade_page_has_the_schema_of_this_version():
