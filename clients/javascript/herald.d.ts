@@ -100,7 +100,7 @@ export class Herald {
      */
     publish(what: string | Activity, to?: string | (Room & PublishOptions) | undefined, options?: PublishOptions | undefined): Promise<Receipt>;
     /**
-     * Answers a message where it was sent: in its room, in its direct conversation, or on the public stream.
+     * Answers a message where it was sent: in its thread, room or direct conversation, or on the public stream.
      * @param {RoomMessage} message @param {string | Activity} what @param {PublishOptions} [options] @returns {Promise<Receipt>}
      */
     reply(message: RoomMessage, what: string | Activity, options?: PublishOptions | undefined): Promise<Receipt>;
@@ -389,12 +389,21 @@ export type OwnFiles = {
 };
 export type RoomMessage = Message & RoomOfEvent & MessageExtras;
 /**
- * Only a stored message has an `id`.
+ * Only a stored message has an
+ *   `id`. A reply in a thread has the ID of the thread's root in `thread`.
  */
 export type MessageExtras = {
     id?: number;
     author?: string;
     files?: StoredFile[];
+    thread?: number;
+};
+/**
+ * The replies to a root. `count` stops at 100, and `last` is the newest ID.
+ */
+export type Replies = {
+    count: number;
+    last: number;
 };
 /**
  * `users` has up to 20 UUIDs.
@@ -410,6 +419,7 @@ export type StoredMessage = RoomMessage & {
     author: string;
     reactions?: Reaction[];
     pinned?: boolean;
+    replies?: Replies;
 };
 /**
  * A message, its receipt, its `id` or its `name`.
@@ -439,7 +449,14 @@ export type Heard = Message;
  * An alias of RoomMessage.
  */
 export type Word = RoomMessage;
-export type Query = Room & {
+/**
+ * `thread` selects one thread, and `fold` omits replies up to an ID.
+ */
+export type ThreadQuery = {
+    thread?: number;
+    fold?: number;
+};
+export type Query = Room & ThreadQuery & {
     before?: number;
     after?: number;
     limit?: number;
@@ -508,6 +525,10 @@ export type PublishOptions = {
      * Attaches results of upload(), or their IDs, to a room message.
      */
     files?: (string | StoredFile)[] | undefined;
+    /**
+     * Replies in the thread of the room message with this ID. Text notifies the thread's recent authors.
+     */
+    thread?: number | undefined;
 };
 export type TransferOptions = {
     /**
@@ -612,9 +633,12 @@ export type Listener = {
      */
     edited?: ((message: RoomMessage) => void) | undefined;
     /**
-     * The message with this ID was deleted.
+     * The message with this ID was deleted. Only a
+     * reply in a thread has the second argument.
      */
-    deleted?: ((name: [string, number]) => void) | undefined;
+    deleted?: ((name: [string, number], reply?: {
+        thread: number;
+    }) => void) | undefined;
     /**
      * A read marker has moved.
      */

@@ -24,16 +24,24 @@
 /** @typedef {StoredFile & {received: number, created_at: number, message?: number}} OwnFile `message` is its message's ID. */
 /** @typedef {{files: OwnFile[], used: number, quota: number, max: number}} OwnFiles `max` is 0 while uploads are off. */
 /** @typedef {Message & RoomOfEvent & MessageExtras} RoomMessage */
-/** @typedef {{id?: number, author?: string, files?: StoredFile[]}} MessageExtras Only a stored message has an `id`. */
+/**
+ * @typedef {{id?: number, author?: string, files?: StoredFile[], thread?: number}} MessageExtras Only a stored message has an
+ *   `id`. A reply in a thread has the ID of the thread's root in `thread`.
+ */
+/** @typedef {{count: number, last: number}} Replies The replies to a root. `count` stops at 100, and `last` is the newest ID. */
 /** @typedef {{emoji: string, count: number, users: string[], me?: boolean}} Reaction `users` has up to 20 UUIDs. */
-/** @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean}} StoredMessage */
+/** @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean, replies?: Replies}} StoredMessage */
 /** @typedef {RoomMessage | Receipt | Receipt["id" | "name"]} MessageRef A message, its receipt, its `id` or its `name`. */
 /** @typedef {Blob | ArrayBuffer | ArrayBufferView} Bytes It includes a File, a Uint8Array and Node's Buffer. */
 /** @typedef {{name: string, private: boolean, archived: boolean}} RoomSettings */
 /** @typedef {RoomSettings & {uuid: string, to: string, topic: string, members: number, joined: boolean}} UserRoom */
 /** @typedef {Message} Heard An alias of Message. */
 /** @typedef {RoomMessage} Word An alias of RoomMessage. */
-/** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true}} Query */
+/** @typedef {{thread?: number, fold?: number}} ThreadQuery `thread` selects one thread, and `fold` omits replies up to an ID. */
+/**
+ * @typedef {Room & ThreadQuery &
+ *   {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true}} Query
+ */
 /** @typedef {{login: string, name: string, bot?: true}} Author */
 /** @typedef {{messages: StoredMessage[], authors: Record<string, Author>, next: number | null}} Page */
 /** @typedef {{id?: number, name?: [string, number], stored?: false}} Receipt */
@@ -52,6 +60,7 @@
  * @property {string} [as] Publishes for this user, with a token that may act for them.
  * @property {AbortSignal} [signal] Gives up, such as `AbortSignal.timeout(5000)`. The message may have been published anyway.
  * @property {(StoredFile | string)[]} [files] Attaches results of upload(), or their IDs, to a room message.
+ * @property {number} [thread] Replies in the thread of the room message with this ID. Text notifies the thread's recent authors.
  */
 /**
  * @typedef {object} TransferOptions
@@ -86,7 +95,8 @@
  * @property {boolean} [websocket] Uses a WebSocket instead of SSE. The client then also publishes over it, which is much faster.
  * @property {number} [heartbeat] Asks for a sign of life after this many seconds (1 to 60), and reconnects if two are missing.
  * @property {(message: RoomMessage) => void} [edited] A room message has new content.
- * @property {(name: [string, number]) => void} [deleted] The message with this ID was deleted.
+ * @property {(name: [string, number], reply?: {thread: number}) => void} [deleted] The message with this ID was deleted. Only a
+ *   reply in a thread has the second argument.
  * @property {(marker: RoomOfEvent & {read: number}) => void} [read] A read marker has moved.
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
@@ -126,6 +136,7 @@ const SOCKET_WINDOW = 256; // The unconfirmed messages on WebSockets.
 const SOCKET_ATTEMPTS = 3; // A subscription uses SSE after this many WebSockets have failed to open.
 const SIGN_IN_ATTEMPTS = 3; // A new session does not help if a proxy removes the cookie.
 const STORED_MAX_BYTES = 2 ** 20; // The server stores neither a larger message nor its key.
+const TAGGED_REPLIES = 10; // A reply notifies the authors of this many earlier replies.
 const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const LINEARIZABLE = { "Herald-Consistency": "linearizable" }; // A node first catches up with its cluster.
@@ -370,6 +381,58 @@ async function readJson(response) {
   }
 }
 
+// --- Threads ---
+
+/**
+ * Returns the features that every node has. An older server lacks the route.
+ * @param {Promise<any>} request The JSON of GET /v1/features. @returns {Promise<string[]>}
+ */
+const featuresOf = (request) =>
+  request.then(
+    ({ features }) => features,
+    (why) => (why instanceof Refused && why.status === 404 ? [] : Promise.reject(why)),
+  );
+
+/** @type {WeakSet<Herald>} The clients whose server is known to have threads. */
+const haveThreads = new WeakSet();
+
+/** @param {Herald} herald @param {AbortSignal} [signal] */
+async function requireThreads(herald, signal) {
+  if (haveThreads.has(herald)) return;
+  if (!(await featuresOf(herald.request("GET", "/v1/features", undefined, {}, signal))).includes("threads")) {
+    const detail = "This server does not support threads. An admin must upgrade every node.";
+    throw new Refused(501, { code: "threads_unsupported", detail }, 0);
+  }
+  haveThreads.add(herald);
+}
+
+/**
+ * Returns the root of a thread and its latest replies, newest first, each with its author. The list is empty if the credential
+ * may publish but not read.
+ * @param {Herald} herald @param {Query} query @param {AbortSignal} signal
+ */
+async function readThread(herald, query, signal) {
+  const read = async (/** @type {Query} */ range) => {
+    /** @type {Page} */
+    const page = await herald.request("GET", `/v1/messages?${queryOf({ ...query, ...range })}`, undefined, LINEARIZABLE, signal);
+    return page.messages.map((message) => ({
+      ...message,
+      user: page.authors[message.author] ?? { login: message.activity.authenticated_user },
+    }));
+  };
+  try {
+    const latest = await read({ limit: TAGGED_REPLIES });
+    const first = latest.at(-1)?.thread ? await read({ after: 0, limit: 1 }) : [];
+    return [...latest, ...first.filter(({ thread }) => !thread)];
+  } catch (why) {
+    if (isFinal(why) && why instanceof Refused && why.status !== 401) return [];
+    throw why;
+  }
+}
+
+/** @param {string} login The chat notifies this user. */
+const mentionOf = (login) => ({ type: "Mention", name: `@${login}` });
+
 // --- Credentials and HTTP ---
 
 /** @param {string} login @param {string} password */
@@ -579,10 +642,10 @@ async function* serverSentEvents(body, alive) {
     const blocks = (text + value).split("\n\n");
     text = blocks.pop() || "";
     for (const block of blocks) {
-      const event = { event: "", id: "", data: "" };
+      const event = { event: "", id: "", data: "", thread: "" };
       // Other line breaks, such as U+2028, are content.
       for (const line of block.split("\n")) {
-        const [, name, rest] = /^(event|id|data): ?(.*)$/s.exec(line) || [];
+        const [, name, rest] = /^(event|id|data|thread): ?(.*)$/s.exec(line) || [];
         if (name) event[/** @type {"id"} */ (name)] += rest;
       }
       yield { ...event, data: event.data ? JSON.parse(event.data) : null };
@@ -601,7 +664,7 @@ function eventOf({ command, cursor: id = "", ...data }) {
   if (edited) return { id, event: "edited", data: { ...rest, name: edited, id: message } };
   if ("read" in data) return { id, event: "read", data };
   const event = ["gone", "missed", "changed", ...Object.keys(OPTIONAL_EVENTS)].find((field) => field in data);
-  return event ? { id, event, data: data[event] } : { id, event: "reply", data };
+  return event ? { id, event, data: data[event], thread: data.thread } : { id, event: "reply", data };
 }
 
 /**
@@ -793,9 +856,9 @@ class Stream {
     this.#reported.add(why.message);
   }
 
-  /** @param {((value: any) => void) | undefined} callback @param {unknown} [value] */
-  #call(callback, value) {
-    if (callback) guarded(this.#herald, () => callback.call(this.#on, value));
+  /** @param {((...values: any[]) => void) | undefined} callback @param {unknown} [value] @param {unknown[]} more */
+  #call(callback, value, ...more) {
+    if (callback) guarded(this.#herald, () => callback.call(this.#on, value, ...more));
   }
 
   /**
@@ -823,12 +886,12 @@ class Stream {
       for (const warning of warnings) this.#reportOnce(new Error(warning));
       this.#outbox.awaitReplay(this);
       this.#call(on.connected, session);
-      for await (const { event, id, data } of events) {
+      for await (const { event, id, data, thread } of events) {
         stop.throwIfAborted();
         // The server does not know the cursor. Its latest messages are the best replacement, unless the caller chose the start.
         const restarts = event === "missed" && data.length === 0 && on.last === undefined && /\D/.test(this.cursor);
         if (id) this.#advance(id, warnings);
-        this.#dispatch(event, data, now);
+        this.#dispatch(event, data, now, Number(thread));
         if (restarts) return void (this.cursor = "");
       }
       throw connection.signal.reason ?? new NetworkError("The connection was closed.");
@@ -900,10 +963,7 @@ class Stream {
   async #optionalEvents(signal) {
     const wanted = Object.entries(OPTIONAL_EVENTS).filter(([name]) => this.#on[/** @type {keyof Listener} */ (name)]);
     if ((wanted.length === 0 && !/^\d{16}$/.test(this.cursor)) || this.#guest) return { warnings: [] };
-    const { features } = await this.#get("/v1/features", signal).then(readJson, (why) => {
-      if (why instanceof Refused && why.status === 404) return { features: [] };
-      throw why;
-    });
+    const features = await featuresOf(this.#get("/v1/features", signal).then(readJson));
     const usable = wanted.filter(([, feature]) => features.includes(feature)).map(([name]) => name);
     const lacks = !features.includes("presence")
       ? "presence or members events, and cannot resume from a message's ID"
@@ -943,8 +1003,11 @@ class Stream {
     return { events, response, uplink: authenticated ? new Uplink(socket, transport.user, user?.login ?? "") : null };
   }
 
-  /** @param {string} event @param {any} data @param {number} now The server's time when the connection opened. */
-  #dispatch(event, data, now) {
+  /**
+   * @param {string} event @param {any} data @param {number} now The server's time when the connection opened.
+   * @param {number} thread The root of a deleted reply.
+   */
+  #dispatch(event, data, now, thread) {
     const on = this.#on;
     switch (event) {
       case "":
@@ -952,7 +1015,7 @@ class Stream {
       case "room":
         return this.#deliver("room", data, now);
       case "gone":
-        return this.#call(on.deleted ?? on.gone, data);
+        return this.#call(on.deleted ?? on.gone, data, ...(thread ? [{ thread }] : []));
       case "missed":
         return data === "rooms" ? this.#call(on.missedRooms) : this.#call(on.missed, data);
       case "reply":
@@ -1019,7 +1082,7 @@ class Pending {
    * @param {PublishOptions & {replied?: RoomMessage}} options
    * @param {string} login
    */
-  constructor(what, where, { key, as, replied, files = [] }, login) {
+  constructor(what, where, { key, as, replied, files = [], thread = replied?.thread }, login) {
     const room = typeof where === "object" ? { to: where?.to ?? undefined, with: where?.with ?? undefined } : { to: where };
     this.isPublic = (room.to ?? room.with) === undefined;
     if (typeof where === "object" && this.isPublic) throw new TypeError("Name the room in `to` or `with`.");
@@ -1027,6 +1090,12 @@ class Pending {
     if (typeof what !== "string" && (typeof what !== "object" || !what || Array.isArray(what))) {
       throw new TypeError("A message is a string or an object.");
     }
+    if (thread !== undefined && (this.isPublic || !Number.isSafeInteger(thread) || thread < 1)) {
+      throw new TypeError("`thread` needs a room, and the ID of a message in that room.");
+    }
+    this.thread = thread;
+    this.replied = replied;
+    this.isText = typeof what === "string";
     this.to = room.to;
     this.room = room;
     this.as = as;
@@ -1041,9 +1110,9 @@ class Pending {
     /** This client generated the `id`, so no other message has it. */
     this.generated = !this.target && (typeof what === "string" || what.id === undefined);
     let activity = typeof what === "string" ? note(what, as ?? login) : this.generated ? { ...what, id: newId() } : what;
-    if (typeof what === "string" && replied?.id) {
-      const tag = [{ type: "Mention", name: `@${replied.activity.authenticated_user}` }]; // The chat notifies that user.
-      Object.assign(activity.object, { inReplyTo: `log.rooms/${replied.id}`, tag });
+    if (typeof what === "string" && (replied?.id || thread)) {
+      activity.object.inReplyTo = `log.rooms/${replied?.id ?? thread}`;
+      if (!thread) activity.object.tag = [mentionOf(replied?.activity.authenticated_user)];
     }
     if (typeof what === "string" && files.length > 0) activity.object.attachment = attached.map(attachmentOf);
     // A repeat with the caller's key must have the same content, so such a note has no random ID and no timestamp.
@@ -1310,7 +1379,7 @@ class Outbox {
 
   /** @param {Pending} message */
   #uplinkFor(message) {
-    if (message.needsHttp || message.as !== undefined) return undefined;
+    if (message.needsHttp || message.thread || message.as !== undefined) return undefined;
     return [...this.streams].find((stream) => {
       const { uplink } = stream;
       if (!uplink || uplink.user !== message.user) return false;
@@ -1362,6 +1431,23 @@ class Outbox {
     uplink.socket.send(JSON.stringify({ ...command, username: uplink.login || undefined, activity, files }));
   }
 
+  /**
+   * Tags the authors of a reply's thread, and returns the ID by which to name the thread. A deleted root cannot name it.
+   * @param {Pending} message @param {AbortSignal} signal
+   */
+  async #joinThread({ room, thread, replied, activity, isText, as }, signal) {
+    await requireThreads(this.#herald, signal);
+    const messages = await readThread(this.#herald, { ...room, thread }, signal);
+    const sender = (as ?? (this.#transport.user || this.#transport.login)).toLowerCase();
+    const answered = replied ? [{ author: replied.author, user: { login: replied.activity.authenticated_user } }] : [];
+    // Two bots that answer mentions would notify each other without end.
+    const logins = [...answered, ...messages.filter(({ user }) => user.login && !user.bot)]
+      .filter(({ author, user }) => author !== sender && user.login.toLowerCase() !== sender)
+      .map(({ user }) => user.login);
+    if (isText) activity.object.tag ??= [...new Set(logins)].map(mentionOf);
+    return messages.at(-1)?.id ?? (replied?.thread === thread ? replied?.id : thread);
+  }
+
   /** @param {Pending} message */
   async #post(message) {
     const { activity, query, key, user } = message;
@@ -1381,7 +1467,14 @@ class Outbox {
       ...(user && (this.#transport.usesCookie || this.#transport.account) && { "Herald-Account": user }),
     };
     try {
-      const response = await this.#herald.ask("POST", `/v1/activities${query && `?${query}`}`, activity, headers, signal);
+      const thread = message.thread ? `&thread=${await this.#joinThread(message, signal)}` : "";
+      const response = await this.#herald.ask(
+        "POST",
+        `/v1/activities${query && `?${query}`}${thread}`,
+        activity,
+        headers,
+        signal,
+      );
       if (isEventStream(response)) {
         await response.body?.cancel();
         throw new SetupError(`A redirect turned the POST into a GET of ${response.url}. Use that server's address.`);
@@ -1599,10 +1692,7 @@ class Transfer {
 
   async #requireUploads() {
     const ask = () => this.#herald.request("GET", "/v1/features", undefined, {}, this.#stop.signal);
-    const { features } = await this.#persist(ask).catch((why) => {
-      if (why instanceof Refused && why.status === 404) return { features: [] };
-      throw why;
-    });
+    const features = await featuresOf(this.#persist(ask));
     if (features.includes("files")) return;
     // A cluster lists no feature until every node is upgraded.
     const detail = features.length
@@ -1859,12 +1949,12 @@ export class Herald {
     // Ignoring a room among the options would make the message public.
     if (options && ("to" in options || "with" in options))
       return Promise.reject(new TypeError("The room is the second argument."));
-    const { key, as, signal, files } = { ...(typeof to === "object" && to), ...options };
-    return this.#outbox.add(what, to, { key, as, signal, files });
+    const { key, as, signal, files, thread } = { ...(typeof to === "object" && to), ...options };
+    return this.#outbox.add(what, to, { key, as, signal, files, thread });
   }
 
   /**
-   * Answers a message where it was sent: in its room, in its direct conversation, or on the public stream.
+   * Answers a message where it was sent: in its thread, room or direct conversation, or on the public stream.
    * @param {RoomMessage} message @param {string | Activity} what @param {PublishOptions} [options] @returns {Promise<Receipt>}
    */
   async reply(message, what, options) {
@@ -1923,8 +2013,10 @@ export class Herald {
    * Returns one page of history: newest first, or oldest first with `after`. Without a room, it covers all of the user's rooms.
    * @param {string | Query} [query] A query, or a room's name or UUID. @returns {Promise<Page>}
    */
-  history(query = {}) {
-    return this.request("GET", `/v1/messages?${queryOf(asQuery(query))}`);
+  async history(query = {}) {
+    query = asQuery(query);
+    if ((query.thread ?? query.fold) !== undefined) await requireThreads(this);
+    return this.request("GET", `/v1/messages?${queryOf(query)}`);
   }
 
   /**
