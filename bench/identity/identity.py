@@ -20,6 +20,7 @@ import time
 from identity import identity_page
 from shared import peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
+from shared.case_servers import CaseServers
 from shared.common import ARGON2ID, BUILD, HERALD, LIMIT, PLAIN, ROOT, Failed, hash_bare, run_load, say
 from shared.limits import limit
 from shared.servers import PATIENCE, Heraldd, heraldds, register
@@ -49,7 +50,6 @@ class Case:
     begins: str = ""            # what is searched for
     variants: tuple = (PLAIN,)
     repeats: int = 1            # in each round
-    once: bool = False          # The case runs only in the first round.
     usual: bool = True          # measured without --all
     quick: bool = True
 
@@ -65,9 +65,9 @@ CASES = [
          heraldd=("--verified-ttl", 0)),
     Case("logins-known", "login", "Logins, password cached", connections=16, systems=(HERALD,), usual=False),
     Case("search", "search", "Searches, 16 connections", connections=16, begins="kam", systems=(HERALD, "slapd")),
-    Case("million", "million", "Lookups, 1,000,000 accounts", systems=(HERALD,), variants=(PLAIN, MANY), once=True),
+    Case("million", "million", "Lookups, 1,000,000 accounts", systems=(HERALD,), variants=(PLAIN, MANY)),
     *(Case(f"search-{name}", "search", f"Searches for {begins}", connections=16, begins=begins, systems=(HERALD,),
-           variants=(PLAIN, MANY), once=True, usual=name == "name", quick=name == "name")
+           variants=(PLAIN, MANY), usual=name == "name", quick=name == "name")
       for name, begins in (("name", "kam"), ("logins", "user"), ("letter", "k"))),
 ]
 
@@ -207,16 +207,28 @@ def roll_of(count, arguments):
     return folder
 
 
+@contextlib.contextmanager
+def quiet_server(count, arguments):
+    """Starts a server with `count` accounts, and waits for its background work, which would count as the cost of requests."""
+    with herald(roll_of(count, arguments)) as server:
+        server.start = seconds_until_cached(server, count) | {
+            "startup_seconds": server.seconds, "import": arguments.imports[count],
+            "file_bytes": sum(file.stat().st_size for file in server.directory.glob("state.db*"))}
+        await_rest(server)
+        yield server
+
+
+def server_with(count, case, arguments):
+    """Returns a server that runs for all rounds of the case."""
+    return arguments.servers.get(case, count, lambda _: quiet_server(count, arguments))
+
+
 def run_search(system, case, variant, arguments):
     count = arguments.million if variant == MANY else SEARCHED
     words = ("search", "--begins", case.begins, "--connections", case.connections, *seconds(arguments))
     if system == HERALD:
-        with herald(roll_of(count, arguments)) as server:
-            seconds_until_cached(server, count)
-            if count not in arguments.idle:
-                await_rest(server)
-                arguments.idle.add(count)
-            report, failure = inquire("herald", server.http, server.pid, *words)
+        server = server_with(count, case, arguments)
+        report, failure = inquire("herald", server.http, server.pid, *words)
     else:
         folder = arguments.rolls / f"{system}-{count}"
         folder.mkdir(exist_ok=True)
@@ -225,15 +237,11 @@ def run_search(system, case, variant, arguments):
     return report | ({"failure": failure} if failure else {})
 
 
-def run_million(variant, arguments):
+def run_million(case, variant, arguments):
     count = arguments.million if variant == MANY else SEARCHED
-    folder = roll_of(count, arguments)
-    with herald(folder) as server:
-        cached = seconds_until_cached(server, count)
-        size = sum(file.stat().st_size for file in (folder / "data1").glob("state.db*"))
-        report, failure = inquire("herald", server.http, server.pid, "lookup", "--records", count, *seconds(arguments))
-        report |= {"startup_seconds": server.seconds, "file_bytes": size, "import": arguments.imports[count], **cached}
-    return report | ({"failure": failure} if failure else {})
+    server = server_with(count, case, arguments)
+    report, failure = inquire("herald", server.http, server.pid, "lookup", "--records", count, *seconds(arguments))
+    return report | server.start | ({"failure": failure} if failure else {})
 
 
 def run_once(system, case, variant, arguments):
@@ -242,9 +250,10 @@ def run_once(system, case, variant, arguments):
     try:
         with bound():
             if case.kind == "million":
-                return run_million(variant, arguments)
+                return run_million(case, variant, arguments)
             if case.kind == "search":
                 return run_search(system, case, variant, arguments)
+            arguments.servers.close()
             if system == LIMIT:
                 return run_limit(case, arguments)
             with tempfile.TemporaryDirectory(dir=arguments.rolls, prefix="run-") as name:
@@ -293,9 +302,8 @@ def disk_of(arguments):
 @contextlib.contextmanager
 def during(arguments):
     arguments.imports = {}
-    arguments.idle = set()  # The sizes of the databases whose search index has been merged.
     arguments.seconds = arguments.seconds or SECONDS
-    with disk_of(arguments) as told:
+    with disk_of(arguments) as told, contextlib.closing(CaseServers(arguments.rolls)) as arguments.servers:
         yield {**told, "million": arguments.million}
 
 

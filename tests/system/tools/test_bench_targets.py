@@ -60,3 +60,9 @@ def test_the_unix_benchmark_fails_if_any_lookup_misses_its_target(monkeypatch, t
 def test_the_benchmark_of_the_user_list_fails_if_any_filter_misses_its_target(monkeypatch, tmp_path, filtered, status):
     monkeypatch.setattr(user_list, "run", lambda *_: {"app=wiki": [(100, filtered)], "inactive=90d": [(100, 100)]})
     assert user_list.main(["--programs", str(tmp_path)]) == status
+
+
+@pytest.mark.parametrize("name", ["million", "search-name"])
+def test_both_database_sizes_alternate_in_every_round(name):
+    runs = campaign.plan([case for case in identity.CASES if case.name == name], identity.SYSTEMS, 3)
+    assert [variant for _, _, variant, _ in runs] == ["", "many", "many", "", "", "many"]
