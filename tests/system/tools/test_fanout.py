@@ -411,10 +411,18 @@ def test_a_target_is_judged_by_the_median_of_the_ratios_within_each_round():
                      ("web-100", "", "bun"): [(4.0, False), (1.0, False), (10.0, False)],
                      ("web-100", "", "herald-sse"): [(1.0, False), (2.0, False), (9.0, False)]})
     rows = {row[0]: row[1:] for row in tables.target_rows(tables.Figures(found))}
-    assert rows["WebSocket, 100 subscribers, window 256: CPU, × Bun"] == ["0.900", "≤ 0.5", "**not met**"]
-    assert rows["SSE, 100 subscribers, window 256: CPU, × Herald"] == ["1.00", "≤ 1.1", "met"]
+    assert rows["WebSocket, 100 subscribers, window 256: CPU, × Bun"] == ["0.900", "≤ 0.75", "**not met**"]
+    assert rows["SSE, 100 subscribers, window 256: CPU, × Herald"] == ["1.00", "≤ 1.4", "met"]
     assert rows["WebSocket, 1,000 subscribers, window 256: CPU, × Bun"][2] == "not measured"
     assert "| 0.90 (0.25–2.00) |" in tables.page(found)
+
+
+def test_each_regression_limit_applies_to_its_case():
+    for (case, system), limit in tables.REGRESSION_LIMITS.items():
+        other = "bun" if system == "herald" else "herald"
+        for ratio, missed in ((limit, 0), (limit + 0.01, 1)):
+            found = results({(case, "", system): [(ratio, False)], (case, "", other): [(1, False)]})
+            assert tables.targets(found).count("not met") == missed, case
 
 
 def test_a_failed_run_is_told_and_not_counted():

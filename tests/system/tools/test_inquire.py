@@ -296,11 +296,11 @@ def results(values):
 
 def test_targets_compare_what_they_say():
     measured = {("lookups", "", "herald"): (1, 10), ("lookups", "", "redis"): (1, 4),
-                ("creates", "", "herald"): (500, 1), ("creates", "", "redis"): (1000, 1), ("creates", "", "etcd"): (250, 1),
+                ("creates", "", "herald"): (500, 1), ("creates", "", "redis"): (2000, 1), ("creates", "", "etcd"): (250, 1),
                 ("million", "", "herald"): (1000, 10), ("million", "many", "herald"): (500, 11)}
     rows = {row[0]: row[1:] for row in identity_page.target_rows(identity_page.Figures(results(measured)))}
     assert rows["lookups per CPU second, × Redis"] == ["0.400", "≥ 0.5", "**not met**"]
-    assert rows["creations per second, 100 connections, × Redis"] == ["0.500", "≥ 0.7", "**not met**"]
+    assert rows["creations per second, 100 connections, × Redis"] == ["0.250", "≥ 0.3", "**not met**"]
     assert rows["creations per second, 100 connections, × etcd"] == ["2.00", "≥ 3", "**not met**"]
     assert rows["creations per second, 100 connections, × OpenLDAP"][2] == "not measured"
     assert rows["1,000,000 accounts: time until ready, s"] == ["0.500", "≤ 2", "met"]
