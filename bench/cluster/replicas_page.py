@@ -6,9 +6,8 @@ from typing import Any
 
 from cluster.replica_cases import ALONE, CASES, ETCD, REDIS, Case
 from identity.identity_page import CPU, MIB, P50, P99, RATE, RSS, disk
-from shared.common import HERALD, PLAIN, QUIET
-from shared.figures import NONE, Figures, cell, configuration, judged, section, setting, table, times, verdicts
-from shared.peers import REPLICATED, Site
+from shared.common import HERALD, PLAIN
+from shared.figures import NONE, Figures, cell, judged, section, setting, table, times, verdicts, with_range
 
 NODE_CPU = ("own_cpu_us",)
 NAMES = {HERALD: "Herald (3 nodes)", ALONE: "Herald standalone", ETCD: "etcd (3 nodes)", REDIS: "Redis (2 nodes)"}
@@ -17,9 +16,7 @@ COLUMNS = (("requests/s", RATE, 1), ("CPU/request, µs", CPU, 1), ("p50, ms", P5
 OPENING = """\
 # Replicated writes compared with etcd and Redis
 
-`scripts/bench replicas` writes this page, and `--all` adds more cases. The systems alternate for {rounds} rounds, and each run
-takes {seconds:g} s. A figure is the median of its runs. The last column divides the rate of the Herald cluster by that of the
-other system within each round, and shows the median, the lowest and the highest of these ratios.
+`scripts/bench replicas` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
 
 All nodes of a system share one core and one disk, so the results show the total cost of replication, not the throughput of
 separate machines. CPU time and memory cover all processes, including the etcd of each Herald node. The *leader* is the node
@@ -28,9 +25,7 @@ whose etcd leads. While one system creates accounts, the idle systems share the 
 Herald serves `POST /v1/identities` without a password, etcd serves `Put`, and Redis serves `SET` followed by `WAIT 1 0`. All
 three acknowledge a write when it is on two disks. Herald writes each batch of accounts to etcd, and every node then adds
 the accounts to its own SQLite database. Herald's etcd uses TLS between the nodes, and the plain etcd does not.
-
-\\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
-‡ Failed runs are excluded.
+Redis has `appendfsync always`.
 """
 
 
@@ -41,10 +36,6 @@ def ratios(figures: Figures, case: str, path: tuple[str, ...], other: str) -> li
 
 def median(values: list[float]) -> float | None:
     return statistics.median(values) if values else None
-
-
-def with_range(values: list[float]) -> str:
-    return f"{times(median(values))} ({times(min(values))} to {times(max(values))})" if values else NONE
 
 
 def case_rows(figures: Figures, case: Case) -> Iterator[list[str]]:
@@ -73,8 +64,7 @@ def targets(results: dict[str, Any]) -> str:
 def page(results: dict[str, Any]) -> str:
     figures = Figures(results)
     return "\n".join([
-        OPENING.format(rounds=results["rounds"], seconds=results["seconds"], quiet=QUIET),
+        OPENING.format(rounds=results["rounds"], seconds=results["seconds"]),
         *table(["", "", *(title for title, _, _ in COLUMNS), "cluster's relative rate"],
                [row for case in CASES if figures.has(case.name) for row in case_rows(figures, case)]),
-        *section("Hardware and configuration", setting(figures, disk(results))),
-        *(configuration(NAMES[name], kind.config(Site())) for name, (kind, _) in REPLICATED.items()), ""])
+        *section("Hardware and configuration", setting(figures, disk(results)))])

@@ -3,7 +3,7 @@
 import statistics
 from typing import Any
 
-from shared.common import HERALD, PLAIN, QUIET
+from shared.common import HERALD, PLAIN
 from shared.figures import NONE, Figures, cell, judged, section, setting, table, verdicts
 
 DOWNLOADS = {"first": "First download", "repeated": "Repeated download", "first-tls": "First download, TLS",
@@ -15,14 +15,11 @@ CPU, RATE, P99 = ("cpu_ms_per_gib",), ("mib_per_second",), ("p99_ms",)
 OPENING = """\
 # Uploads and downloads
 
-`scripts/bench files` writes this page. The servers share one core, and the clients have the other. Each result is the median of
-{rounds} runs, and a ratio also has its range ([method](README.md#method)).
-
-\\* Other processes used more than {quiet} cores. ‡ Failed runs are excluded.
+`scripts/bench files` writes this page from {rounds} rounds ([method and symbols](README.md#method)).
 """
 ABOUT_DOWNLOADS = """\
 One client downloads a file of 100 MiB from the page cache for {seconds:g} s, and compares every byte. nginx serves the same file
-with Debian's settings, which include `sendfile`, and checks no permission. *CPU* covers all threads of the server.
+with Debian's settings, which include `sendfile`, and checks no permission.
 
 Herald verifies the file's checksum in a *first* download, which nginx does not do. A *repeated* download follows within five
 minutes, and skips that check."""
@@ -60,7 +57,7 @@ def page(results: dict[str, Any]) -> str:
                 with_range(posting_ratios(figures, case)), cell(figures, case, HERALD, RATE, variant="uploads")]
                for case, title in POSTING.items()]
     return "\n".join([
-        OPENING.format(quiet=QUIET, **results),
+        OPENING.format(**results),
         *section("Downloads compared with nginx",
                  table(["", "Herald's CPU, ms/GiB", "nginx's CPU, ms/GiB", "Herald, MiB/s", "nginx, MiB/s", "CPU ratio"],
                        downloads),

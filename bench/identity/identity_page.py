@@ -2,10 +2,9 @@
 
 import statistics
 
-from shared.common import ARGON2ID, HERALD, LIMIT, PLAIN, QUIET
-from shared.figures import (NONE, Figures, cell, configuration, judged, number, quotient, section, setting, table, times,
-                            verdicts)
-from shared.peers import ROLLS, Site
+from shared.common import ARGON2ID, HERALD, LIMIT, PLAIN
+from shared.figures import NONE, Figures, cell, judged, number, quotient, section, setting, table, verdicts, with_range
+from shared.peers import ROLLS
 
 NAMES = {HERALD: "Herald", LIMIT: "baseline", "redis": "Redis", "slapd": "OpenLDAP", "etcd": "etcd"}
 PEERS = tuple(ROLLS)
@@ -40,10 +39,9 @@ def comparison(figures, case):
         if (case, PLAIN, system) not in figures.runs:
             continue
         ratios = [] if system == HERALD else rate_ratios(figures, case, system)
-        rows.append([NAMES[system], *(cell(figures, case, system, path) for path in (RATE, CPU, P99)),
-                     times(median(ratios)), " ".join(map(times, ratios)) or NONE])
+        rows.append([NAMES[system], *(cell(figures, case, system, path) for path in (RATE, CPU, P99)), with_range(ratios)])
     if rows:
-        yield from table(["", "requests/s", "CPU/request, µs", "p99, ms", "Herald's relative rate", "in each pair"], rows)
+        yield from table(["", "requests/s", "CPU/request, µs", "p99, ms", "Herald's relative rate"], rows)
 
 
 def logins(figures):
@@ -95,12 +93,8 @@ def targets(results):
 OPENING = """\
 # Account operations compared with Redis, OpenLDAP and etcd
 
-`scripts/bench identity` writes this page. The systems alternate for {rounds} rounds of {seconds:g} s
-([method](README.md#method)). A figure is the median of its runs, and a ratio is the median of the ratios within each round.
-Each connection has one request in flight. *CPU* covers all threads of the server, but not the kernel's background disk work.
-
-\\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
-‡ Failed runs are excluded.
+`scripts/bench identity` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
+Each connection has one request in flight.
 """
 LOOKUPS = """\
 Each request fetches one of {records:,} records by a random username. Herald serves `GET /v1/identities?login=`. Redis (`GET`) and
@@ -113,14 +107,14 @@ audit log. Redis serves `SET`, OpenLDAP adds an `inetOrgPerson`, and etcd serves
 LOGINS = """\
 Sixteen clients log in over TCP, with a new connection for each login. The hash is argon2id with 19 MiB and 2 passes."""
 SIZES = """\
-These figures are from a single run. `herald import` creates the accounts without passwords, and the database is in the page cache
+Each server starts only once. `herald import` creates the accounts without passwords, and the database is in the page cache
 when the server starts. Requests begin once the account cache is loaded."""
 FINDS = """\
 Each request asks for the first 50 of 10,000 users whose username, or a word of whose full name, starts with `kam`. Herald serves
 `GET /v1/identities?begins=`. OpenLDAP serves `(|(uid=kam*)(cn=kam*)(sn=kam*))` with `index uid,cn,sn eq,subinitial`."""
 HERALD_IS_TOLD = """\
-- Herald: `--shards 1 --hash-threads 1 --connections-per-address 0 --registers-per-minute 0`. The case that hashes every
-  password adds `--verified-ttl 0`."""
+Herald runs with `--shards 1 --hash-threads 1 --connections-per-address 0 --registers-per-minute 0`. The case that hashes every
+password adds `--verified-ttl 0`. Redis has `appendfsync always`."""
 
 
 def disk(results):
@@ -134,10 +128,10 @@ def page(results, cases):
     words = {"lookups": LOOKUPS.format(records=results["records"]), "lookups-2": BASELINE, "creates": CREATES,
              "search": FINDS}
     return "\n".join([
-        OPENING.format(rounds=results["rounds"], seconds=results["seconds"], quiet=QUIET),
+        OPENING.format(rounds=results["rounds"], seconds=results["seconds"]),
         *(line for name in ("lookups", "lookups-2", "lookups-1", "search", "creates", "creates-1")
           for line in section(titles[name], comparison(figures, name), words.get(name, ""))),
         *section("Logins", logins(figures), LOGINS),
         *section("Database size", sizes(figures), SIZES),
         *section("Hardware and configuration", setting(figures, disk(results))),
-        HERALD_IS_TOLD, *(configuration(NAMES[name], kind.config(Site())) for name, kind in ROLLS.items()), ""])
+        HERALD_IS_TOLD, ""])

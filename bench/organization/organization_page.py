@@ -36,7 +36,7 @@ METHOD = """## Method
 - Periodic polls count only in the idle minute, but work that a page postpones until its next poll counts towards the event.
   Heartbeats count wherever they occur.
 - In the idle minute, a tenth of the pages are in use. The others are visible, but have had no input for ten minutes. Both kinds
-  are recorded from the measured build. `--baseline HERALDD` measures 0.3.0 in the same run and with the same data.
+  are recorded from the measured build.
 - The users arrive within 30 s, or as fast as 32 simultaneous page loads allow. Each signs in with a cheap password hash.
 - The first three rows are for one page, and are medians of seven batches of 20 clients.
   The other rows are totals. A change of a user or topic that ends within 3 s is the median of five runs, and the rest run once.
@@ -81,7 +81,8 @@ def checks(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> 
 
 
 def targets(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> str:
-    return "\n".join(verdicts(row for row in checks(results, earlier, baseline) if row[1] != NONE))
+    rows = [row for row in checks(results, earlier, baseline) if row[1] != NONE]
+    return "\n".join([f"A check that names no size is for {MEDIUM:,} users.", "", *verdicts(rows)])
 
 
 def duration(seconds: float) -> str:
@@ -99,25 +100,26 @@ def cost(result: dict[str, Any] | None) -> str:
     return f"{duration(result['cpu'])} · {number(result['bytes'] / factor)} {unit}"
 
 
-def columns(results: dict[int, Figures], earlier: Figures) -> dict[str, Figures]:
-    return {f"{size:,} users": results[size] for size in sorted(results)} | {f"{RELEASE} with {MEDIUM:,} users": earlier}
-
-
-def costs(results: dict[int, Figures], earlier: Figures) -> str:
-    named = columns(results, earlier)
+def costs(results: dict[int, Figures]) -> str:
+    named = {f"{size:,} users": results[size] for size in sorted(results)}
     rows = [[title, *(cost(figures.get(event)) for figures in named.values())] for event, title in EVENTS.items()]
     return "\n".join(table(["Server CPU time · bytes sent", *named],
                            [*rows, ["Peak memory, MiB", *(number(peak_mib(figures)) for figures in named.values())]]))
 
 
-def page(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> str:
-    runs = [[name, run] for name, figures in (columns(results, earlier) | {f"{BASELINE}, idle": baseline}).items()
-            for run in sorted({result["run"] for result in figures.values()})]
+def sources(results: dict[int, Figures]) -> Iterator[list[str]]:
+    """Yields a row for each run. It names the events unless it has measured most of its column."""
+    parts: dict[str, list[str]] = {}
+    for size, figures in sorted(results.items()):
+        for run in dict.fromkeys(result["run"] for result in figures.values()):
+            events = [event for event, result in figures.items() if result["run"] == run]
+            parts.setdefault(run, []).append(f"{size:,}" + ("" if 2 * len(events) > len(figures) else f" ({', '.join(events)})"))
+    return ([", ".join(names), run] for run, names in parts.items())
+
+
+def page(results: dict[int, Figures]) -> str:
     return "\n".join([
         "# A whole organization", "",
         "`scripts/bench organization` measures what ordinary events cost the server when two fifths of the users have the web UI",
-        f"open. The figures of release {RELEASE} are from another run, and are kept in `bench/organization/earlier.json`.",
-        f"The idle minute of {BASELINE} is kept in `bench/organization/baseline.json`.",
-        "The CPU time of one request varies by a factor of up to 1.8 on this machine, so ratios of times are approximate.", "",
-        costs(results, earlier), "## Targets", "", "A check that names no size is for 5,000 users.", "",
-        targets(results, earlier, baseline), METHOD, "", *table(["Column", "Measured with"], runs)])
+        "open. The CPU time of one request varies by a factor of up to 1.8 on this machine.", "",
+        costs(results), METHOD, "", *table(["Users", "Measured with"], sources(results))])

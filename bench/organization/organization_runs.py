@@ -91,10 +91,10 @@ def report(folder: pathlib.Path) -> None:
         raise Failed(f"no saved results in {folder}; run the benchmark without --report first")
     baseline = {} if folder == FOLDER / "quick" else read(BASELINE)     # A quick run shortens the idle minute.
     targets = organization_page.targets(results, earlier, baseline)
-    say(f"\n{organization_page.costs(results, earlier)}\n{targets}")
+    say(f"\n{organization_page.costs(results)}\n{targets}")
     if folder == FOLDER and all(event in results.get(size, {}) for size in SIZES for event in usual_events(size)):
         folder, results = DOCS, {size: results[size] for size in SIZES}
-    (folder / "organization.md").write_text(organization_page.page(results, earlier, baseline))
+    (folder / "organization.md").write_text(organization_page.page(results))
     say(f"written   {folder / 'organization.md'}")
     if missed := targets.count(NOT_MET):
         raise Failed(f"the results miss {missed} of the targets; see the rows marked {NOT_MET} above")
@@ -118,8 +118,8 @@ def parse(words: list[str]) -> argparse.Namespace:
     parser.add_argument("--earlier", type=program, metavar="HERALDD",
                         help=f"measure this build of {organization_page.RELEASE} with 5000 users, and rewrite {EARLIER.name}")
     parser.add_argument("--baseline", type=program, metavar="HERALDD",
-                        help=f"also measure the idle minute of this build of {organization_page.BASELINE} with 5000 users, and "
-                             f"rewrite {BASELINE.name}")
+                        help=f"also measure the idle minute of this build of {organization_page.BASELINE} with the same 5000 users, "
+                             f"and rewrite {BASELINE.name}")
     parser.add_argument("--report", action="store_true", help="regenerate the page from the saved results")
     parser.add_argument("--urgent", action="store_true", help="run at the highest priority (nice -20); needs root")
     arguments = parser.parse_args(words)

@@ -6,7 +6,7 @@ from typing import Any
 
 from identity.identity_page import P99, RATE, RSS, disk
 from rooms.room_cases import ALWAYS, CASES, DEFAULT, FLOODED, LARGE, SMALL, Case
-from shared.common import HERALD, PLAIN, QUIET
+from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
 from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts
 
@@ -19,12 +19,8 @@ EARLIER_TARGET = 1.1
 OPENING = """\
 # Stored room messages compared with NATS JetStream
 
-`scripts/bench rooms` writes this page. The systems alternate for {rounds} rounds. A figure is the median of its runs, and a ratio
-is the median of the ratios within each round. All nodes of a system share one core and one disk, so compare CPU time rather than
-rates. The load generator has the other core, and checks that every subscriber receives every message once and in order.
-
-\\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
-‡ Failed runs are excluded.
+`scripts/bench rooms` writes this page from {rounds} rounds ([method and symbols](README.md#method)).
+All nodes of a system share one core and one disk, so compare CPU time rather than rates.
 """
 
 STORED = """\
@@ -117,7 +113,7 @@ def targets(results: dict[str, Any]) -> str:
 def page(results: dict[str, Any]) -> str:
     figures = Figures(results)
     return "\n".join([
-        OPENING.format(rounds=results["rounds"], quiet=QUIET),
+        OPENING.format(rounds=results["rounds"]),
         *section("Stored messages", stored_table(figures), STORED.format(seconds=results["seconds"])),
         *section("History and unread counts", history_table(figures), HISTORY),
         *section("Account changes during a flood of messages", accounts_table(figures), ACCOUNTS),

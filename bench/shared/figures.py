@@ -1,6 +1,5 @@
 """Of results.json: medians, ratios, verdicts, and how they are written into a page."""
 
-import re
 import statistics
 
 from shared.common import PLAIN
@@ -91,6 +90,10 @@ def times(value):
     return NONE if value is None else f"{value:.2f}"
 
 
+def with_range(ratios):
+    return f"{times(statistics.median(ratios))} ({times(min(ratios))} to {times(max(ratios))})" if ratios else NONE
+
+
 def table(head, rows):
     yield "| " + " | ".join(head) + " |"
     yield "|" + "---|" * len(head)
@@ -131,16 +134,9 @@ def section(title, rows, words=""):
 
 
 def setting(figures, *more):
-    """Where it was measured."""
+    """Yields the table of hardware and versions. docs/benchmarks/README.md describes the build."""
     results = figures.results
-    yield from table(["", ""], [[what, text] for what, text in results["facts"].items()] +
+    yield from table(["", ""], [[what, text] for what, text in results["facts"].items() if what != "build"] +
                      [["peers", text] for text in [", ".join(results["packages"].values())] if text] +
                      [*more, ["measured", results["begun"]]] +
                      [[f"case `{name}`", text] for name, text in results.get("updates", {}).items()])
-
-
-def configuration(name, lines):
-    """What a peer is told, port and folders left out."""
-    told = ", ".join(f"`{line}`" for line in lines
-                     if not re.search(r"127\.0\.0\.1|^port |^user |^server_name|^dir |^directory |^data-dir|^name: ", line))
-    return f"- {name}: {told or 'default settings'}."

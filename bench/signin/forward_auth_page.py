@@ -3,7 +3,7 @@
 import statistics
 from typing import Any
 
-from shared.common import HERALD, PLAIN, QUIET
+from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
 from shared.figures import NONE, Figures, cell, judged, section, setting, table, verdicts
 
@@ -12,16 +12,13 @@ NAMES = {HERALD: "Herald", "nginx": "nginx"}
 OPENING = """\
 # Forward authentication compared with nginx
 
-`scripts/bench forward` writes this page. Herald checks valid cookies, and nginx responds to the same requests with `return 200`
-and no access log. Each server has one worker and no TLS. They alternate in {rounds} pairs of runs of {seconds:g} s,
-and each result is a median ([method](README.md#method)). *CPU* covers all threads of the server. *Disk* is the sum of all runs.
+`scripts/bench forward` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
+Herald checks valid cookies, and nginx responds to the same requests with `return 200`
+and no access log. Each server has one worker. *Disk* is the sum of all runs.
 
 The requests have a browser's headers and the cookies of {records} users, each of whom is in two groups and stays signed in.
 Each of {connections} connections has one request in flight. Every response must have status 200, and Herald's must name
 the right user.
-
-\\* Other processes used more than {quiet} cores. † The load generator was saturated and may have limited the rate. ‡ Failed
-runs are excluded.
 """
 CASES = {
     "keep-alive": ("Persistent connections", ""),
@@ -52,12 +49,12 @@ def comparison(figures: Figures, case: str) -> list[str]:
     pairs = ratios(figures, case)
     ratio = f"{statistics.median(pairs):.2f} ({min(pairs):.2f} to {max(pairs):.2f})" if pairs else NONE
     return [*table(["", "CPU/request, µs", "requests/s", "p99, ms", "disk, bytes"], rows),
-            f"Herald's CPU time relative to nginx's, as the median and range of the pairs: **{ratio}**.", ""]
+            f"Herald's CPU time relative to nginx's: **{ratio}**.", ""]
 
 
 def page(results: dict[str, Any]) -> str:
     figures = Figures(results)
-    lines = [OPENING.format(quiet=QUIET, **results)]
+    lines = [OPENING.format(**results)]
     for case, (title, text) in CASES.items():
         lines += section(title, comparison(figures, case), text.format(**results))
     return "\n".join([*lines, *section("Hardware and configuration", setting(figures))])

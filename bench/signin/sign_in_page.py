@@ -3,7 +3,7 @@
 import statistics
 from typing import Any
 
-from shared.common import HERALD, PLAIN, QUIET
+from shared.common import HERALD, PLAIN
 from shared.figures import NONE, Figures, cell, judged, number, section, setting, table, verdicts
 
 CPU, RSS, MIB = ("server_cpu_us",), ("server_rss",), 2**-20
@@ -11,12 +11,8 @@ NAMES = {HERALD: "Herald", "glewlwyd": "Glewlwyd", "slapd": "OpenLDAP"}
 OPENING = """\
 # Sign-in compared with Glewlwyd and OpenLDAP
 
-`scripts/bench signin` writes this page. Herald and its peer alternate in {rounds} pairs of runs of {seconds:g} s, and each
-result is a median ([method](README.md#method)). Neither server uses TLS. Each connection has one request in flight. *CPU*
-covers all threads of the server, but not the kernel's background disk work.
-
-\\* Other processes used more than {quiet} cores. † The load generator was saturated and may have limited the rate. ‡ Failed
-runs are excluded.
+`scripts/bench signin` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
+Each connection has one request in flight.
 """
 COMPARISONS = {
     "tokens": ("glewlwyd", "Client credentials tokens", """\
@@ -46,7 +42,7 @@ def comparison(figures: Figures, case: str) -> list[str]:
     pairs = ratios(figures, case)
     ratio = f"{statistics.median(pairs):.2g} ({min(pairs):.2g} to {max(pairs):.2g})" if pairs else NONE
     return [*table(["", "CPU/request, µs", "requests/s", "p99, ms", "RSS, MiB"], rows),
-            f"Herald's CPU time relative to its peer's, as the median and range of the pairs: **{ratio}**.", ""]
+            f"Herald's CPU time relative to its peer's: **{ratio}**.", ""]
 
 
 def idle_mib(figures: Figures) -> float | None:
@@ -56,7 +52,7 @@ def idle_mib(figures: Figures) -> float | None:
 
 def page(results: dict[str, Any]) -> str:
     figures = Figures(results)
-    lines = [OPENING.format(quiet=QUIET, **results)]
+    lines = [OPENING.format(**results)]
     for case, (_, title, text) in COMPARISONS.items():
         lines += section(title, comparison(figures, case), text.format(**results))
     lines += section("Idle memory", table(["", "RSS, MiB"], [["Herald", number(idle_mib(figures))]]), IDLE.format(**results))

@@ -3,7 +3,7 @@
 import statistics
 
 from shared import figures as figures_of
-from shared.common import HERALD, LIMIT, PLAIN, QUIET
+from shared.common import HERALD, LIMIT, PLAIN
 from shared.figures import NONE, cell, judged, section, setting, table, times, verdicts
 from stream.cases import (BUN, BY_NAME, CASES, MOSQUITTO, NATS, OTHER_CASES, REDIS, SSE, STALLED, TCP_CASES, TLS_CASES,
                           WEB_CASES)
@@ -110,11 +110,9 @@ def targets(results):
 OPENING = """\
 # Message delivery compared with Bun (uWebSockets), NATS and Redis
 
-`scripts/bench fanout` writes this page from {rounds} rounds of {seconds:g} s ([method](README.md#method)). One client publishes
+`scripts/bench fanout` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)). One client publishes
 300-byte messages. The *window* is the number of messages in flight, and a window of 1 is typical of chat. A cell shows server
-CPU µs per delivery · million deliveries per second. A CPU ratio above 1 means that Herald loses; its range is in parentheses.
-
-\\* Other processes used more than {quiet:g} cores. † The load generator was saturated. ‡ Failed runs are excluded.
+CPU µs per delivery · million deliveries per second. A CPU ratio above 1 means that Herald loses.
 
 ![Server CPU time per delivery](fanout.svg)
 """
@@ -132,14 +130,14 @@ STUCK = """\
 One run shows the server's RSS with 20 TCP subscribers, and with another that never reads. Herald disconnects that subscriber when
 it falls a whole ring buffer (64 MiB, most of its memory here) behind. Redis is configured not to."""
 MEMORY = "One run shows the growth of the server's RSS in bytes per connection, after 10,000 clients have each received messages."
-CONFIGURATION = "Herald runs with `--shards 1`. `bench/shared/peers.py` has the configurations of NATS and Redis.\n"
+CONFIGURATION = "Herald runs with `--shards 1`.\n"
 
 
 def page(results):
     figures = Figures(results)
     latency = [case for case in of_kind("load") if case.rate and case.usual]
     return "\n".join([
-        OPENING.format(rounds=results["rounds"], seconds=results["seconds"], quiet=QUIET),
+        OPENING.format(rounds=results["rounds"], seconds=results["seconds"]),
         *section("WebSocket and SSE", comparison(figures, WEB_CASES, SHAPE, shape, [(HERALD, BUN), (SSE, HERALD)]),
                  WEBSOCKET + sizes(figures, WEB_CASES[0])),
         *section("WebSocket with TLS", comparison(figures, TLS_CASES, SHAPE, shape, [(HERALD, BUN)]), TLS),

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from identity.identity_page import MIB, disk
-from shared.common import HERALD, PLAIN, QUIET
+from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
 from shared.figures import NONE, NOT_MET, Figures, cell, judged, number, section, setting, table, verdicts
 from year.history import AUTHORS, RARE_WORDS, READERS
@@ -19,14 +19,12 @@ EXPIRIES = {PLAIN: "On a quiet server", ACCOUNTS: "With account changes"}
 OPENING = """\
 # A year of messages: search, disk space, expiry and idle nodes
 
-`scripts/bench year` writes this page. A figure is the median of {rounds} rounds, and the server has one core. *Written* counts
-the bytes that a process sends to the file system.
+`scripts/bench year` writes this page from {rounds} rounds ([method and symbols](README.md#method)). *Written* counts
+the bytes that a process sends to the file system. Other processes are watched only while messages are stored.
 
 The messages are English, German and Chinese sentences of {text_bytes:.0f} bytes on average, from the fortune cookies that the
 contributors to Debian's packages `fortunes`, `fortunes-de` and `fortunes-zh` have collected. {authors} users publish them with
 idempotency keys, a tenth in General and the rest in 100 rooms.
-
-\\* Other processes used more than {quiet:g} cores, which is checked only while messages are stored. ‡ Failed runs are excluded.
 """
 TEXTS = {
     SEARCH: """\
@@ -123,7 +121,7 @@ def page(results: dict[str, Any]) -> str:
                 (STORE, "Storing a message", stores, texts[STORE]), (EXPIRY, "Expiry", expiries, texts[EXPIRY]),
                 (ERASE, "Deleted text", erasure, texts[ERASE]), (IDLE, "An idle cluster node", idle_node, texts[IDLE])]
     return "\n".join([
-        OPENING.format(authors=AUTHORS, quiet=QUIET, **results),
+        OPENING.format(authors=AUTHORS, **results),
         *(line for case, title, rows, text in sections if figures.has(case.name) for line in section(title, rows(figures), text)),
         *section("Hardware and configuration", setting(figures, ["text", results["texts"]], disk(results)))])
 

@@ -10,7 +10,7 @@ from herald_harness.browser import Driver
 from herald_harness.earlier import LEVEL_18, earlier
 from organization import organization_runs, scenarios
 from organization.light_clients import Client, personalize
-from organization.organization_page import EVENTS, ONE_PAGE, SIZES
+from organization.organization_page import EVENTS, ONE_PAGE, SIZES, sources
 from organization.population import User, populate
 from organization.recorder import Step, postponed
 from shared.common import Failed
@@ -65,7 +65,7 @@ def results(factor):
     (20000, "mention", {"cpu": 0.0051}, "mention: CPU"),
     (20000, "idle", {"memory": 257 * 2**20}, "Peak memory"),
 ])
-def test_the_report_fails_for_exactly_the_missed_target(size, event, changes, missed, tmp_path, monkeypatch):
+def test_the_report_fails_for_exactly_the_missed_target(size, event, changes, missed, tmp_path, monkeypatch, capsys):
     saved = {users: results(1) for users in SIZES} | {"earlier": results(100), "baseline": results(10)}
     for users in SIZES:
         saved[users]["mention"]["cpu"] = 0.001
@@ -77,8 +77,16 @@ def test_the_report_fails_for_exactly_the_missed_target(size, event, changes, mi
         monkeypatch.setattr(organization_runs, name, path)
 
     assert organization_runs.main(["--report"]) == (1 if missed else 0)
-    rows = [row for row in (tmp_path / "organization.md").read_text().splitlines() if NOT_MET in row]
+    rows = [row for row in capsys.readouterr().out.splitlines() if NOT_MET in row]
     assert [missed in row for row in rows] == ([True] if missed else [])
+    page = (tmp_path / "organization.md").read_text()
+    assert "≤" not in page and "0.2.0" not in page and "0.3.0" not in page
+
+
+def test_the_page_names_the_events_of_a_later_run():
+    saved = {5000: results(1)}
+    saved[5000]["idle"]["run"] = "a later run"
+    assert list(sources(saved)) == [["5,000", "a machine"], ["5,000 (idle)", "a later run"]]
 
 
 @pytest.mark.parametrize("options", ["--quick --sizes 5000", "--report", "--sizes 500", "--events add"])

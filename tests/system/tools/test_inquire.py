@@ -307,12 +307,12 @@ def test_targets_compare_what_they_say():
     assert rows["1,000,000 accounts: CPU of a lookup, × that of 10,000"] == ["1.10", "≤ 1.3", "met"]
 
 
-def test_a_ratio_is_the_median_of_the_pairs_and_each_pair_is_shown():
+def test_a_ratio_is_the_median_of_the_pairs_and_their_range_is_shown():
     found = results({})
     for number, (herald, redis) in enumerate([(900, 1000), (100, 200), (300, 1000)], 1):
         one = results({("creates", "", "herald"): (herald, 1), ("creates", "", "redis"): (redis, 1)})
         found["runs"] += [run | {"round": number} for run in one["runs"]]
-    assert "| 0.50 | 0.90 0.50 0.30 |" in identity_page.page(found, identity.CASES)
+    assert "| 0.50 (0.30 to 0.90) |" in identity_page.page(found, identity.CASES)
 
 
 def test_the_page_can_be_made_of_all_cases():
