@@ -1369,6 +1369,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The IDs of up to 20 complete, unattached files of the author, separated by commas. The message must go to a room that keeps history. Needs the feature `files` in `GET /v1/features`."
+        - name: thread
+          in: query
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -3913,6 +3917,14 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Return only mentions of the user, which include replies and `@all`, but not those by blocked users."
+        - name: thread
+          in: query
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+        - name: fold
+          in: query
+          schema: {type: integer, format: int64, minimum: 0}
+          description: "Omit the replies up to this ID whose root the user can read. It needs a room and the feature `threads`, and excludes `thread`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -5020,7 +5032,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `own_avatar` is listed while users may change their avatar, even if the server is private.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `own_avatar` is listed while users may change their avatar, even if the server is private.
       security: []
       responses:
         "200":
@@ -8097,6 +8109,7 @@ components:
         files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
+        thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
     MissedMessages:
       oneOf:
         - description: Public messages that are no longer available. Empty if their number is unknown.
@@ -8484,6 +8497,14 @@ components:
         files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
+        thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
+        replies:
+          type: object
+          description: Only a message with replies that the user can read has this field.
+          required: [count, last]
+          properties:
+            count: {type: integer, minimum: 1, maximum: 100, description: Counting stops at 100.}
+            last: {type: integer, format: int64, description: The ID of the newest reply.}
     MessagePage:
       type: object
       required: [messages, authors, next]
@@ -8661,7 +8682,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object

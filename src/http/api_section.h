@@ -55,3 +55,6 @@ const struct api_section *api_section_of(const struct route *route);
 extern const struct openapi_parameter core_parameters[];
 extern const char *const core_schemas[];
 extern const struct openapi_example core_examples[];
+
+#define THREAD_PROPERTY                                                                                      \
+    "        thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}"

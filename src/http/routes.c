@@ -181,7 +181,7 @@ static const struct route routes[] = {
      .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
     {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post, .limited = true,
-     .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files", .headers = "Idempotency-Key",
+     .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files thread", .headers = "Idempotency-Key",
      .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
      .about =
          "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "

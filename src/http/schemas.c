@@ -569,6 +569,7 @@ const char *const core_schemas[] = {
     "        name: {$ref: '#/components/schemas/MessageName'}",
     "        activity: {$ref: '#/components/schemas/Activity'}",
     ANNOTATION_PROPERTIES,
+    THREAD_PROPERTY,
     "    MissedMessages:",
     "      oneOf:",
     "        - description: Public messages that are no longer available. Empty if their number is unknown.",

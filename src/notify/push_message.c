@@ -11,6 +11,7 @@
 #include "store/messages/participants.h"
 #include "wire/json_writer.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -19,6 +20,7 @@
 struct push_message push_message_of(const struct stored_message *stored) {
     return (struct push_message){.id = stored->id,
                                  .clock = stored->clock,
+                                 .thread = stored->thread,
                                  .room = stored->room,
                                  .at_ms = stored->at_ms,
                                  .group = stored->group,
@@ -315,13 +317,15 @@ int push_payload_of_message(struct push_payload *out, struct store *store, struc
     const struct room_ref *room = &recipient->view.ref;
     struct naming naming = {
         store, &reader->message, settings->private_directory, {.code = ERR_MEMORY, .text = "out of memory"}};
-    char uuid[UUID_TEXT_SIZE], url[URL_SIZE];
+    char uuid[UUID_TEXT_SIZE], url[URL_SIZE], reply[32] = "";
     struct account author;
     struct buf title = {0}, participants = {0};
     const struct language *language = language_of_site(store);
     uuid_format(&room->uuid, uuid);
     (void)snprintf(out->tag, sizeof out->tag, "%s=%s", room->direct ? "with" : "room", uuid);
-    (void)snprintf(url, sizeof url, "%s/#stream?%s", settings->address, out->tag);
+    if (reader->message.thread != 0)
+        (void)snprintf(reply, sizeof reply, "&message=%" PRIu64, reader->message.id);
+    (void)snprintf(url, sizeof url, "%s/#stream?%s%s", settings->address, out->tag, reply);
     bool written =
         find_author(&naming, language, &author) == 0 &&
         name_participants(&naming, recipient, &participants) == 0 &&

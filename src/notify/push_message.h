@@ -12,7 +12,7 @@
 #define PUSH_MESSAGE_AGE_MAX_MS (3600 * INT64_C(1000)) // An older message causes no push.
 
 struct push_message {
-    uint64_t id, clock; // These fields are as in struct stored_message.
+    uint64_t id, clock, thread; // These fields are as in struct stored_message.
     int64_t room, at_ms;
     struct uuid group, pair[2], author;
     bool mentions_everyone;

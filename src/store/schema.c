@@ -379,6 +379,8 @@ static const struct {
     // The tables behind batch level 22.
     {25, NOTIFY_DEFAULTS_MIGRATION},
     {25, MISSED_MAIL_MIGRATION},
+    // The column behind batch level 23.
+    {26, THREADS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -18,6 +18,7 @@
 #include "store/messages/missed_mail_sql.h"
 #include "store/messages/moderation_sql.h"
 #include "store/messages/room_preferences_sql.h"
+#include "store/messages/threads_sql.h"
 #include "store/messages/user_rooms_sql.h"
 #include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
@@ -86,6 +87,7 @@ enum {
     GROUP_STATEMENTS(X)                                                                                      \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
+    THREAD_STATEMENTS(X)                                                                                     \
     ANNOTATION_STATEMENTS(X)                                                                                 \
     MARKER_STATEMENTS(X)                                                                                     \
     MODERATION_STATEMENTS(X)                                                                                 \

@@ -12,6 +12,7 @@
 #include "base/translatable.h"
 #include "stream/clients/subscriber.h"
 #include "wire/message.h"
+#include "wire/message_change.h"
 #include "wire/room.h"
 
 struct address;
@@ -50,6 +51,10 @@ struct stream;
           "files can be attached only to a new message in a room or conversation that keeps history"))       \
     X(TOO_MANY_FILES, "full",                                                                                \
       TRANSLATABLE("a message can have at most 20 files; send the others in another message"))               \
+    X(NO_THREAD, "activity_absent", THREAD_IS_ABSENT)                                                        \
+    X(BAD_THREAD, "field_invalid",                                                                           \
+      TRANSLATABLE("only a new message of at most 1 MiB in a room or conversation that keeps history can "   \
+                   "be a reply in a thread"))                                                                \
     X(UNAVAILABLE, "storage_unavailable", TRANSLATABLE("nothing was stored; try again later"))               \
     X(UNKNOWN, "outcome_unknown",                                                                            \
       "the request may or may not have been applied; to find out, repeat it with the same key")

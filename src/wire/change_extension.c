@@ -91,4 +91,10 @@ void change_extension_code(struct coder *coder, struct change *change) {
         code_uuid(coder, &extension->logouts.sid);
     }
     if (extension->sets_expiry || extension->expired) code_expiry(coder, change);
+    if (extension->in_thread) {
+        coder_require(coder, change->kind == CHANGE_MESSAGE || change->kind == CHANGE_WEBHOOK_POST ||
+                                 change->kind == CHANGE_IMPORT);
+        extension->thread = code_natural(coder, extension->thread, 8);
+        coder_require(coder, extension->thread > 0 && extension->thread <= MESSAGE_ID_MAX);
+    }
 }

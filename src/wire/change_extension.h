@@ -28,6 +28,7 @@
 //   erases_conversations  A USER_ERASE also erases both sides of direct conversations (store/directory/erasure.h).
 //   keeps_missed  A SETTING_PUT of MISSED_SETTING keeps the waiting messages (store/messages/missed_mail.h). The storage
 //             thread sets it once every node has the level.
+//   in_thread  A MESSAGE, WEBHOOK_POST or IMPORT is a reply in the thread of the message `thread` (message_change.h).
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -37,7 +38,8 @@
     X(expired, 21)                                                                                           \
     X(retires_secret, 21)                                                                                    \
     X(erases_conversations, 21)                                                                              \
-    X(keeps_missed, 22)
+    X(keeps_missed, 22)                                                                                      \
+    X(in_thread, 23)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
@@ -54,6 +56,7 @@ struct change_extension {
     char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
     struct logout_selection logouts;
     int64_t expires_ms; // wall clock time, or 0 for never
+    uint64_t thread;
 };
 
 struct change;

@@ -209,6 +209,11 @@ static enum err_code take_files(const struct taking *taking) {
     return ERR_NONE;
 }
 
+static enum err_code take_message_id(const struct taking *taking) {
+    uint64_t *id = taking->slot;
+    return json_natural(taking->value, MESSAGE_ID_MAX, id) && *id > 0 ? ERR_NONE : ERR_INVALID;
+}
+
 static enum err_code take_flag(const struct taking *taking) {
     if (!yyjson_is_bool(taking->value)) return ERR_INVALID;
     *(bool *)taking->slot = yyjson_is_true(taking->value);
@@ -261,6 +266,7 @@ enum kind {
     MISSED,
     STORED,
     FILES,
+    MESSAGE_ID,
     ATTACHED
 };
 
@@ -284,6 +290,7 @@ static const struct {
     [MISSED] = {take_missed, "an array"},
     [STORED] = {take_stored, ""},
     [FILES] = {take_files, "an array of file IDs"},
+    [MESSAGE_ID] = {take_message_id, "the ID of a message"},
     [ATTACHED] = {take_attached, ""},
 };
 
@@ -291,7 +298,7 @@ static const struct {
 
 enum need { OPTIONAL, REQUIRED, NULLABLE }; // NULLABLE: it must be there, but may be null
 
-#define MOST_FIELDS 38
+#define MOST_FIELDS 39
 
 #define AT(member) offsetof(struct message, member)
 
@@ -337,10 +344,12 @@ static const struct field {
                               {"with", AT(with), TEXT, OPTIONAL},
                               {"key", AT(key), TEXT, OPTIONAL},
                               {"files", 0, FILES, OPTIONAL},
+                              {"thread", AT(thread), MESSAGE_ID, OPTIONAL},
                               {"activity", AT(activity), OBJECT, REQUIRED}},
     [COMMAND_ROOM_BROADCAST] = {{"to", AT(to), TEXT, OPTIONAL},
                                 {"with", AT(with), TEXT, OPTIONAL},
                                 {"id", AT(message_id), SEQUENCE, OPTIONAL},
+                                {"thread", AT(thread), SEQUENCE, OPTIONAL},
                                 {"author", AT(author), ORIGIN, OPTIONAL},
                                 {"stored", AT(stored), STORED, OPTIONAL},
                                 {"group", AT(room_uuid), ORIGIN, OPTIONAL},
@@ -402,6 +411,7 @@ static const struct field {
                         {"edited", AT(edited), NAME, OPTIONAL},
                         {"name", AT(name), NAME, OPTIONAL},
                         {"message", AT(message_id), SEQUENCE, OPTIONAL},
+                        {"thread", AT(thread), SEQUENCE, OPTIONAL},
                         {"to", AT(to), ORIGIN, OPTIONAL},
                         {"with", AT(with), ORIGIN, OPTIONAL},
                         {"author", AT(author), ORIGIN, OPTIONAL},
@@ -529,9 +539,10 @@ static int decode(struct parser *parser, struct str line, struct message *messag
     if (message->command == COMMAND_COUNT) return err_set(err, ERR_INVALID, "unknown command");
     message->has_to =
         message->command == COMMAND_ACTIVITY_MESSAGE && (has_field(root, "to") || has_field(root, "with"));
-    message->has_files =
-        (message->command == COMMAND_ACTIVITY_MESSAGE || message->command == COMMAND_ACTIVITY_EDIT) &&
-        has_field(root, "files");
+    if (message->command == COMMAND_ACTIVITY_MESSAGE || message->command == COMMAND_ACTIVITY_EDIT) {
+        message->has_files = has_field(root, "files");
+        message->has_thread = has_field(root, "thread");
+    }
     return take_fields(parser, root, message, err) || settle(message, err) ? -1 : 0;
 }
 

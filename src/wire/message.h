@@ -84,7 +84,7 @@ struct message_runs {
 //                       asked for cursors also cursor and name
 //   ACTIVITY_DELETE     name; info when it comes back
 //   ACTIVITY_EDIT       name, activity
-//   ROOM_MESSAGE        activity; to or with; key, username and secret may be absent
+//   ROOM_MESSAGE        activity; to or with; key, thread, username and secret may be absent
 //   ROOM_READ           to or with; message_id
 //   ROOM_BROADCAST      as ACTIVITY_BROADCAST; to or with; author; between nodes also generation, clock and by (the run)
 //   SERVER_ANNOUNCE     id, load, hostname, port; resumes
@@ -122,8 +122,8 @@ struct message {
     struct message_runs missed; // `last`: how many; 0: that is not known
     bool missed_rooms;          // it is of rooms, and then empty
     struct str to, with;        // the name or UUID of a group, or of the other user of a direct message
-    bool has_to, has_files;   // `to` or `with`, or `files`, is not null in a command that has no such field.
-    uint64_t clock;           // a database revision, as in struct live_header (room.h)
+    bool has_to, has_files, has_thread; // The field (or `with`) is not null in a command that lacks it.
+    uint64_t clock;                     // a database revision, as in struct live_header (room.h)
     struct str rooms;         // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
     struct str roll;          // which one the server has
     struct str refused, code; // why: for a person, for a program
@@ -136,12 +136,12 @@ struct message {
     struct str key;           // the idempotency key of a room message
     const struct uuid *files; // the IDs of the files that a ROOM_MESSAGE attaches
     size_t file_count;
-    struct str author;         // the UUID of a room message's author
-    uint64_t message_id;       // the ID of a stored room message, or 0
-    uint64_t stored;           // the ID that acknowledges the message with `key`, or 0
-    bool not_stored, typing;   // The message was only delivered live. For `typing`, see struct live_header.
-    struct message_run edited; // the name of the message whose new content is `activity`
-    uint64_t generation;       // between nodes: the database generation of a live-only message
+    struct str author;           // the UUID of a room message's author
+    uint64_t message_id, thread; // the IDs of a stored room message and of its thread's root, or 0
+    uint64_t stored;             // the ID that acknowledges the message with `key`, or 0
+    bool not_stored, typing;     // The message was only delivered live. For `typing`, see struct live_header.
+    struct message_run edited;   // the name of the message whose new content is `activity`
+    uint64_t generation;         // between nodes: the database generation of a live-only message
     struct message_hint hints[MESSAGE_MAX_HINTS];
     size_t hint_count;
 };

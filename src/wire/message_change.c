@@ -33,6 +33,11 @@ void message_change_init(struct change *change, int kind, int64_t now_us) {
     change->at_ms = now_us / 1000;
 }
 
+void message_change_set_thread(struct change *change, uint64_t id) {
+    change->extension.in_thread = id != 0;
+    change->extension.thread = id;
+}
+
 bool message_key_is_set(const struct message_key *key) {
     static const uint8_t none[sizeof key->digest];
     return memcmp(key->digest, none, sizeof none) != 0;
@@ -53,6 +58,7 @@ void message_change_set_key(struct change *change, struct str key) {
     message->key.fingerprint = secret_table_hash(&room, change->value);
     const struct str files = {(const char *)message->files.ids, message->files.count * sizeof(struct uuid)};
     if (files.len > 0) message->key.fingerprint += secret_table_hash(&room, files);
+    message->key.fingerprint += change->extension.thread;
 }
 
 bool message_change_set_name(struct change *change, struct str origin, uint64_t number) {

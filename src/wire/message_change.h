@@ -17,6 +17,7 @@
 //              MUTED       The author is muted or not a speaker, the room is archived (with answer.refusal), or the
 //                          other account has blocked the author (answer.whose is that account).
 //              LIVE_ONLY
+//              ABSENT      With answer.refusal: extension.thread is not a message that the author can read in the room.
 //              TAKEN       One of the files is not a complete, unattached file of the author. See answer.refusal.
 //                          With .restricted, a confidential file (store/files/files.h) is refused too.
 //              FULL        The author has started DIRECT_ROOMS_MAX conversations.
@@ -37,7 +38,7 @@
 //            optionally .key and .files, and value. An empty value imports the deletion of that name, and the other fields
 //            may then be zero. The author's account need not exist. answer.message is the row's ID. REPEATED:
 //            the message is known or was deleted. ABSENT: the group does not exist.
-//            Files that cannot be attached are left out.
+//            Files that cannot be attached are left out. extension.thread is stored without a check.
 //   REACT, UNREACT, PIN, UNPIN
 //            .id or .origin, .author (the account that asks), credential, .restricted. REACT and UNREACT also read
 //            value (an emoji from emoji_parse). A change that would alter nothing is DONE.
@@ -51,6 +52,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/translatable.h"
 #include "base/uuid.h"
 
 #include <stdbool.h>
@@ -123,7 +125,7 @@ struct room_change {
 // The stored form of an idempotency key. All zero means that the message has no key.
 struct message_key {
     uint8_t digest[16];   // It covers the author and the client's key.
-    uint64_t fingerprint; // It covers the room, the content and the files.
+    uint64_t fingerprint; // It covers the room, the content, the files and the thread as the client named it.
 };
 
 // The files of a new message, which then needs batch level 12 (file_change.h).
@@ -131,6 +133,10 @@ struct attachments {
     uint8_t count;
     struct uuid ids[MESSAGE_FILES_MAX];
 };
+
+#define THREAD_IS_ABSENT                                                                                     \
+    TRANSLATABLE("the message that you reply to was deleted or is not in this room; reply to another "       \
+                 "message")
 
 enum erase_scope { ERASE_ONE, ERASE_ROOM, ERASE_AUTHOR, ERASE_AUTHOR_IN_ROOM };
 
@@ -161,7 +167,9 @@ struct coder;
 
 // Zeroes the change, and sets its kind (an enum change_kind) and its time. Pass clock_wall_us().
 void message_change_init(struct change *change, int kind, int64_t now_us);
-// Sets the idempotency key of a MESSAGE whose room, author, value and files are set. An empty key means none.
+// Makes a new message a reply in the thread of the message `id`. 0 means no thread.
+void message_change_set_thread(struct change *change, uint64_t id);
+// Sets the idempotency key of a MESSAGE whose room, author, value, files and thread are set. An empty key means none.
 void message_change_set_key(struct change *change, struct str key);
 // Sets the name of the message to edit, erase or import. Returns false if no stored message can have it.
 bool message_change_set_name(struct change *change, struct str origin, uint64_t number);

@@ -43,6 +43,7 @@ static void put_message(struct json_line *line, const struct room_event *event, 
     put_uuid(line, "author", &event->author);
     json_line_number(line, "at", event->at_ms);
     json_line_run(line, name_field, &event->name);
+    if (event->thread != 0) json_line_number(line, "thread", event->thread);
     put_json(line, "activity", event->activity);
     put_annotations(line, event);
 }
@@ -91,6 +92,7 @@ int room_write_line(struct buf *out, const struct room_event *event, struct str 
         json_line_run(&line, "gone", &event->name);
         put_room(&line, event);
         json_line_number(&line, "message", event->id);
+        if (event->thread != 0) json_line_number(&line, "thread", event->thread);
         break;
     case ROOM_EVENT_READ:
         json_line_number(&line, "read", event->id);
@@ -130,6 +132,9 @@ int room_format_sse(struct buf *out, const struct room_event *event) {
         json_line_raw(&line, "event: gone\ndata: [");
         if (line.status == 0) line.status = json_write_text(out, event->name.id);
         if (line.status == 0) line.status = buf_printf(out, ",%" PRIu64 "]\n", event->name.last);
+        // Released clients take all of `data` as the name, and SSE parsers skip fields that they do not know.
+        if (line.status == 0 && event->thread != 0)
+            line.status = buf_printf(out, "thread: %" PRIu64 "\n", event->thread);
         break;
     case ROOM_EVENT_READ:
         json_line_raw(&line, "event: read\ndata: {");

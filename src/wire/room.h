@@ -37,6 +37,7 @@ struct room_event {
     struct uuid room;     // the group
     struct str room_name; // the group's name
     uint64_t id;          // the message's ID, or 0 if the message is not stored
+    uint64_t thread;      // the ID of a reply's root, or 0
     struct message_run name;
     struct uuid author;
     uint64_t at_ms;

@@ -16,7 +16,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   22             // highest feature level that this node can apply
+#define BATCH_LEVEL   23             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -73,6 +73,7 @@ bool batch_only_reads(const struct proposal *first);
 //  20  the extension of a change, and the history and last activity of accounts
 //  21  back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations
 //  22  the default notification level of a room, and e-mails about missed messages and sign-ups
+//  23  replies in threads
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7
@@ -91,6 +92,7 @@ bool batch_only_reads(const struct proposal *first);
 #define BATCH_HISTORY        20
 #define BATCH_LEAVERS        21
 #define BATCH_NOTIFICATIONS  22
+#define BATCH_THREADS        23
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 uint8_t batch_level_of(enum change_kind kind);      // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);

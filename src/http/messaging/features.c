@@ -27,7 +27,8 @@ static const struct {
                 {"account_history", BATCH_HISTORY},
                 {"stable_signins", BATCH_HISTORY},
                 {"leavers", BATCH_LEAVERS},
-                {"notifications", BATCH_NOTIFICATIONS}};
+                {"notifications", BATCH_NOTIFICATIONS},
+                {"threads", BATCH_THREADS}};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -98,6 +99,7 @@ static const struct route routes[] = {
               "erasure of conversations. "
               "`notifications` stands for the default notification level of a room, and e-mails about missed "
               "messages. "
+              "`threads` stands for the parameters `thread` and `fold`. "
               "`own_avatar` is listed while users may change their avatar, even if the server is private.",
      .gives = "200 Features"},
 };
@@ -119,7 +121,7 @@ static const char *const schemas[] = {
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
      "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
-     "own_avatar, account_history, stable_signins, leavers, notifications]}"),
+     "own_avatar, account_history, stable_signins, leavers, notifications, threads]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

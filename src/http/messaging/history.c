@@ -24,6 +24,30 @@ static bool read_id(struct call *call, const char *parameter, bool *found, uint6
     return false;
 }
 
+bool history_read_thread(struct call *call, uint64_t *id) {
+    struct str value;
+    bool found;
+    *id = 0;
+    if (!call_parameter(call, "thread", &found, &value)) return false;
+    if (!found || (text_parse_u64(value, id) && *id > 0 && *id <= MESSAGE_ID_MAX)) return true;
+    call_problem(call, PROBLEM_PARAMETER, "the value must be the \"id\" of a stored message", "thread");
+    return false;
+}
+
+static bool read_thread_or_fold(struct call *call, struct page_request *request) {
+    bool folds;
+    if (!history_read_thread(call, &request->thread) || !read_id(call, "fold", &folds, &request->fold))
+        return false;
+    if (folds && request->thread != 0)
+        call_problem(call, PROBLEM_PARAMETER, "send either `thread` or `fold`, not both", "fold");
+    else if ((folds || request->thread != 0) && !request->name.given)
+        call_problem(call, PROBLEM_PARAMETER, "threads belong to a room; add to=ROOM or with=USER",
+                     folds ? "fold" : "thread");
+    else
+        return true;
+    return false;
+}
+
 static bool read_query(struct call *call, struct page_request *request) {
     struct str value;
     if (!call_search_parameter(call, "q", &request->searches, &value)) return false;
@@ -68,6 +92,7 @@ static enum step_result step_page_request(struct call *call) {
         !read_id(call, "after", &request->forward, &request->after) || !call_limit(call, &request->limit) ||
         !call_switch(call, "pinned", &request->pinned) ||
         !call_switch(call, "mentions", &request->mentions) || !read_query(call, request) ||
+        !read_thread_or_fold(call, request) ||
         !read_target(call, "by", &request->has_author, &request->author))
         return STEP_OVER;
     (void)str_copy(str_of(call->account.login), request->login, sizeof request->login);
@@ -107,7 +132,7 @@ static bool prepare_deletion(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
-     .query = "to with before after limit q pinned by mentions", .operation = "listMessages",
+     .query = "to with before after limit q pinned by mentions thread fold", .operation = "listMessages",
      .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
@@ -140,6 +165,11 @@ static const struct openapi_parameter parameters[] = {
      "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user, which include replies and `@all`, but not those by blocked users."},
+    {"thread", "query", "{type: integer, format: int64, minimum: 1}",
+     "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."},
+    {"fold", "query", "{type: integer, format: int64, minimum: 0}",
+     "Omit the replies up to this ID whose root the user can read. It needs a room and the feature "
+     "`threads`, and excludes `thread`."},
     {"q", "query", "{type: string, maxLength: 256}",
      "Return only messages that contain all of these words or parts of words, ignoring case, accents and "
      "width. "
@@ -161,6 +191,14 @@ static const char *const schemas[] = {
     ROOM_PROPERTIES,
     "        activity: {$ref: '#/components/schemas/Activity'}",
     ANNOTATION_PROPERTIES,
+    THREAD_PROPERTY,
+    "        replies:",
+    "          type: object",
+    "          description: Only a message with replies that the user can read has this field.",
+    "          required: [count, last]",
+    "          properties:",
+    "            count: {type: integer, minimum: 1, maximum: 100, description: Counting stops at 100.}",
+    "            last: {type: integer, format: int64, description: The ID of the newest reply.}",
     "    MessagePage:",
     "      type: object",
     "      required: [messages, authors, next]",

@@ -5,6 +5,7 @@
 #include "http/messaging/mention_filter.h"
 #include "store/directory/directory.h"
 #include "store/messages/message_json.h"
+#include "store/messages/threads.h"
 
 #include <limits.h>
 #include <string.h>
@@ -21,6 +22,7 @@ struct page {
     struct json_writer json;
     struct message_search search;
     struct mention_filter mentions;
+    struct reply_counter replies;
     const struct probe *probe; // NULL if the search index cannot help
     struct room_view view;     // the room of the last message
     struct buf authors;        // struct author
@@ -92,6 +94,19 @@ static int write_authors(struct page *page) {
     return 0;
 }
 
+static int write_replies(struct page *page, const struct stored_message *message) {
+    if (message->thread != 0) return 0;
+    if (store_count_replies(page->store, &page->view, message->id, &page->replies, &page->request->job.err) !=
+        0)
+        return -1;
+    if (page->replies.count == 0) return 0;
+    json_begin_object(&page->json, "replies");
+    json_put_int(&page->json, "count", (int64_t)page->replies.count);
+    json_put_int(&page->json, "last", (int64_t)page->replies.last);
+    json_end_object(&page->json);
+    return 0;
+}
+
 static bool write_message(struct page *page, const struct stored_message *message) {
     const struct uuid *reader = &page->request->name.reader;
     struct json_writer *json = &page->json;
@@ -102,7 +117,8 @@ static bool write_message(struct page *page, const struct stored_message *messag
             return fail(page);
     }
     json_begin_object(json, NULL);
-    if (message_write_fields(page->store, json, message, &page->view, reader, &page->request->job.err) != 0)
+    if (message_write_fields(page->store, json, message, &page->view, reader, &page->request->job.err) != 0 ||
+        write_replies(page, message) != 0)
         return fail(page);
     json_end_object(json);
     page->last = message->id;
@@ -143,10 +159,15 @@ static int write_messages(struct page *page, uint64_t *next) {
     struct message_query query = {.position = request->forward ? request->after : request->before,
                                   .backward = !request->forward,
                                   .pinned = request->pinned,
+                                  .thread = request->thread,
+                                  .fold = request->fold,
                                   .kinds = MESSAGES_HISTORY,
                                   .scan_max = SCAN_ROWS,
                                   .probe = page->probe,
                                   .author = request->has_author ? &request->author.uuid : NULL};
+    if (query.thread != 0 &&
+        store_thread_root(page->store, &page->view, query.thread, &query.thread, err) < 0)
+        return -1;
     if (request->job.lane == HISTORY_SEARCHES) {
         query.is_late = is_late;
         query.scan_max = UINT_MAX;

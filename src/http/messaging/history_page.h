@@ -9,6 +9,7 @@ struct page_request {
     struct history_job job;
     struct room_name name;
     uint64_t before, after;
+    uint64_t thread, fold; // 0 without the parameter
     bool forward, searches, pinned, mentions, has_author;
     struct room_ref author;
     char login[LOGIN_MAX_BYTES + 1]; // the reader's login

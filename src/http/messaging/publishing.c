@@ -7,6 +7,7 @@
 #include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/messaging/history.h"
 #include "http/signin/credentials.h"
 #include "http/signin/local_token.h"
 #include "store/signin/apps.h"
@@ -104,6 +105,8 @@ static void respond(const struct publication *publication) {
         [PUBLISH_TOO_LARGE] = {PROBLEM_TOO_LARGE, NULL, NULL},
         [PUBLISH_BAD_FILES] = {PROBLEM_FIELD, "files", NULL},
         [PUBLISH_TOO_MANY_FILES] = {PROBLEM_FULL, "files", NULL},
+        [PUBLISH_NO_THREAD] = {PROBLEM_NO_ACTIVITY, "thread", NULL},
+        [PUBLISH_BAD_THREAD] = {PROBLEM_FIELD, "thread", NULL},
         [PUBLISH_UNAVAILABLE] = {PROBLEM_STORAGE, NULL, NULL},
         [PUBLISH_UNKNOWN] = {PROBLEM_UNKNOWN, NULL, NULL},
     };
@@ -277,7 +280,7 @@ void activities_post(struct call *call) {
     struct message request = {.command = COMMAND_ACTIVITY_MESSAGE};
     if (publication == NULL || !take_author(publication) ||
         !activities_room(call, &publication->target, &request.to, &request.with) ||
-        !edit_key(call, &request.key))
+        !history_read_thread(call, &request.thread) || !edit_key(call, &request.key))
         return;
     if (request.to.ptr != NULL || request.with.ptr != NULL) request.command = COMMAND_ROOM_MESSAGE;
     if (take_files(call, files, &request)) submit(publication, &request);

@@ -8,6 +8,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/messaging/history.h"
 #include "http/server_private.h"
 #include "http/webhooks/slack.h"
 #include "store/messages/webhooks.h"
@@ -19,8 +20,7 @@
 #define UNKNOWN_SECRET                                                                                       \
     "no webhook has this URL; copy the whole URL again, or ask an admin whether it was deleted"
 // The client is not authenticated, so this text names neither the node nor its version.
-#define NEEDS_UPGRADE                                                                                        \
-    "webhooks are not available until every node of the cluster is upgraded; try again later"
+#define NEED_UPGRADE " are not available until every node of the cluster is upgraded; try again later"
 
 // The state of a request, in call->kept.
 struct post {
@@ -63,7 +63,7 @@ enum step_result incoming_step_authenticate(struct call *call) {
     if (found != 0) return found == 1 ? STEP_DONE : fail(call, &err);
     struct proposer *proposer = call->worker->proposer;
     if (proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_COLLABORATION)
-        return refuse(call, PROBLEM_STORAGE, NEEDS_UPGRADE);
+        return refuse(call, PROBLEM_STORAGE, "webhooks" NEED_UPGRADE);
     enum step_result result = steps_confirm_absence(call);
     return result == STEP_DONE ? refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET) : result;
 }
@@ -132,13 +132,19 @@ static void set_key(struct change *change, struct str key) {
 static enum step_result step_build_change(struct call *call) {
     const struct post *post = call->kept;
     struct str key;
-    if (!edit_key(call, &key) || !edit_new(call, CHANGE_WEBHOOK_POST)) return STEP_OVER;
+    uint64_t thread;
+    if (!edit_key(call, &key) || !history_read_thread(call, &thread) || !edit_new(call, CHANGE_WEBHOOK_POST))
+        return STEP_OVER;
+    struct proposer *proposer = call->worker->proposer;
+    if (thread != 0 && proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_THREADS)
+        return refuse(call, PROBLEM_STORAGE, "threads" NEED_UPGRADE);
     struct change *change = &call->edit->proposal.change;
     message_change_init(change, CHANGE_WEBHOOK_POST, clock_wall_us());
     change->uuid = post->webhook.uuid;
     change->message.room.uuid = post->webhook.settings.room;
     change->message.author = post->bot.uuid;
     change->value = buf_str(&post->activity);
+    message_change_set_thread(change, thread);
     set_key(change, key);
     uses_note(call->worker->server->on.desk, &post->bot.uuid);
     return STEP_DONE;
@@ -161,6 +167,8 @@ static enum step_result step_respond(struct call *call) {
     case OUTCOME_REPEATED: return respond_ok(call);
     case OUTCOME_CREDENTIAL: return refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET);
     case OUTCOME_ABSENT:
+        if (proposal->answer.refusal != NULL)
+            return refuse(call, PROBLEM_NO_ACTIVITY, proposal->answer.refusal);
         return refuse(call, PROBLEM_NO_GROUP,
                       "the room of this webhook was deleted or is turned off; ask an admin");
     case OUTCOME_MUTED:
@@ -176,7 +184,7 @@ static enum step_result step_respond(struct call *call) {
     }
 }
 
-// There is no step_request, because cookies, Authorization and query parameters mean nothing here.
+// There is no step_request, because cookies, Authorization and unknown query parameters mean nothing here.
 static const struct step post_steps[] = {
     STEP(step_started), STEP(incoming_step_authenticate), STEP(step_limit_rate), STEP(step_find_bot),
     STEP(step_convert), STEP(step_build_change),          STEP(step_propose),    STEP(step_respond),
@@ -186,7 +194,8 @@ static const struct step post_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_POST, "/hooks/{secret}", WHO_ANYONE, TAKES_BYTES, INCOMING_BODY_MAX, .steps = post_steps,
-     .operation = "postToWebhook", .tag = "webhooks", .summary = "Post through an incoming webhook",
+     .query = "thread", .operation = "postToWebhook", .tag = "webhooks",
+     .summary = "Post through an incoming webhook",
      .about =
          "Stores a message in the webhook's room, and responds with `ok`. The body is JSON in Slack's format "
          "under any media type, a form with that JSON in `payload`, or plain text.",

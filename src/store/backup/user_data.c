@@ -73,12 +73,14 @@ static const char *const queries[] = {
      "FROM notify_levels WHERE account = ?1"),
     (RECORD("reaction") "'emoji', emoji, " PLACE ", 'message_at', " TIME("m.at_ms") ") "
      "FROM reactions, " VISIBLE_MESSAGES "AND m.id = message AND account = " OWNER " ORDER BY message, serial"),
-    (RECORD("message") "'id', m.id, 'room_number', r.id, " PLACE ", 'at', " TIME("m.at_ms") ", "
+    ("SELECT json_patch(json_object('type', 'message', "
+     "'id', m.id, 'room_number', r.id, " PLACE ", 'at', " TIME("m.at_ms") ", "
      "'edited_at', " TIME("m.edited_ms") ", 'author', " LOGIN("u.uuid") ", 'own', " FLAG("u.uuid = ?1") ", "
      "'author_name', (SELECT name FROM accounts WHERE uuid = u.uuid), "
      "'files', (SELECT json_group_array(json_object('id', uuid_text(id), 'name', name)) "
      "FROM files WHERE message = m.id), 'activity', iif(json_valid(CAST(body AS TEXT)), "
-     "json(CAST(body AS TEXT)), CAST(body AS TEXT))) FROM " MESSAGES "ORDER BY r.id < 0, abs(r.id), m.id"),
+     "json(CAST(body AS TEXT)), CAST(body AS TEXT))), json_object('thread', m.thread)) " // A null adds no field.
+     "FROM " MESSAGES "ORDER BY r.id < 0, abs(r.id), m.id"),
     // The further columns lead to the contents.
     (RECORD("file") "'id', uuid_text(id), 'name', name, 'bytes', size, 'uploaded_by', " LOGIN("uploader") ", "
      "'avatar', " FLAG("role = 2") ", 'uploaded_at', " TIME("created_ms") "), size, crc, (SELECT start FROM contents c "

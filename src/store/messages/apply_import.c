@@ -149,6 +149,14 @@ static int find_room(struct store *store, struct import *import, struct err *err
     return 1;
 }
 
+int store_find_imported(struct store *store, const struct change *change, uint64_t *id, struct err *err) {
+    struct import import = {.change = change, .at_ms = (int64_t)(change->message.sent_us / 1000)};
+    int found = find_room(store, &import, err);
+    if (found == 1) found = find_place(store, &import, &(struct new_message){0}, err);
+    if (found == 1) *id = import.row.id;
+    return found;
+}
+
 enum outcome apply_import(struct store *store, const struct change *change, struct answer *answer,
                           struct err *err) {
     const struct message_change *message = &change->message;
@@ -156,6 +164,7 @@ enum outcome apply_import(struct store *store, const struct change *change, stru
     struct room_view *view = &import.access.view;
     struct new_message row = {
         .clock = message->clock,
+        .thread = change->extension.thread,
         .author_uuid = &message->author,
         .at_ms = import.at_ms,
         .elapsed_ms = store->meta.elapsed_ms,

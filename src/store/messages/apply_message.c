@@ -3,6 +3,7 @@
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"
 #include "store/messages/moderation.h"
+#include "store/messages/threads.h"
 
 #include <string.h>
 
@@ -50,6 +51,10 @@ int message_insert(struct store *store, const struct new_message *message, struc
     put_body(&row, (struct str){(const char *)message->key.digest, keyed ? sizeof message->key.digest : 0});
     row_put_number(&row, keyed && !deleted ? (int64_t)message->key.fingerprint : 0);
     put_body(&row, message->body);
+    if (message->thread != 0)
+        row_put_natural(&row, message->thread);
+    else
+        row_put_nothing(&row);
     if (row_run(&row, err) != 0) return -1;
     if (message->imported && message_index_update(store, message->id, err) != 0) return -1;
     message_index_count(store, message->body.len);
@@ -122,17 +127,28 @@ static enum outcome check_author(struct store *store, const struct change *chang
     return outcome;
 }
 
+// A backend or a webhook can post for an author who is not a member. That author's view has the whole room.
+static enum outcome find_root(struct store *store, const struct room_view *view, uint64_t *thread,
+                              struct answer *answer, struct err *err) {
+    int found = store_thread_root(store, view, *thread, thread, err);
+    if (found == 0) return answer_refuse(answer, OUTCOME_ABSENT, THREAD_IS_ABSENT);
+    return found == 1 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
 enum outcome apply_message(struct store *store, const struct change *change, struct answer *answer,
                            struct err *err) {
     const struct message_change *posted = &change->message;
     struct room_user user;
     struct room_access access;
+    uint64_t thread = change->extension.thread;
     bool same = false;
     // The key comes first, so that a retry learns of its success even if the author has lost access since.
     int known = message_find_key(store, &posted->key, &answer->message, &same, err);
     if (known != 0) return known < 0 ? OUTCOME_FAILED : same ? OUTCOME_REPEATED : OUTCOME_KEY_REUSED;
 
     enum outcome outcome = check_author(store, change, &posted->room, &user, &access, answer, err);
+    if (outcome == OUTCOME_DONE && thread != 0)
+        outcome = find_root(store, &access.view, &thread, answer, err);
     if (outcome == OUTCOME_DONE) outcome = files_permit_attaching(store, posted, answer, err);
     if (outcome == OUTCOME_DONE && access.empty)
         outcome = room_use(store, &user.uuid, &access.view, store->meta.elapsed_ms, err);
@@ -140,6 +156,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
     const struct new_message message = {
         .id = history_next_id(store, change),
         .clock = store->meta.clock,
+        .thread = thread,
         .room = access.view.number,
         .author = (int64_t)user.created,
         .author_uuid = &user.uuid,

@@ -27,7 +27,7 @@
     "m.clock, r.past_all, m.at_ms, m.edited_ms, m.key, m.fingerprint, "                                      \
     "CASE WHEN m.kind = 4 THEN (SELECT t.body FROM messages t WHERE t.id = m.target AND t.room = m.room "    \
     "AND t.author = m.author AND t.edited_ms = m.edited_ms AND t.id > r.expired) "                           \
-    "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED " "                      \
+    "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED ", m.thread "            \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
 // Only the index of rooms has both columns. A UUID that was deleted and imported again has several numbers.
@@ -120,7 +120,7 @@
     X(MESSAGE, true, MESSAGE_SELECT "WHERE m.id = ?1")                                                       \
     X(MESSAGES, true, MESSAGE_SELECT "WHERE m.id > ?1 AND m.id <= ?2 ORDER BY m.id")                         \
     X(MESSAGE_NAMED, true, "SELECT id FROM messages WHERE origin = ?1 AND number = ?2 AND target IS NULL")   \
-    X(MESSAGE_KEYED, false, "SELECT id, fingerprint FROM messages WHERE key = ?1")                           \
+    X(MESSAGE_KEYED, true, "SELECT id, fingerprint FROM messages WHERE key = ?1")                            \
     X(MESSAGE_AFTER, true,                                                                                   \
       "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")                 \
     X(MESSAGE_BEFORE, true,                                                                                  \
@@ -137,12 +137,13 @@
       "FROM messages m WHERE room = ?1 AND id > ?2 ORDER BY id DESC")                                        \
     X(MESSAGE_ADD, false,                                                                                    \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
-      "origin, number, key, fingerprint, body) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")           \
+      "origin, number, key, fingerprint, body, thread) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "   \
+      "?)")                                                                                                  \
     X(MESSAGE_NOTICE, false,                                                                                 \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
-      "target, origin, number, body) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "                        \
+      "target, origin, number, body, thread) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "                \
       "iif(?3 = 4, edited_ms, 0), id, origin, number, "                                                      \
-      "?6 "                                                                                                  \
+      "?6, thread "                                                                                          \
       "FROM messages WHERE id = ?1")                                                                         \
     X(MESSAGES_RESTAMP, false,                                                                               \
       "UPDATE messages SET elapsed_ms = ?2 WHERE id > coalesce("                                             \

@@ -2,6 +2,7 @@
 #include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/signature.h"
+#include "store/messages/threads.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -27,6 +28,7 @@ enum { // the columns of MESSAGE_SELECT
     COLUMN_FINGERPRINT,
     COLUMN_BODY,
     COLUMN_HIDDEN,
+    COLUMN_THREAD,
 };
 
 // --- single rows ---------------------------------------------------------------------------------------------
@@ -44,6 +46,7 @@ static bool copy_message(struct row *row, struct stored_message *message, bool *
         .id = row_natural(row, COLUMN_ID),
         .kind = (enum message_kind)row_number(row, COLUMN_KIND),
         .imported = row_number(row, COLUMN_IMPORTED) != 0,
+        .thread = row_natural(row, COLUMN_THREAD),
         .number = row_natural(row, COLUMN_NUMBER),
         .room = row_number(row, COLUMN_ROOM),
         .clock = row_natural(row, COLUMN_CLOCK),
@@ -257,21 +260,31 @@ int store_messages_all(struct store *store, struct message_query *query, message
 // Each room has a cursor on the index of its rows, and the query takes the nearest of them in turn. In the range of
 // IDs that the search index covers, a cursor stops only at candidates. Update notices need a second cursor.
 
-enum cursor_source { SOURCE_ROWS, SOURCE_AUTHOR, SOURCE_PINS, SOURCE_UPDATE_NOTICES };
+enum cursor_source { SOURCE_ROWS, SOURCE_AUTHOR, SOURCE_PINS, SOURCE_UPDATE_NOTICES, SOURCE_THREAD };
 
 struct room_cursor {
     enum cursor_source source;
     int64_t room;
     const struct uuid *author; // only for SOURCE_AUTHOR
+    uint64_t thread;           // as in the query
+    struct thread_fold *fold;  // NULL unless the query folds threads
     uint64_t floor, since;     // See struct room_view.
     uint64_t next;             // The room's next stop in the direction of the query, or 0 if there is none.
-    bool is_row;               // Otherwise a scan of the search index has paused at `next`.
+    bool is_row;               // Otherwise a scan of the search index or of folded rows has paused at `next`.
 };
 
 struct id_range {
     uint64_t indexed; // The query uses the search index up to this ID.
     uint64_t last;
 };
+
+struct row row_begin_scan(struct store *store, enum statement which, const struct index_scan *scan) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, scan->room);
+    row_put_natural(&row, scan->above);
+    row_put_natural(&row, scan->below);
+    return row;
+}
 
 static int find_row(struct store *store, struct room_cursor *cursor, struct index_scan scan, uint64_t indexed,
                     struct err *err) {
@@ -283,15 +296,15 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
     int64_t next = 0;
     if (scan.above < indexed) scan.above = indexed;
     if (scan.above + 1 >= scan.below) return 0;
-    struct row row = row_begin(store, statements[cursor->source][scan.backward]);
-    row_put_number(&row, scan.room);
-    row_put_natural(&row, scan.above);
-    row_put_natural(&row, scan.below);
+    cursor->is_row = true;
+    if (cursor->source == SOURCE_THREAD) return thread_scan(store, cursor->thread, &scan, &cursor->next, err);
+    if (cursor->source == SOURCE_ROWS && cursor->fold)
+        return thread_fold_scan(store, cursor->fold, &scan, &cursor->next, &cursor->is_row, err);
+    struct row row = row_begin_scan(store, statements[cursor->source][scan.backward], &scan);
     if (cursor->source == SOURCE_AUTHOR)
         row_put_bytes(&row, cursor->author->bytes, sizeof cursor->author->bytes);
     int found = row_take_number(&row, &next, err);
     cursor->next = (uint64_t)next;
-    cursor->is_row = true;
     return found < 0 ? -1 : 0;
 }
 
@@ -326,11 +339,34 @@ static struct room_cursor *nearest(struct room_cursor *cursors, size_t count, bo
     return best;
 }
 
+struct stop {
+    struct store *store;
+    const struct room_cursor *cursor;
+    struct filter *filter;
+    struct err *err;
+    int folded; // the result of thread_fold_covers
+};
+
+static bool pass_stop(const struct stored_message *message, void *context) {
+    struct stop *stop = context;
+    const struct room_cursor *cursor = stop->cursor;
+    // Access check: the ID of a root comes from the client, and may belong to any room.
+    if (message->room != cursor->room) return true;
+    if (cursor->thread != 0 && message->thread != cursor->thread && message->id != cursor->thread)
+        return true;
+    if (cursor->fold)
+        stop->folded = thread_fold_covers(stop->store, cursor->fold, message->id, message->thread, stop->err);
+    return stop->folded != 0 || pass(message, stop->filter);
+}
+
 static int read_stop(struct store *store, const struct room_cursor *cursor, struct filter *filter,
                      struct err *err) {
     if (cursor->source == SOURCE_UPDATE_NOTICES)
         return update_notice_read(store, cursor->next, &filter->hidden, pass, filter, err);
-    return cursor->is_row ? message_read(store, cursor->next, &filter->hidden, pass, filter, err) : 0;
+    struct stop stop = {store, cursor, filter, err, 0};
+    int found =
+        cursor->is_row ? message_read(store, cursor->next, &filter->hidden, pass_stop, &stop, err) : 0;
+    return stop.folded < 0 ? -1 : found;
 }
 
 static bool uses_index(const struct message_query *query) {
@@ -351,6 +387,7 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
         if (filter->ended || scanned == query->scan_max) return filter->count;
         filter->since = cursor->since;
         query->position = cursor->next;
+        if (cursor->fold && !cursor->is_row) return filter->count;
         if (read_stop(store, cursor, filter, err) < 0 || advance(store, cursor, query, ids, err) != 0)
             return -1;
         filter->ended |= query->is_late && query->is_late(filter->context);
@@ -361,6 +398,7 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
 
 static enum cursor_source source_for(const struct message_query *query) {
     if (query->pinned) return SOURCE_PINS;
+    if (query->thread != 0) return SOURCE_THREAD;
     return query->author && !uses_index(query) ? SOURCE_AUTHOR : SOURCE_ROWS;
 }
 
@@ -374,12 +412,16 @@ int store_messages_in(struct store *store, const struct room_view *views, size_t
     struct filter filter = {.kinds = query->kinds, .author = query->author, .each = each, .context = context};
     bool notices = (query->kinds & MESSAGE_UPDATE_NOTICE) != 0;
     size_t total = notices ? 2 * count : count;
+    struct thread_fold fold = {.view = views, .until = query->fold};
     assert(!notices || !query->backward);
+    assert(count == 1 || (query->thread == 0 && query->fold == 0));
     struct room_cursor *cursors = calloc(total + 1, sizeof *cursors);
     if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < count; i++) {
         cursors[i] = cursor_of(&views[i], source_for(query));
         cursors[i].author = query->author;
+        cursors[i].thread = query->thread;
+        cursors[i].fold = query->fold != 0 ? &fold : NULL;
         if (notices) cursors[count + i] = cursor_of(&views[i], SOURCE_UPDATE_NOTICES);
     }
     int rc = merge_rooms(store, cursors, total, query, &filter, err);

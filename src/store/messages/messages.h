@@ -74,12 +74,13 @@ enum message_kind {
 #define MESSAGES_LIVE    (MESSAGE_POSTED | MESSAGE_EDIT_NOTICE | MESSAGE_DELETE_NOTICE)
 #define MESSAGES_HISTORY (MESSAGE_POSTED | MESSAGE_IMPORTED)
 
-// A notice has its own `id` and `at_ms`. Its room, author, clock and name are those of the affected message.
+// A notice has its own `id` and `at_ms`. Its room, author, clock, thread and name are those of the affected message.
 struct stored_message {
     uint64_t id;
     enum message_kind kind;
     bool imported;
     uint64_t message;  // The ID of the message: `id` itself, or the target of a notice.
+    uint64_t thread;   // The ID of a reply's root (threads.h), or 0.
     struct str origin; // The message's name is [origin, number].
     uint64_t number;
     int64_t room;        // See room_view.number.
@@ -109,6 +110,9 @@ int store_message(struct store *store, struct str origin, uint64_t number, messa
 int store_update_notice(struct store *store, uint64_t id, message_callback *each, void *context,
                         struct err *err);
 
+// Finds the row that holds the message of an IMPORT change. Its ID can differ from the original one.
+int store_find_imported(struct store *store, const struct change *change, uint64_t *id, struct err *err);
+
 struct message_query {
     // The query starts next to this ID, which it excludes, and moves the position over every row that it
     // examines. After the last row, a forward query moves it to history_state.last_id. Start a backward query
@@ -124,6 +128,9 @@ struct message_query {
     const struct probe *probe;
     const struct uuid *author;      // The query returns only the rows of this author.
     bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
+    // Only store_messages_in with a single view accepts one of these two fields.
+    uint64_t thread; // The query returns only this root and its replies.
+    uint64_t fold;   // The query skips the replies up to this ID whose root the view allows.
 };
 
 // Lists the rows of all rooms, forwards, without checking permissions. Live delivery and merging use this.

@@ -83,6 +83,10 @@ int message_read(struct store *store, uint64_t id, bool *hidden, message_callbac
 // Finds the ID that belongs to a name. For MESSAGE_ORIGIN or an empty origin, the row need not exist.
 int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err);
 
+struct index_scan;
+// Begins a statement whose first three parameters are the room and the bounds of a scan.
+struct row row_begin_scan(struct store *store, enum statement which, const struct index_scan *scan);
+
 struct readable_message {
     uint64_t id;
     struct uuid author;
@@ -98,7 +102,7 @@ int message_find_readable(struct store *store, const struct room_user *user, boo
 apply_function apply_message, apply_edit, apply_erase, apply_import, apply_read;
 
 struct new_message {
-    uint64_t id, clock;
+    uint64_t id, clock, thread;
     int64_t room, author; // `author` is the key of the table `usage`.
     const struct uuid *author_uuid;
     int64_t at_ms, elapsed_ms, edited_ms;

@@ -69,6 +69,8 @@ static void report(const struct pending_request *pending) {
         .audited = proposal->change.kind == CHANGE_ERASE};
     // An edit does not name its room, so only the answer shows that the room is direct.
     if (outcome == OUTCOME_MUTED && !uuid_is_nil(&proposal->answer.whose)) result.status = PUBLISH_BLOCKED;
+    if (outcome == OUTCOME_ABSENT && proposal->change.extension.in_thread && proposal->answer.refusal != NULL)
+        result.status = PUBLISH_NO_THREAD;
     bool is_explained =
         (outcome == OUTCOME_MUTED || outcome == OUTCOME_TAKEN || outcome == OUTCOME_FORBIDDEN) &&
         proposal->answer.refusal != NULL;
@@ -282,6 +284,7 @@ static enum publish_progress post(struct shard *shard, const struct sender *send
         return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     bool stores = target.outcome != OUTCOME_LIVE_ONLY && change->value.len <= STORED_MESSAGE_MAX;
     if (!allowed && !stores) return refuse_post(sender, request, change, &target);
+    if (!stores && request->thread != 0) return publish_finish(sender, request, PUBLISH_BAD_THREAD);
     if (!stores && request->file_count > 0)
         return publish_finish(sender, request,
                               target.outcome == OUTCOME_LIVE_ONLY ? PUBLISH_BAD_FILES : PUBLISH_TOO_LARGE);
@@ -387,9 +390,11 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
                                             : PUBLISH_NO_GROUP);
     if (direct && sender->no_direct) return publish_finish(sender, request, PUBLISH_NO_DIRECT);
     if (request->has_files) return publish_finish(sender, request, PUBLISH_BAD_FILES);
+    if (request->has_thread) return publish_finish(sender, request, PUBLISH_BAD_THREAD);
     if (request->file_count > MESSAGE_FILES_MAX)
         return publish_finish(sender, request, PUBLISH_TOO_MANY_FILES);
     message_change_init(&change, (int)kind, clock_wall_us());
+    message_change_set_thread(&change, request->thread);
     for (size_t i = 0; i < request->file_count; i++) change.message.files.ids[i] = request->files[i];
     change.message.files.count = (uint8_t)request->file_count;
     // An admin token cannot upload, so it may attach any file of the user for whom it posts.

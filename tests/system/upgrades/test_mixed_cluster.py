@@ -43,7 +43,7 @@ pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
                      "erasure", "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins", "leavers",
-                     "notifications"]
+                     "notifications", "threads"]
 EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
 
 
@@ -492,7 +492,7 @@ def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start,
         if number == 2:
             expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details", "moderation", "erasure",
                                                      "mentions", "signups", "unix", "own_avatar", "account_history",
-                                                     "stable_signins", "leavers", "notifications"]
+                                                     "stable_signins", "leavers", "notifications", "threads"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
@@ -758,7 +758,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
         await_equal_tables(cluster)
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
-            expected["/v1/features"]["features"] += ["account_history", "stable_signins", "leavers", "notifications"]
+            expected["/v1/features"]["features"] += ["account_history", "stable_signins", "leavers", "notifications", "threads"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")

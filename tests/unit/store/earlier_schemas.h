@@ -13,7 +13,13 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_25(struct store *store) {
+    const char *of_threads = "DROP INDEX messages_thread; ALTER TABLE messages DROP COLUMN thread";
+    assert_int_equal(store_exec(store, of_threads, NULL), 0);
+}
+
 static inline void undo_migrations_after_24(struct store *store) {
+    undo_migrations_after_25(store);
     assert_int_equal(store_exec(store, "DROP TABLE missed_mail", NULL), 0);
     assert_int_equal(store_exec(store, "DROP TABLE notify_defaults", NULL), 0);
 }

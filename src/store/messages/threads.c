@@ -1,0 +1,93 @@
+// Finds, counts and folds the replies in threads. See threads.h.
+#include "store/messages/threads.h"
+
+#include "store/messages/message_index_private.h"
+#include "store/messages/messages_private.h"
+
+static struct row begin_in_view(struct store *store, enum statement which, const struct room_view *view,
+                                uint64_t id) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, view->number);
+    row_put_natural(&row, view->floor);
+    row_put_natural(&row, view->since);
+    row_put_natural(&row, id);
+    return row;
+}
+
+int store_thread_root(struct store *store, const struct room_view *view, uint64_t id, uint64_t *root,
+                      struct err *err) {
+    int64_t number = 0;
+    struct row row = begin_in_view(store, STATEMENT_THREAD_ROOT, view, id);
+    int found = row_take_number(&row, &number, err);
+    if (found == 1) *root = (uint64_t)number;
+    return found;
+}
+
+// --- counting ------------------------------------------------------------------------------------------------
+
+static int take_pair(struct row *row, uint64_t *first, uint64_t *second, struct err *err) {
+    int found = row_next(row, err);
+    if (found == 1) {
+        *first = row_natural(row, 0);
+        *second = row_natural(row, 1);
+    }
+    row_end(row);
+    return found < 0 ? -1 : 0;
+}
+
+int store_count_replies(struct store *store, const struct room_view *view, uint64_t root,
+                        struct reply_counter *counter, struct err *err) {
+    bool same_room = counter->room == view->number;
+    if (!same_room) *counter = (struct reply_counter){.room = view->number};
+    counter->count = counter->last = 0;
+    if (root > counter->above && root < counter->below) return 0;
+    struct row row = begin_in_view(store, STATEMENT_THREAD_COUNT, view, root);
+    if (take_pair(&row, &counter->count, &counter->last, err) != 0) return -1;
+    if (counter->count > 0 || !same_room) return 0;
+    row = row_begin(store, STATEMENT_THREADS_AROUND);
+    row_put_number(&row, view->number);
+    row_put_natural(&row, root);
+    if (take_pair(&row, &counter->above, &counter->below, err) != 0) return -1;
+    if (counter->below == 0) counter->below = MESSAGE_ID_MAX;
+    return 0;
+}
+
+// --- paging --------------------------------------------------------------------------------------------------
+
+int thread_fold_covers(struct store *store, struct thread_fold *fold, uint64_t id, uint64_t thread,
+                       struct err *err) {
+    if (thread == 0 || id > fold->until) return 0;
+    uint64_t *cached = &fold->readable[thread % FOLD_ROOTS], root = *cached;
+    if (root != thread && store_thread_root(store, fold->view, thread, &root, err) < 0) return -1;
+    if (root == thread) *cached = root;
+    return root == thread;
+}
+
+int thread_fold_scan(struct store *store, struct thread_fold *fold, const struct index_scan *scan,
+                     uint64_t *next, bool *is_row, struct err *err) {
+    struct row row =
+        row_begin_scan(store, scan->backward ? STATEMENT_FOLD_BEFORE : STATEMENT_FOLD_AFTER, scan);
+    int folded;
+    do {
+        int more = row_next(&row, err);
+        *next = more == 1 ? row_natural(&row, 0) : 0;
+        folded = more == 1 ? thread_fold_covers(store, fold, *next, row_natural(&row, 1), err) : more;
+    } while (folded == 1 && ++fold->skipped < FOLD_SCAN_ROWS);
+    row_end(&row);
+    *is_row = folded == 0;
+    return folded < 0 ? -1 : 0;
+}
+
+// After a merge, a root can have a higher ID than some of its replies.
+int thread_scan(struct store *store, uint64_t root, const struct index_scan *scan, uint64_t *next,
+                struct err *err) {
+    int64_t reply = 0;
+    struct row row =
+        row_begin_scan(store, scan->backward ? STATEMENT_REPLY_BEFORE : STATEMENT_REPLY_AFTER, scan);
+    row_put_natural(&row, root);
+    if (row_take_number(&row, &reply, err) < 0) return -1;
+    *next = (uint64_t)reply;
+    if (root > scan->above && root < scan->below && (reply == 0 || (root > *next) == scan->backward))
+        *next = root;
+    return 0;
+}

@@ -1,0 +1,33 @@
+// The column, the index and the statements behind threads.h. statements.h includes this file.
+#pragma once
+
+// A reply's tombstone and notices keep the column. The index has only existing replies, with every column that
+// decides who can read them.
+#define THREADS_MIGRATION                                                                                    \
+    "ALTER TABLE messages ADD COLUMN thread INTEGER;"                                                        \
+    "CREATE INDEX messages_thread ON messages (room, thread, id, clock, author) "                            \
+    "WHERE thread IS NOT NULL AND kind = 1;"
+
+#define ROOM_REPLIES     "FROM messages m INDEXED BY messages_thread WHERE kind = 1 AND room = ?1 "
+#define ROOM_ROW_THREADS "SELECT id, thread FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 "
+
+// ?2 and ?3 are `floor` and `since` of a room_view. SQLite evaluates the first EXISTS only once for all rows.
+#define VIEW_ALLOWS                                                                                          \
+    "AND id > ?2 AND clock >= ?3 "                                                                           \
+    "AND (NOT EXISTS (SELECT 1 FROM purges WHERE progress IS NOT NULL) OR NOT " MESSAGE_IS_PURGED ") "
+
+#define THREAD_STATEMENTS(X)                                                                                 \
+    X(THREAD_ROOT, true,                                                                                     \
+      "SELECT coalesce(thread, id) FROM messages m WHERE id = ?4 AND kind = 1 AND room = ?1 " VIEW_ALLOWS)   \
+    X(THREAD_COUNT, true,                                                                                    \
+      "SELECT count(*), max(id) FROM (SELECT id " ROOM_REPLIES "AND thread = ?4 " VIEW_ALLOWS                \
+      "ORDER BY id DESC LIMIT 100)")                                                                         \
+    X(THREADS_AROUND, true,                                                                                  \
+      "SELECT (SELECT max(thread) " ROOM_REPLIES "AND thread < ?2), "                                        \
+      "(SELECT min(thread) " ROOM_REPLIES "AND thread > ?2)")                                                \
+    X(REPLY_AFTER, true,                                                                                     \
+      "SELECT id " ROOM_REPLIES "AND thread = ?4 AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")               \
+    X(REPLY_BEFORE, true,                                                                                    \
+      "SELECT id " ROOM_REPLIES "AND thread = ?4 AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")          \
+    X(FOLD_AFTER, true, ROOM_ROW_THREADS "ORDER BY id")                                                      \
+    X(FOLD_BEFORE, true, ROOM_ROW_THREADS "ORDER BY id DESC")
