@@ -2,7 +2,6 @@
 #include "cluster/members/member_private.h"
 
 #include "base/clock.h"
-#include "cluster/log/order_batch.h"
 #include "cluster/merge/merge.h"
 #include "net/loop.h"
 
@@ -67,14 +66,7 @@ static void tell(const struct merger *merger) {
 
 static int go_on(struct member_merge *merge, struct proposer *proposer, struct err *err) {
     struct proposal *wanted;
-    merger_drop_attributes(merge->merger,
-                           proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_INTEGRATIONS);
-    merger_drop_leavers(merge->merger,
-                        proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_LEAVERS);
-    merger_drop_notifications(merge->merger, proposer_knows_level(proposer) &&
-                                                 proposer_level(proposer) < BATCH_NOTIFICATIONS);
-    merger_drop_last_active(merge->merger,
-                            proposer_knows_level(proposer) && !proposer_may(proposer, CHANGE_LAST_ACTIVE));
+    merger_set_level(merge->merger, proposer_knows_level(proposer) ? proposer_level(proposer) : 0);
     int more = merger_step(merge->merger, &wanted, err);
     for (struct proposal *next, *one = wanted; one; one = next) {
         next = one->next;

@@ -2,6 +2,7 @@
 #include "cluster/merge/merge.h"
 
 #include "base/expiry_date.h"
+#include "cluster/log/order_batch.h"
 #include "cluster/merge/merge_avatars.h"
 #include "cluster/merge/merge_signin.h"
 #include "cluster/merge/merge_unix.h"
@@ -164,7 +165,7 @@ static void list_attributes(const struct account *had, const struct account *has
 
 // Returns false if the cluster cannot store the date.
 static bool set_expiry(const struct merge *merge, int64_t expires_ms, struct change *change) {
-    if (merge->drops_leavers) return false;
+    if (merge_lacks(merge, BATCH_LEAVERS)) return false;
     change->extension.sets_expiry = true;
     change->extension.expires_ms = expires_ms;
     return true;
@@ -185,7 +186,7 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     if (account->email[0]) (void)email_parse_stored(str_of(account->email), &change->email, NULL);
     change->verified = account->verified;
     change->disabled = account->disabled;
-    if (!merge->drops_attributes) change->attributes = attributes;
+    if (!merge_lacks(merge, BATCH_INTEGRATIONS)) change->attributes = attributes;
     bool whole = change->attributes.len == attributes.len;
     if (account->expires_ms != has->account.expires_ms)
         whole &= set_expiry(merge, account->expires_ms, change);
@@ -236,7 +237,7 @@ static int propose_account(const struct merge *merge, const struct logged *logge
                         : 0;
     bool stays_admin = has->account.admin && !(sets & CHANGE_SETS_ADMIN);
     bool expired = logged->sets & LOGGED_EXPIRED;
-    unsigned withheld = stays_admin || merge->drops_leavers ? CHANGE_SETS_EXPIRY : 0u;
+    unsigned withheld = stays_admin || merge_lacks(merge, BATCH_LEAVERS) ? CHANGE_SETS_EXPIRY : 0u;
     if (stays_admin && expired) withheld |= CHANGE_SETS_DISABLED;
     // A conflict is retried, and a demotion in the same page has been applied by then.
     if (sets & withheld) advice = MERGE_CONFLICT;
@@ -247,7 +248,7 @@ static int propose_account(const struct merge *merge, const struct logged *logge
                                   .at_ms = logged->at_ms,
                                   .sets = sets & CHANGE_SETS_ACCOUNT};
         change->disabled = true;
-        if (expired && !merge->drops_leavers) // An older cluster cannot have changed the date.
+        if (expired && !merge_lacks(merge, BATCH_LEAVERS)) // An older cluster cannot have changed the date.
             change->extension =
                 (struct change_extension){.expired = true, .expires_ms = had->account.expires_ms};
         if (sets & CHANGE_SETS_EXPIRY) (void)set_expiry(merge, had->account.expires_ms, change);
@@ -314,7 +315,7 @@ static int advise_erasure(const struct merge *merge, const struct logged *logged
     if (found != 0) return found < 0 ? -1 : MERGE_NOTHING;
     *change = (struct change){
         .kind = CHANGE_USER_ERASE, .at_ms = logged->at_ms, .machine = true, .uuid = logged->uuid};
-    if (logged->sets != 0 && merge->drops_leavers) return MERGE_PARTLY;
+    if (logged->sets != 0 && merge_lacks(merge, BATCH_LEAVERS)) return MERGE_PARTLY;
     change->extension.erases_conversations = logged->sets != 0;
     return MERGE_PROPOSE;
 }
@@ -421,7 +422,7 @@ static int advise_notify_default(const struct merge *merge, const struct logged 
     const struct room_ref room = {.uuid = logged->group};
     struct notify_default had, has;
     char bytes[NOTIFY_CHOICE_SIZE];
-    if (merge->drops_notifications || was_deleted(merge, &room.uuid)) return MERGE_NOTHING;
+    if (merge_lacks(merge, BATCH_NOTIFICATIONS) || was_deleted(merge, &room.uuid)) return MERGE_NOTHING;
     if (store_notify_default(merge->had, &room, &had, err) != 0 ||
         store_notify_default(merge->has, &room, &has, err) != 0)
         return -1;
@@ -452,7 +453,7 @@ static int advise_block(const struct merge *merge, const struct logged *logged, 
 static int advise_missed_off(const struct merge *merge, const struct logged *logged, struct change *change,
                              struct err *err) {
     struct missed_user had;
-    if (merge->drops_notifications || was_deleted(merge, &logged->member)) return MERGE_NOTHING;
+    if (merge_lacks(merge, BATCH_NOTIFICATIONS) || was_deleted(merge, &logged->member)) return MERGE_NOTHING;
     if (store_missed_user(merge->had, &logged->member, &had, err) < 0) return -1;
     *change = (struct change){
         .kind = CHANGE_MISSED_OFF, .at_ms = logged->at_ms, .uuid = logged->member, .member = logged->member};

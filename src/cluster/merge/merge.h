@@ -54,11 +54,11 @@ struct merge {
     struct store *had, *has; // readers of the abandoned database and of the cluster's
     uint64_t shared;         // last revision that the two databases have in common
     struct merge_ends ends;  // deletions in the cluster's database after `shared`
-    bool drops_attributes; // A node of the cluster is too old for user attributes, so they become conflicts.
-    bool
-        drops_leavers; // The same holds for expiry dates, tokens with one, logout URLs and erased conversations.
-    bool drops_notifications; // The cluster is below BATCH_NOTIFICATIONS.
+    uint8_t level;           // the batch level that every node supports, or 0 if it is unknown
 };
+// Returns whether the cluster is too old for a batch level. It would refuse a change of that level forever, so the
+// merge leaves out the new fields, or records a conflict.
+bool merge_lacks(const struct merge *merge, uint8_t level);
 
 enum merge_advice { MERGE_NOTHING, MERGE_PROPOSE, MERGE_CONFLICT, MERGE_PARTLY };
 // Decides what to do with one change of the abandoned (old) database. Returns a merge_advice, or -1 if a
@@ -85,11 +85,7 @@ void merger_close(struct merger *merger); // no proposal may be outstanding; acc
 // Sets *wanted to a list of proposals to submit now; pass each result to merger_take. Returns 1 if the merge
 // continues, 0 if it is finished and recorded as such, and -1 if it failed and may be restarted.
 int merger_step(struct merger *merger, struct proposal **wanted, struct err *err);
-void merger_drop_attributes(struct merger *merger,
-                            bool drops);                     // sets merge.drops_attributes for the next steps
-void merger_drop_leavers(struct merger *merger, bool drops); // the same for merge.drops_leavers
-void merger_drop_notifications(struct merger *merger, bool drops); // and for merge.drops_notifications
-void merger_drop_last_active(struct merger *merger, bool drops);   // for a cluster that is too old for it
+void merger_set_level(struct merger *merger, uint8_t level); // sets merge.level for the next steps
 void merger_take(struct merger *merger, struct proposal *answered);
 bool merger_waits(const struct merger *merger); // true while proposals are outstanding
 

@@ -51,7 +51,8 @@ struct merge_step { // the context of the callbacks during one step
     struct err *err;
     int rc;
     size_t seen;
-    bool full; // `emit` has ended the step
+    uint64_t applied; // The imports of the rows up to this ID have their results.
+    bool full;        // `emit` has ended the step
 };
 
 // --- finding where the databases diverge -------------------------------------------------------------------
@@ -236,6 +237,48 @@ static int is_wanted(struct merge_step *step, const struct stored_message *row,
     return merge->now_us / 1000 - row->at_ms < (int64_t)max_age_ms; // rule 4
 }
 
+// Returns false if the row cannot be imported.
+static bool describe_row(const struct merge_step *step, const struct stored_message *row,
+                         struct change *change) {
+    message_change_init(change, CHANGE_IMPORT, step->merge->now_us);
+    if (!message_change_set_name(change, row->origin, row->number)) return false;
+    change->message.room = stored_message_room(row, &row->author);
+    change->message.author = row->author;
+    change->message.key = row->key;
+    change->message.sent_us = (uint64_t)row->at_ms * 1000;
+    change->message.edited_ms = row->kind == MESSAGE_EDIT_NOTICE ? row->at_ms : row->edited_ms;
+    if (row->kind == MESSAGE_POSTED || row->kind == MESSAGE_EDIT_NOTICE) change->value = row->body;
+    return true;
+}
+
+struct root_search {
+    const struct merge_step *step;
+    uint64_t id;
+    int found;
+};
+
+static bool find_root(const struct stored_message *root, void *context) {
+    struct root_search *search = context;
+    const struct merge_step *step = search->step;
+    struct change import;
+    if (describe_row(step, root, &import))
+        search->found = store_find_imported(step->merge->has, &import, &search->id, step->err);
+    return true;
+}
+
+// Rule 5. The replies to a root that is gone stay together under its ID, unless another message has that ID.
+static int translate_thread(const struct merge_step *step, uint64_t root, struct change *change) {
+    const struct message_merge *merge = step->merge;
+    struct root_search search = {.step = step, .id = root};
+    int taken = 0;
+    if (root > merge->common) {
+        if (store_message(merge->had, STR(""), root, find_root, &search, step->err) < 0) return -1;
+        if (search.found == 0) taken = store_message(merge->has, STR(""), root, ignore_row, NULL, step->err);
+    }
+    message_change_set_thread(change, taken == 0 ? search.id : 0);
+    return search.found < 0 || taken < 0 ? -1 : 0;
+}
+
 static bool emit_row(const struct stored_message *row, void *context) {
     struct merge_step *step = context;
     struct change change;
@@ -244,15 +287,16 @@ static bool emit_row(const struct stored_message *row, void *context) {
     int wanted = in_group && !group ? -1 : is_wanted(step, row, group);
     if (wanted < 0) step->rc = -1;
     if (wanted <= 0) return wanted == 0;
-    message_change_init(&change, CHANGE_IMPORT, step->merge->now_us);
-    if (!message_change_set_name(&change, row->origin, row->number)) return true;
-    change.message.room = stored_message_room(row, &row->author);
-    change.message.author = row->author;
-    change.message.key = row->key;
-    change.message.sent_us = (uint64_t)row->at_ms * 1000;
+    if (row->thread > step->applied && row->thread < row->id) {
+        step->merge->query.position = row->id - 1; // The next step knows the ID that the root has received.
+        return false;
+    }
+    if (!describe_row(step, row, &change)) return true;
     change.message.clock = translate_clock(step->merge, group, row->clock);
-    change.message.edited_ms = row->kind == MESSAGE_EDIT_NOTICE ? row->at_ms : row->edited_ms;
-    if (row->kind == MESSAGE_POSTED || row->kind == MESSAGE_EDIT_NOTICE) change.value = row->body;
+    if (translate_thread(step, row->thread, &change) != 0) {
+        step->rc = -1;
+        return false;
+    }
     struct file_merge *files = &step->merge->files;
     int has_files = files->data != NULL && row->kind == MESSAGE_POSTED
                         ? file_merge_begin(files, row, &change, step->err)
@@ -272,6 +316,7 @@ int message_merge_step(struct message_merge *merge, merge_emit *emit, void *cont
     }
     if (file_merge_is_busy(&merge->files))
         return file_merge_step(&merge->files, emit, context, err) == 0 ? 1 : -1;
+    step.applied = merge->query.position;
     if (store_messages_all(merge->had, &merge->query, emit_row, &step, err) < 0 || step.rc != 0) return -1;
     return !merge->query.finished || file_merge_is_busy(&merge->files);
 }

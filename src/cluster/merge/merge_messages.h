@@ -10,6 +10,7 @@
 //  2. A deletion wins over the message and its edits, and a later edit wins over an earlier one.
 //  3. Nobody can read a merged message who could not read it on the side that accepted it.
 //  4. A message that is older than its room's age limit is left out, because the cluster may have expired it.
+//  5. A reply follows its root, which has another ID if its own was taken, or if both sides accepted its key.
 #pragma once
 
 #include "store/store.h"

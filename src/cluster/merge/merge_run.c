@@ -2,6 +2,7 @@
 #include "cluster/merge/merge.h"
 
 #include "base/clock.h"
+#include "cluster/log/order_batch.h"
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge_last_active.h"
 #include "cluster/merge/merge_messages.h"
@@ -40,7 +41,6 @@ struct merger {
     enum { STAGE_SIGNUPS, STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_LAST_ACTIVE, STAGE_MESSAGES } stage;
     struct private_room_scan private_rooms;
     uint64_t push_position, last_active_position;
-    bool drops_last_active;
     size_t page_bytes;
     struct err message_failure; // why a change for a message failed; ERR_NONE if none did
 };
@@ -81,20 +81,12 @@ void merger_take(struct merger *merger, struct proposal *answered) {
         merger->unsure = true;
 }
 
-void merger_drop_attributes(struct merger *merger, bool drops) {
-    merger->rolls.drops_attributes = drops;
+void merger_set_level(struct merger *merger, uint8_t level) {
+    merger->rolls.level = level;
 }
 
-void merger_drop_leavers(struct merger *merger, bool drops) {
-    merger->rolls.drops_leavers = drops;
-}
-
-void merger_drop_notifications(struct merger *merger, bool drops) {
-    merger->rolls.drops_notifications = drops;
-}
-
-void merger_drop_last_active(struct merger *merger, bool drops) {
-    merger->drops_last_active = drops;
+bool merge_lacks(const struct merge *merge, uint8_t level) {
+    return merge->level != 0 && merge->level < level;
 }
 
 bool merger_waits(const struct merger *merger) {
@@ -183,6 +175,7 @@ static bool want_message(const struct change *change, void *context) {
         return false;
     }
     attempt->proposal.change = *change;
+    if (merge_lacks(&merger->rolls, BATCH_THREADS)) message_change_set_thread(&attempt->proposal.change, 0);
     attempt->proposal.change.value = buf_str(&attempt->value);
     want(merger, attempt);
     merger->page_bytes += change->value.len;
@@ -211,7 +204,7 @@ static int next_page_of_tables(struct merger *merger) {
                                         failure);
     else if (merger->stage == STAGE_PUSH)
         more = merge_push_step(rolls, &merger->push_position, want_message, merger, failure);
-    else if (!merger->drops_last_active)
+    else if (!merge_lacks(rolls, batch_level_of(CHANGE_LAST_ACTIVE)))
         more = merge_last_active_step(rolls->had, rolls->has, &merger->last_active_position, want_message,
                                       merger, failure);
     if (more == 0) merger->stage++;

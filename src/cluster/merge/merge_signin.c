@@ -1,6 +1,7 @@
 // Merges applications, credentials and key withdrawals. Rule numbers refer to merge_signin.h.
 #include "cluster/merge/merge_signin.h"
 
+#include "cluster/log/order_batch.h"
 #include "store/signin/apps.h"
 #include "store/signin/keys.h"
 #include "store/signin/user_credentials.h"
@@ -54,7 +55,7 @@ static int propose_settings(const struct merge *merge, const struct app *had, co
 // Like propose_settings, but a logout URL that the cluster cannot store becomes a conflict.
 static int propose_supported(const struct merge *merge, struct app *had, const struct app *has,
                              struct change *change, struct buf *value, struct err *err) {
-    bool drops = merge->drops_leavers && had->settings.backchannel_logout[0] != '\0';
+    bool drops = merge_lacks(merge, BATCH_LEAVERS) && had->settings.backchannel_logout[0] != '\0';
     if (drops) had->settings.backchannel_logout[0] = '\0';
     int advice = propose_settings(merge, had, has, change, value, err);
     if (drops && advice == MERGE_NOTHING) return MERGE_CONFLICT;

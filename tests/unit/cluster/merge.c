@@ -3,6 +3,7 @@
 #include "cluster/merge/merge.h"
 
 #include "../fault.h"
+#include "cluster/log/order_batch.h"
 #include "cluster/merge/conflicts.h"
 #include "sides.h"
 #include "store/directory/directory.h"
@@ -546,7 +547,7 @@ static void an_expiry_is_a_conflict_in_a_cluster_that_is_too_old_for_it(void **s
     token.extension = (struct change_extension){.sets_expiry = true, .expires_ms = 5};
     (void)state;
     begin(&sides);
-    struct merge old = {store_open_writer(sides.before, NULL), sides.now, SHARED, .drops_leavers = true};
+    struct merge old = {store_open_writer(sides.before, NULL), sides.now, SHARED, .level = BATCH_LEAVERS - 1};
     write_expiry(old.had, "5");
     apply(old.had, token);
     assert_int_equal(store_history(old.had, SHARED, 100, expect_conflict, &old, NULL), 2);

@@ -3,6 +3,7 @@
 
 #include "../store/user_room_changes.h"
 #include "base/clock.h"
+#include "cluster/log/order_batch.h"
 #include "cluster/merge/merge.h"
 #include "sides.h"
 #include "store/directory/directory.h"
@@ -17,7 +18,7 @@ static struct sides sides;
 static struct store *alone, *cluster; // the writers of the abandoned database and of the cluster's
 static uint64_t shared;
 static int64_t now_us;
-static bool is_old; // The cluster is below BATCH_LEAVERS.
+static uint8_t level; // the cluster's batch level
 
 static struct uuid uuid_of(unsigned number) {
     return change_of(CHANGE_CREATE, number).uuid;
@@ -82,7 +83,7 @@ static void assert_reads(unsigned account, unsigned group, const char *expected)
 static int setup(void **state) {
     (void)state;
     now_us = clock_wall_us() - INT64_C(3600) * 1000000;
-    is_old = false;
+    level = BATCH_LEVEL;
     begin(&sides);
     cluster = sides.now;
     apply(cluster, change_creating("cat", CAT));
@@ -122,7 +123,7 @@ static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
     struct err err = {0};
     int more;
     assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, &err), 1);
-    merger_drop_leavers(merger, is_old);
+    merger_set_level(merger, level);
     for (unsigned steps = 0; (more = merger_step(merger, &wanted, &err)) > 0; steps++) {
         assert_true(steps < 1000);
         assert_int_equal(store_begin(cluster, NULL), 0);
@@ -262,7 +263,7 @@ static void an_older_cluster_erases_the_user_and_lists_the_conversations_as_a_co
     write_to(cluster, BOB, CAT);
     split();
     erase_user(alone, CAT, true);
-    is_old = true;
+    level = BATCH_LEAVERS - 1;
     assert_int_equal(merge().left, 1);
     assert_int_equal(received_by(CAT), 1);
     assert_int_equal(received_by(BOB), 0);

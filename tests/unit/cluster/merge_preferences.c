@@ -3,6 +3,7 @@
 #include "cluster/merge/merge.h"
 
 #include "../store/signin_changes.h"
+#include "cluster/log/order_batch.h"
 #include "sides.h"
 #include "store/directory/erasure.h"
 #include "store/files/avatars.h"
@@ -134,10 +135,10 @@ static void a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_ol
     set_default(split->abandoned, TEAM, NOTIFY_ALL);
     set_default(split->abandoned, CHOIR, NOTIFY_ALL);
     set_default(split->cluster, CHOIR, NOTIFY_MENTIONS);
-    split->merge.drops_notifications = true;
+    split->merge.level = BATCH_NOTIFICATIONS - 1;
     merge(split);
     assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_MENTIONS);
-    split->merge.drops_notifications = false;
+    split->merge.level = BATCH_NOTIFICATIONS;
     merge(split);
     assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_ALL);
     assert_int_equal(default_of(split->cluster, CHOIR), NOTIFY_MENTIONS);
@@ -155,10 +156,10 @@ static void an_opt_out_of_emails_survives_the_merge_if_the_cluster_supports_it(v
     apply(split->abandoned, by(ANN, CHANGE_MISSED_OFF, ANN, STR("")));
     apply(split->abandoned, by(BOB, CHANGE_MISSED_OFF, BOB, STR("")));
     apply(split->abandoned, by(BOB, CHANGE_MISSED_ON, BOB, STR("")));
-    split->merge.drops_notifications = true;
+    split->merge.level = BATCH_NOTIFICATIONS - 1;
     merge(split);
     assert_false(has_opted_out(split->cluster, ANN));
-    split->merge.drops_notifications = false;
+    split->merge.level = BATCH_NOTIFICATIONS;
     merge(split);
     assert_true(has_opted_out(split->cluster, ANN));
     assert_false(has_opted_out(split->cluster, BOB));

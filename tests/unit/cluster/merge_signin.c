@@ -124,7 +124,7 @@ static void an_older_cluster_gets_an_application_without_its_logout_url(void **s
         apply(split->abandoned, change);
     }
     buf_free(&encoded);
-    split->merge.drops_leavers = true;
+    split->merge.level = BATCH_LEAVERS - 1;
     for (unsigned pass = 0; pass < 2; pass++) assert_int_equal(merge(split), 2);
     for (unsigned number = WIKI; number <= CHAT; number++) {
         assert_true(has_app(split->cluster, number) == 1 && found_app.settings.flags == APP_STREAM);
