@@ -743,6 +743,14 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     default_level = "PUT", "/v1/notify?to=@general", {"default": "all"}
     assert "runs Herald 0.3.0" in upgraded.request(*default_level, token=upgraded.admin).json["detail"]
     assert "runs Herald 0.3.0" in opt_out(upgraded).json["detail"]
+    hook = add_incoming(upgraded)
+    room = f"/v1/activities?to={hook.group['name']}"
+    thread = f"thread={as_user(upgraded, hook.reader, 'POST', room, {'text': 'root'})['id']}"
+
+    def reply():
+        return [upgraded.request("POST", path, {"text": "reply"}, user=hook.reader.basic)
+                for path in (f"{room}&{thread}", f"{hook.path}?{thread}")]
+    assert [(answer.status, "0.3.0" in answer.json["detail"]) for answer in reply()] == [(503, True), (503, False)]
     upgraded.manage("PUT", "/v1/settings/herald.mail.missed", b"200")
     assert "are not sent" in upgraded.manage("GET", "/v1/mail")["missed"]["trouble"]
     await_equal_tables(cluster)
@@ -766,6 +774,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     write_logouts(upgraded)
     assert opt_out(upgraded).status == 204
     upgraded.manage(*default_level)
+    assert [answer.status for answer in reply()] == [202, 200]
     write_at(cluster, 0)
     assert "account_history" not in empty_tables(cluster.members[2])
     assert "retired_secrets" not in empty_tables(cluster.members[2])

@@ -65,9 +65,9 @@ static bool append_body(const struct stored_message *message, void *text) {
     return buf_printf(text, "%.*s ", (int)message->body.len, message->body.ptr) == 0;
 }
 
-// Compares what the account reads in the cluster's database with `expected`.
-static void assert_reads(unsigned account, unsigned group, const char *expected) {
-    struct message_query query = {.kinds = MESSAGES_HISTORY, .scan_max = 10000};
+// Compares what the account reads in the cluster's database with `expected`. Root 0 stands for the whole room.
+static void assert_thread(unsigned account, unsigned group, uint64_t root, const char *expected) {
+    struct message_query query = {.kinds = MESSAGES_HISTORY, .scan_max = 10000, .thread = root};
     struct room_ref room = {.uuid = uuid_of(group)};
     struct uuid reader = uuid_of(account);
     struct room_view view;
@@ -77,6 +77,10 @@ static void assert_reads(unsigned account, unsigned group, const char *expected)
     assert_int_equal(buf_append(&text, "", 1), 0);
     assert_string_equal(text.data, expected);
     buf_free(&text);
+}
+
+static void assert_reads(unsigned account, unsigned group, const char *expected) {
+    assert_thread(account, group, 0, expected);
 }
 
 // Creates a group with ann and bob. The tests then call `split`.
@@ -198,6 +202,66 @@ static void erase_author(struct store *store, unsigned author) {
     change.machine = true;
     change.message.scope = ERASE_AUTHOR;
     apply(store, change);
+}
+
+// The text is also the idempotency key. Root 0 stands for no thread.
+static uint64_t reply(struct store *store, uint64_t root, const char *text) {
+    struct change change = message_change(CHANGE_MESSAGE, ANN, text);
+    change.message.room.uuid = uuid_of(TEAM);
+    message_change_set_thread(&change, root);
+    message_change_set_key(&change, change.value);
+    apply(store, change);
+    return (uint64_t)now_us;
+}
+
+static void replies_follow_their_root_to_its_id_in_the_cluster(void **state) {
+    struct merger_sum sum;
+    (void)state;
+    uint64_t old = reply(cluster, 0, "old"), deleted = reply(cluster, 0, "deleted");
+    split();
+    uint64_t taken = post(cluster, TEAM, BOB, "unrelated");
+    now_us -= 1500;
+    reply(alone, reply(alone, 0, "moved"), "a");
+    reply(alone, reply(alone, 0, "retried"), "b");
+    uint64_t retried = reply(cluster, 0, "retried");
+    reply(alone, old, "c");
+    reply(cluster, old, "d");
+    alter(cluster, CHANGE_ERASE, deleted, "ann");
+    reply(alone, deleted, "e");
+    rejoin();
+    assert_int_equal(attempt_merge(2, &sum), -1);
+    assert_int_equal(attempt_merge(UINT32_MAX, &sum), 0);
+    assert_thread(BOB, TEAM, taken, "unrelated ");
+    assert_thread(BOB, TEAM, taken + 1, "moved a ");
+    assert_thread(BOB, TEAM, retried, "b retried ");
+    assert_thread(BOB, TEAM, old, "old c d ");
+    assert_thread(BOB, TEAM, deleted, "e ");
+}
+
+static void replies_to_a_removed_root_never_join_another_message(void **state) {
+    (void)state;
+    split();
+    uint64_t taken = reply(cluster, 0, "unrelated");
+    now_us -= 1500;
+    reply(alone, post(alone, TEAM, BOB, "removed"), "a");
+    uint64_t removed = post(alone, TEAM, BOB, "removed");
+    reply(alone, removed, "b");
+    erase_author(alone, BOB);
+    merge();
+    assert_reads(ANN, TEAM, "unrelated a b ");
+    assert_thread(ANN, TEAM, taken, "unrelated ");
+    assert_thread(ANN, TEAM, removed, "b ");
+}
+
+static void an_older_cluster_gets_replies_as_ordinary_messages(void **state) {
+    (void)state;
+    uint64_t root = reply(cluster, 0, "root");
+    split();
+    reply(alone, root, "reply");
+    level = BATCH_THREADS - 1;
+    merge();
+    assert_reads(ANN, TEAM, "root reply ");
+    assert_thread(ANN, TEAM, root, "root ");
 }
 
 static void bulk_deletions_of_both_sides_apply(void **state) {
@@ -463,6 +527,9 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(the_messages_of_both_sides_are_ordered_by_time),
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
+        TEST(replies_follow_their_root_to_its_id_in_the_cluster),
+        TEST(replies_to_a_removed_root_never_join_another_message),
+        TEST(an_older_cluster_gets_replies_as_ordinary_messages),
         TEST(bulk_deletions_of_both_sides_apply),
         TEST(conversations_that_either_side_erased_stay_erased),
         TEST(an_older_cluster_erases_the_user_and_lists_the_conversations_as_a_conflict),
