@@ -35,6 +35,13 @@ HOLD_TIMERS = """{
     window.clearTimeout = (timer) => held.delete(timer) || clear(timer);
     window.expire = () => held.forEach((action, timer) => (held.delete(timer), action()));
 }"""
+# Delays the responses with pages of history until the test calls release().
+HOLD_HISTORY = """const real = fetch, held = new Promise((resolve) => (window.release = resolve));
+    window.fetch = async (address, how) => {
+        const response = await real(address, how);
+        if (address.includes("/v1/messages")) await ((window.holding = true), held);
+        return response;
+    };"""
 NAMES = {"ann": "Ann Lee", "bob": "Bob Stone", "mara": "Mara Keller", "root": "Rita Root"}
 
 
@@ -74,13 +81,14 @@ class Team(School):
     def query(self, room):
         return "" if room == "public" else self.key(room).replace("room=", "to=")
 
-    def post(self, login, room, *texts):
+    def post(self, login, room, *texts, thread=0):
         """Returns the response to the last text."""
+        path = f"/v1/activities?{self.query(room)}".rstrip("?") + (f"&thread={thread}" if thread else "")
         credentials = {"Authorization": "Basic " + base64.b64encode(":".join(self[login].user).encode()).decode()}
         with Http(self.server) as http:
             for text in texts:
                 note = {"object": {"type": "Note", "mediaType": "text/plain", "content": text}}
-                answer = http.request("POST", f"/v1/activities?{self.query(room)}".rstrip("?"), note, credentials, check=False)
+                answer = http.request("POST", path, note, credentials, check=False)
                 assert answer.status == 202, answer
         return json.loads(answer.body)
 

@@ -1,22 +1,23 @@
 // The Chat page. It lays out the parts, and connects them to the model:
 //
-//   chat_connection ──events──► chat_state ──changed──► chat.js ──render──► sidebar, header, timeline, composer, members
+//   chat_connection ──events──► chat_state ──changed──► chat.js ──render──► sidebar, header, conversation, members
 //
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
-// &message=ID opens a room at that message. A link to a direct message has `with` twice, once for each user.
+// &message=ID opens a room at that message, and &thread=ID opens a thread.
+// A link to a direct message has `with` twice, once for each user.
 import { NotificationOffer, Notifier, showCountInIcon } from "./chat_alerts.js";
 import { onReturn } from "../attention.js";
-import { Composer, hasTouchKeyboard } from "./chat_composer.js";
+import { Conversation } from "./chat_conversation.js";
 import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_member_list.js";
 import { Members } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
-import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
+import { GENERAL, NO_ROOM, PUBLIC, threadKey, threadOf } from "./chat_room.js";
 import { loadLevels, loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { countLabel, findConversation, Sidebar, unreadCount } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
-import { isWatched, Timeline } from "./chat_timeline.js";
+import { isWatched } from "./chat_timeline.js";
 import { explainImport, fill, icon, isComposing, isStrayTyping, make, name, shortcutLetter, toast } from "../dom.js";
 import { t, tn, withNodes } from "../language.js";
 import { tabStorage } from "../session.js";
@@ -69,7 +70,7 @@ function whyUnavailable({ key, isPublic, isDirect }) {
 
 /** @implements {ChatActions} */
 class ChatView {
-  /** @type {{room: Room, available: boolean, timeline: Timeline, members: Members, list: MemberList, composer: Composer | null} | undefined} */
+  /** @type {(Conversation & {list: MemberList}) | undefined} */
   #open;
   /** @type {URLSearchParams | undefined} The address to open once the room list has loaded. */
   #requested;
@@ -77,8 +78,8 @@ class ChatView {
   #panel = "";
   /** @type {import("./chat_pins.js").PinList | undefined} It exists while its panel is shown. */
   #pins;
-  // The ID of the message that the address names, or 0.
-  #linked = 0;
+  // The query that was opened before its event `hashchange`.
+  #followed = "";
   #toolsLook = "";
   #renderDelay = RENDER_MIN_MS;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -137,26 +138,24 @@ class ChatView {
     this.#state = new ChatState(page.herald, {
       changed: this.#changed,
       added: (room, message, isNews) => {
-        const timeline = room === this.#open?.room ? this.#open.timeline : null;
         if (isNews) this.#notifier.notify(room, message);
-        if (isNews && timeline) this.#open?.members.noticeAuthor(message.author);
-        timeline?.add(message, isNews);
+        if (room === this.#open?.room) this.#open.add(message, isNews);
         this.#search?.add(room, message);
       },
       edited: (message) => {
-        this.#open?.timeline.edit(message);
+        this.#open?.timelines.forEach((timeline) => timeline.edit(message));
         this.#search?.edit(message);
         this.#pins?.invalidate(message.key);
       },
-      deleted: (key) => {
-        this.#open?.timeline.delete(key);
+      deleted: (key, isReply) => {
+        this.#open?.timelines.forEach((timeline) => timeline.delete(key, isReply));
         this.#search?.delete(key);
         this.#pins?.invalidate(key);
         this.#notifier.withdraw(key);
       },
       seen: (key) => this.#notifier.withdraw(key),
       recover: (gap) => {
-        if (this.#open?.available) this.#open.timeline.recover(gap);
+        if (this.#open?.available) this.#open.timelines.forEach((timeline) => timeline.recover(gap));
         if (this.#open?.members.problem) this.#open.members.invalidate();
       },
       purged: () => this.#search?.reload(),
@@ -166,7 +165,7 @@ class ChatView {
       },
       details: (details) => {
         this.#open?.members.apply(details);
-        this.#open?.timeline.joins?.apply(details);
+        this.#open?.roomTimeline.joins?.apply(details);
       },
       refused: ({ room, error, state }) => {
         const values = { conversation: name(this.#state.room(room).title), reason: `${error}` };
@@ -178,7 +177,7 @@ class ChatView {
               ...withNodes(t("Your message to {conversation} had already been sent, and cannot be deleted."), values),
             ),
           );
-        else if (room !== this.#open?.room.key || root.hidden) {
+        else if (![room, this.#state.room(room).key].includes(this.#open?.key ?? "") || root.hidden) {
           const notice = make("span", {}, ...withNodes(t("Your message to {conversation} was not sent: {reason}"), values));
           toast(notice).dataset.room = room;
         }
@@ -274,7 +273,7 @@ class ChatView {
   close() {
     this.#closed.abort();
     clearTimeout(this.#renderTimer);
-    this.#closeRoom();
+    this.#open?.close();
     this.#state.close();
     this.#notifier.close();
     showCountInIcon(0, false);
@@ -284,8 +283,11 @@ class ChatView {
 
   /** @param {URLSearchParams} query */
   shown(query) {
+    const followed = this.#followed;
+    this.#followed = "";
+    if (followed && followed === `${query}`) return;
     if (!this.#open && !query.has("message"))
-      this.#state.prefetch(requestedKey(query) || tabStorage(this.#state.herald, "room").get() || `room=${GENERAL}`);
+      this.#state.pages.prefetch(requestedKey(query) || tabStorage(this.#state.herald, "room").get() || `room=${GENERAL}`);
     this.#requested = query;
     this.#render();
   }
@@ -306,7 +308,6 @@ class ChatView {
       fallback = order.find(({ key }) => key === last.get()) || missed || joined || order.find((room) => state.isAvailable(room));
     const room = state.room(me ? requestedKey(query, me.uuid) || (fallback?.key ?? NO_ROOM) : PUBLIC);
     last.set(room.key);
-    this.#linked = id;
     this.#showDrawer(false);
     if (room.isDirect && !room.info && UUID.test(room.uuid)) room.loading ??= this.#loadDirect(room);
     if (room !== this.#open?.room) this.#openRoom(room);
@@ -317,9 +318,9 @@ class ChatView {
     }
     const hasReturned = this.#search?.hasReturned;
     if (hasReturned || !wide.matches) this.#showPanel(hasReturned ? "search" : "");
-    if (this.#open?.available && !room.loading) this.#open.timeline.open(id);
+    const hasFocus = this.#open?.show(threadOf(`&${query}`), id);
     if (hasReturned) this.#search?.resume();
-    else if (!hasTouchKeyboard() && !(id && this.#showsLinks)) this.#open?.composer?.focus();
+    else if (!hasFocus && !(id && this.#showsLinks)) this.#open?.focus();
   }
 
   // The conversation counts as available until the server responds, so that the user can write at once.
@@ -329,59 +330,38 @@ class ChatView {
     room.knownName = user ? displayName(user) : t("Loading…");
     await this.#state.lookUp(room);
     [room.loading, room.knownName] = [null, ""];
-    if (room.info && room === this.#open?.room) this.#open.timeline.open(this.#linked);
+    if (room.info && room === this.#open?.room) this.#open.show();
     this.#changed();
   }
 
-  // Browsers can deliver a key before the event `hashchange`. That key must not reach the previous room's composer.
+  // Browsers can deliver a key before the event `hashchange`. That key must not reach the previous composer.
   /** @param {KeyboardEvent} event */
   #followAddress(event) {
     const query = new URLSearchParams(location.hash.split("#stream?")[1]),
       { me } = this.#state.herald,
       key = me && requestedKey(query, me.uuid);
-    if (!key || !this.#open || key === this.#open.room.key || this.#root.hidden) return;
+    if (!key || !this.#open || threadKey(key, threadOf(`&${query}`)) === this.#open.key || this.#root.hidden) return;
+    const isSameRoom = key === this.#open.room.key;
     event.stopPropagation();
     this.shown(query);
+    // Opening the room a second time would lose the position that it has just restored.
+    if (isSameRoom) this.#followed = `${query}`;
   }
 
   /** @param {Room} room */
   #openRoom(room) {
-    // The room shows its refused messages itself, and their notices would cover their buttons.
-    for (const notice of document.querySelectorAll(`#toasts [data-room="${CSS.escape(room.key)}"]`)) notice.remove();
     const state = this.#state,
       available = state.isAvailable(room),
       wasMember = room === this.#open?.room;
     if (this.#open?.room.isPublic || room.isPublic) this.#searchField.value = "";
-    this.#closeRoom();
+    this.#open?.close();
     if (room.forgetExpired()) state.lookUp(room);
-    const timeline = new Timeline(state, room, this, this.#changed),
-      members = new Members(state, room, this.#changed);
-    const composer =
-      !state.herald.me || room.key === NO_ROOM
-        ? null
-        : new Composer(state, room, {
-            maxBytes: this.#page.about.max_message,
-            members,
-            lastOwn: () => timeline.lastOwn,
-            sent: () => timeline.posted(),
-          });
-    this.#open = { room, available, timeline, members, list: new MemberList(state, room, members, this), composer };
     const [heading, reason] = whyUnavailable(room);
     const unavailable = make("div", "chat-unavailable delayed", make("h2", {}, heading), make("p", "soft", reason));
-    fill(
-      this.#body,
-      available ? timeline.element : unavailable,
-      timeline.receipt.element,
-      composer?.element,
-      !state.herald.me &&
-        make(
-          "div",
-          "composer row",
-          make("p", "grow soft", t("You are reading as a guest.")),
-          make("button", { className: "main", onclick: this.#page.signIn }, t("Sign in")),
-        ),
-    );
-    composer?.render();
+    const members = new Members(state, room, this.#changed),
+      notice = available ? null : unavailable,
+      host = { body: this.#body, notice, page: this.#page, members, actions: this, changed: this.#changed };
+    this.#open = Object.assign(new Conversation(state, room, host), { list: new MemberList(state, room, members, this) });
     if (!available && UUID.test(room.uuid) && !room.isDirect) this.#offerToJoin(room, unavailable, wasMember);
     if (this.#panel !== "search" || room.isPublic) this.#showPanel(this.#defaultPanel());
   }
@@ -395,11 +375,6 @@ class ChatView {
     room.knownName = found?.to ?? "";
     this.#changed();
     if (found && !found.joined) (await loadRoomBrowser()).offerToJoin(this.#state, found, notice, wasMember);
-  }
-
-  #closeRoom() {
-    this.#open?.timeline.close();
-    this.#open?.members.close();
   }
 
   /** @param {boolean} open */
@@ -508,6 +483,7 @@ class ChatView {
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);
     else if (this.#showsLinks || (this.#panel && !wide.matches)) this.#closePanel();
     else if (event.target === this.#searchField) return;
+    else if (open.thread) event.repeat || open.leaveThread();
     // A key that was held to close something else must not also mark the room as read.
     else if (open.available && !event.repeat) {
       open.timeline.markAllRead();
@@ -530,8 +506,19 @@ class ChatView {
   }
 
   /** @param {ChatMessage} message */
-  reply(message) {
-    this.#open?.composer?.reply(message);
+  quote(message) {
+    this.#open?.composer?.quote(message);
+  }
+
+  /** @param {number} root */
+  openThread(root, id = 0) {
+    this.#open?.enterThread(root, id);
+  }
+
+  /** @param {ChatMessage} message */
+  replyInThread({ thread, id }) {
+    this.openThread(thread || id);
+    this.#open?.composer?.focus();
   }
 
   /** @param {ChatMessage} message */
@@ -546,6 +533,7 @@ class ChatView {
     if (!this.#state.outbox.of(room).includes(pending)) return;
     this.#state.attachments?.uploads.takeBack(pending);
     this.#state.cancel(activity.id);
+    if (this.#open?.available && room !== this.#open.key) this.openThread(threadOf(room));
     this.#open?.composer?.restore(activity.object.content);
   }
 
@@ -573,15 +561,17 @@ class ChatView {
     if (!state.loaded || this.#offer.isWaiting) return;
     this.#offer.render();
     const requested = this.#page.chooseStart(state.use) && !this.#root.hidden && this.#requested;
-    if (requested) {
+    // Only the features tell whether a thread can be opened.
+    if (requested && !(requested.has("thread") && state.herald.me && state.features.size === 0)) {
       this.#requested = undefined;
       this.#navigate(requested);
     }
     // The user has joined or left the open room, or the public stream was turned on or off.
     if (this.#open && this.#open.available !== state.isAvailable(this.#open.room)) {
-      this.#openRoom(this.#open.room);
-      if (this.#open.available) this.#open.timeline.open(this.#linked);
-      if (!hasTouchKeyboard() && document.activeElement === document.body) this.#open.composer?.focus();
+      const { room, thread, linked } = this.#open;
+      this.#openRoom(room);
+      this.#open.show(thread, linked);
+      if (document.activeElement === document.body) this.#open.focus();
     }
     const open = this.#open;
     if (open && !this.#root.hidden) {
@@ -621,7 +611,7 @@ class ChatView {
   // An unavailable room shows no messages, so the text of its refused messages returns to the composer.
   /** @param {Room} room */
   #returnRefused(room) {
-    const refused = this.#state.outbox.of(room.key).filter(({ state }) => state === "failed");
+    const refused = this.#state.outbox.within(room.key).filter(({ state }) => state === "failed");
     if (refused.length > 0)
       toast(
         room.isDirect

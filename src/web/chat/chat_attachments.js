@@ -40,15 +40,15 @@ export class Attachments {
   }
 
   /**
-   * Adds files to a room's tray. Returns why some or all of them were not added, or an empty string.
-   * @param {Room} room @param {File[]} files @param {boolean} hasFolder @param {boolean} isEditing
+   * Adds files to the tray of a room or thread. Returns why some or all of them were not added, or an empty string.
+   * @param {Room} room @param {string} key @param {File[]} files @param {boolean} hasFolder @param {boolean} isEditing
    */
-  add(room, files, hasFolder, isEditing) {
+  add(room, key, files, hasFolder, isEditing) {
     return (
       this.#obstacle(room) ||
       (isEditing && t("An edit cannot add files. Finish the edit, and send them in a new message.")) ||
       (hasFolder && t("A folder cannot be sent. Add the files in it, or a ZIP archive of it.")) ||
-      this.uploads.add(room.key, files)
+      this.uploads.add(key, files)
     );
   }
 
@@ -70,9 +70,9 @@ export class Attachments {
     place.append(target);
   }
 
-  /** @param {HTMLElement} place The composer's place for the tray. @param {Room} room */
-  drawTray(place, room) {
-    drawTray(place, this.uploads.inTray(room.key), (upload) => this.uploads.remove(upload));
+  /** @param {HTMLElement} place The composer's place for the tray. @param {string} key The room or thread. */
+  drawTray(place, key) {
+    drawTray(place, this.uploads.inTray(key), (upload) => this.uploads.remove(upload));
   }
 
   /** @param {PendingMessage} pending */

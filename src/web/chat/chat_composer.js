@@ -1,10 +1,10 @@
-// The message field of one room, with its draft, files, replies, edits and the completion of @mentions and emoji.
-import { avatarOf } from "../avatar.js";
+// The message field of one room or thread, with its draft, files, quotes, edits and the completion of @mentions and emoji.
 import { cellsAsCode } from "./chat_cells.js";
 import { EVERYONE_NAMES, isEveryone, messageExcerpt, WORD_START } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName, matchesUser } from "./chat_people.js";
 import { importEmoji } from "./chat_reactions.js";
+import { Suggestions, userChoice } from "./chat_suggestions.js";
 import { fill, icon, isComposing, make, name, pause, shortcutLetter, toast } from "../dom.js";
 import { note } from "../herald.js";
 import { t, withNodes } from "../language.js";
@@ -53,8 +53,8 @@ const sendDeadline = () =>
  * @property {{message: ChatMessage, text: string}} [edit] An unfinished edit.
  */
 
-/** @param {SessionClient} herald @param {Room} room */
-export const draftOf = (herald, room) => tabStorage(herald, `draft ${room.key}`);
+/** @param {SessionClient} herald @param {{key: string}} place A room or thread. */
+export const draftOf = (herald, { key }) => tabStorage(herald, `draft ${key}`);
 
 // Returns a copy of an activity that no longer describes the files that were deleted from its message.
 /** @param {ChatMessage["activity"]} activity @param {StoredFile[]} files */
@@ -68,84 +68,6 @@ function withoutDeletedFiles(activity, files) {
   if (kept.length === all.length) return activity;
   return { ...activity, object: { ...activity.object, attachment: kept.length ? kept : undefined } };
 }
-
-/** A list of choices for a text field, which the arrow keys move through while the field keeps the focus. */
-export class Suggestions {
-  /** @type {(() => void)[]} */
-  #choices = [];
-  #index = 0;
-  #field;
-
-  /** @param {HTMLElement} field @param {string} label */
-  constructor(field, label) {
-    this.#field = field;
-    this.element = make("ul", {
-      className: "suggestions",
-      id: `suggestions-${Math.random()}`,
-      role: "listbox",
-      "aria-label": label,
-      hidden: true,
-    });
-    field.setAttribute("aria-autocomplete", "list");
-    field.setAttribute("aria-controls", this.element.id);
-  }
-
-  /** @param {{content: Content, choose: () => void}[]} choices @param {boolean} [preselect] Enter takes the first choice. */
-  show(choices, preselect = true) {
-    this.#choices = choices.map(({ choose }) => choose);
-    // Preventing the default of mousedown keeps the focus in the field.
-    fill(
-      this.element,
-      ...choices.map(({ content, choose }, index) =>
-        make(
-          "li",
-          {
-            role: "option",
-            id: `${this.element.id}-${index}`,
-            onclick: choose,
-            onmousedown: (/** @type {Event} */ event) => event.preventDefault(),
-          },
-          ...content,
-        ),
-      ),
-    );
-    this.element.hidden = choices.length === 0;
-    this.#select(preselect ? 0 : -1);
-  }
-
-  // Returns whether the key was used.
-  /** @param {KeyboardEvent} event */
-  handle(event) {
-    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key],
-      count = this.#choices.length;
-    if (count === 0 || isComposing(event) || !(step || (event.key === "Enter" && this.#index >= 0))) return false;
-    event.preventDefault();
-    if (step) this.#select(this.#index < 0 ? 0 : (this.#index + step + count) % count);
-    else this.choose();
-    return true;
-  }
-
-  choose() {
-    this.#choices[Math.max(this.#index, 0)]?.();
-  }
-
-  /** @param {number} index */
-  #select(index) {
-    const options = [...this.element.children];
-    this.#index = index;
-    options.forEach((option, at) => option.setAttribute("aria-selected", `${at === index}`));
-    options[index]?.scrollIntoView({ block: "nearest" });
-    if (options[index]) this.#field.setAttribute("aria-activedescendant", options[index].id);
-    else this.#field.removeAttribute("aria-activedescendant");
-  }
-}
-
-/** @param {ChatUser} user @returns {Content} */
-export const userChoice = (user) => [
-  avatarOf(user),
-  make("b", "cut-short", name(displayName(user))),
-  make("span", "soft cut-short", name(`@${user.login}`)),
-];
 
 export class Composer {
   /** @type {Draft} */
@@ -207,14 +129,14 @@ export class Composer {
 
   /**
    * @param {ChatState} state @param {Room} room
-   * @param {{maxBytes: number, members: Members, lastOwn: () => ChatMessage | undefined,
-   *   sent: () => void}} host
+   * @param {{key: string, maxBytes: number, members: Members, lastOwn: () => ChatMessage | undefined,
+   *   sent: () => void}} host `key` names the room or thread.
    */
   constructor(state, room, host) {
     this.#state = state;
     this.#room = room;
     this.#host = host;
-    this.#storage = draftOf(state.herald, room);
+    this.#storage = draftOf(state.herald, host);
     this.#draft = this.#storage.get() ?? { text: "" };
     this.#field.oninput = () => {
       this.#typed();
@@ -267,16 +189,18 @@ export class Composer {
     this.#typists.textContent = this.#state.typing.describe(this.#room);
     this.#attach.hidden = !(allowed && info?.history && this.#state.features.has("files")) || this.#editing !== null;
     this.#tray.hidden = this.#editing !== null;
-    this.#state.attachments?.drawTray(this.#tray, this.#room);
+    this.#state.attachments?.drawTray(this.#tray, this.#host.key);
     this.#form.hidden = !allowed && !this.#field.value && !this.#tray.firstChild;
     this.#field.placeholder = this.#field.ariaLabel = isPublic
       ? t("Message the public stream")
-      : t("Message {conversation}", { conversation: title });
+      : this.#host.key !== this.#room.key
+        ? t("Reply in thread")
+        : t("Message {conversation}", { conversation: title });
   }
 
   // Messages that are not stored cannot be referenced, so their text is quoted instead, with a mention of the author.
   /** @param {ChatMessage} message */
-  reply(message) {
+  quote(message) {
     const { people } = this.#state,
       user = people.authorOf(message),
       author = displayName(user),
@@ -310,7 +234,7 @@ export class Composer {
     this.#adding = Promise.all([this.#state.loadAttachments(), this.#room.loading]).then(() => {
       this.#adding = null;
       this.#problem.textContent =
-        this.#state.attachments?.add(this.#room, files, hasFolder, this.#editing !== null) ??
+        this.#state.attachments?.add(this.#room, this.#host.key, files, hasFolder, this.#editing !== null) ??
         t("Reload the page to attach files.");
       if (!hasTouchKeyboard()) this.focus();
     });
@@ -325,20 +249,20 @@ export class Composer {
     this.#banner.hidden = !editing && !reply;
     fill(
       this.#banner,
-      icon(editing ? "edit" : "reply"),
+      icon(editing ? "edit" : "quote"),
       make(
         "span",
         "grow cut-short",
         ...(editing
           ? [make("b", {}, t("Editing message"))]
           : reply
-            ? withNodes(t("Replying to {author}: {excerpt}"), {
+            ? withNodes(t("Quoting {author}: {excerpt}"), {
                 author: make("b", {}, name(reply.author)),
                 excerpt: name(reply.excerpt),
               })
             : []),
       ),
-      iconButton("close", editing ? t("Cancel editing") : t("Cancel reply"), () => this.#cancel()),
+      iconButton("close", editing ? t("Cancel editing") : t("Remove quote"), () => this.#cancel()),
     );
     this.#submit.textContent = editing ? t("Save") : t("Send");
     this.#typed();
@@ -608,7 +532,7 @@ export class Composer {
   #post(typed) {
     const text = emoji?.replaceCodes(typed) ?? typed,
       { herald, outbox, marks, attachments } = this.#state;
-    const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#room.key))?.length;
+    const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#host.key))?.length;
     if (!text && !fileCount) {
       if (this.#editing) this.#problem.textContent = t("A message cannot be empty. Delete it instead, or press Esc to cancel.");
       return;
@@ -625,8 +549,8 @@ export class Composer {
     }
     this.#reportUnreached(text);
     if (this.#editing) return void this.#save(this.#editing, text);
-    if (fileCount) attachments?.uploads.send(this.#room.key, activity);
-    else outbox.send(this.#room.key, activity);
+    if (fileCount) attachments?.uploads.send(this.#host.key, activity);
+    else outbox.send(this.#host.key, activity);
     this.#draft = { text: "" };
     this.#show("");
     this.#field.focus();
@@ -672,8 +596,8 @@ export class Composer {
   // Returns whether the server has a text that is neither the original nor this edit.
   /** @param {ChatMessage} message @param {string} text */
   async #wasEditedElsewhere({ id, caption: original }, text) {
-    const { messages } = await this.#state.page(this.#room, "after", id - 1, 1);
-    return messages.some((stored) => stored.id === id && ![original, text].includes(stored.caption));
+    const stored = await this.#state.pages.find(this.#room, id);
+    return stored !== null && ![original, text].includes(stored.caption);
   }
 
   // Screen readers would announce the same text again at each retry.

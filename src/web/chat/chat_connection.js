@@ -219,7 +219,7 @@ export class SharedConnection {
         return chooseHeartbeat();
       },
       message: (message) => emit({ type: "message", message }),
-      deleted: (name) => emit({ type: "deleted", key: name.join("/") }),
+      deleted: (name, reply) => emit({ type: "deleted", key: name.join("/"), thread: reply?.thread }),
       missed: (lost) => {
         // The server does not know the cursor, so the client starts again without it.
         if (lost.length === 0) resumed = false;

@@ -2,7 +2,7 @@
 import { avatarOf, called } from "../avatar.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { byDisplayName, displayName } from "./chat_people.js";
-import { arrange } from "./chat_timeline.js";
+import { arrange } from "./chat_rows.js";
 import { button, make, name } from "../dom.js";
 import { t } from "../language.js";
 

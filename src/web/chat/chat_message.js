@@ -1,8 +1,10 @@
 // Renders one message, and the separators between messages.
 import { avatarOf, called } from "../avatar.js";
-import { format, isEveryone, messageExcerpt } from "./chat_format.js";
+import { format, isEveryone } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
+import { storedId } from "./chat_room.js";
+import { hasThreads, summary } from "./chat_threads.js";
 import { day, explainImport, fill, hour, icon, make, name, toast } from "../dom.js";
 import { locale, t, tn, withNodes } from "../language.js";
 
@@ -43,14 +45,21 @@ const time = (message, context) =>
 export const iconButton = (symbol, label, onclick, props = {}) =>
   make("button", { className: "icon-button", title: label, "aria-label": label, onclick, ...props }, icon(symbol));
 
-// Returns the ID of the stored message that a message replies to, or 0.
+// Returns the ID of the stored message that a message quotes, or 0. A reply names its root only for clients without threads.
 /** @param {ChatMessage} message */
-export const repliedId = ({ activity }) => Number(/^log\.rooms\/(\d{1,16})$/.exec(String(activity.object?.inReplyTo))?.[1] ?? 0);
+export function quotedId({ activity, thread }) {
+  const id = storedId(activity.object?.inReplyTo);
+  return id === thread ? 0 : id;
+}
+
+/** @param {{state: ChatState, room: Room, thread: number}} context */
+export const offersThreads = ({ state, room, thread }) => !thread && state.features.size > 0 && hasThreads(state, room);
 
 /**
  * @typedef {object} MessageContext
  * @property {ChatState} state
  * @property {Room} room
+ * @property {number} thread The root of the thread that the timeline shows, or 0.
  * @property {ChatActions} actions
  * @property {Set<string>} expanded The keys of the long messages that the user has expanded.
  */
@@ -115,13 +124,11 @@ function files(message, { state }) {
 
 /** @param {ChatMessage | null | undefined} original Null if it is unavailable, and undefined while it loads. @param {MessageContext} context */
 function quote(original, { state: { people }, room }) {
-  if (!original) return make("p", "message-quote", original === null ? t("The original message is not available.") : "…");
+  if (!original) return make("p", "message-quote", ...summary(original, people));
   return make(
     "a",
-    { className: "message-quote", href: `${room.href}&message=${original.id}`, title: t("Go to the original message") },
-    make("b", {}, name(displayName(people.authorOf(original)))),
-    " ",
-    name(messageExcerpt(original, people)),
+    { className: "message-quote", href: room.address(original.thread, original.id), title: t("Go to the original message") },
+    ...summary(original, people),
   );
 }
 
@@ -154,7 +161,8 @@ function toolbar(message, context) {
     ...(reacts
       ? [...QUICK_EMOJI.map(quick), iconButton("smile", t("Add reaction"), (event) => openPicker(state, room, message, event))]
       : []),
-    (room.isPublic ? me : open) && iconButton("reply", t("Reply"), () => actions.reply(message)),
+    stored && open && offersThreads(context) && iconButton("stream", t("Reply in thread"), () => actions.replyInThread(message)),
+    (room.isPublic ? me : open) && iconButton("quote", t("Quote"), () => actions.quote(message)),
     iconButton("copy", t("Copy"), () => copy(message.text, t("The text was copied."))),
     stored && iconButton("link", t("Copy link"), () => copy(addressOf(message, context), t("The link was copied."))),
     reacts && open && iconButton("pin", pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned)),
@@ -186,7 +194,7 @@ function sender(user, { state, room, actions }, ...details) {
 /**
  * @param {ChatMessage} message @param {MessageContext} context
  * @param {{first: boolean, original?: ChatMessage | null, earlier: ChatMessage[]}} layout `first` starts a run of messages from one
- * user, `original` is the message that it replies to, and `earlier` holds the activities of the same type that the row also stands for.
+ * user, `original` is the message that it quotes, and `earlier` holds the activities of the same type that the row also stands for.
  */
 export function messageRow(message, context, { first, original, earlier }) {
   const { state } = context,
@@ -227,7 +235,7 @@ export function messageRow(message, context, { first, original, earlier }) {
       "div",
       "message-body",
       state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), t("Pinned")),
-      repliedId(message) > 0 && quote(original, context),
+      quotedId(message) > 0 && quote(original, context),
       ...body(message, context),
       files(message, context),
       earlier.length > 0 && more,
@@ -236,7 +244,8 @@ export function messageRow(message, context, { first, original, earlier }) {
     toolbar(message, context),
   );
   row.classList.toggle("first", first);
-  row.classList.toggle("mentioned", state.mentionsMe(message));
+  // Every reply tags the thread's participants, so only a mention in the text stands out there.
+  row.classList.toggle("mentioned", state.mentionsMe(context.thread ? { ...message, activity: {} } : message));
   return row;
 }
 

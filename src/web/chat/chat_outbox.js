@@ -11,7 +11,7 @@
 //
 // A message whose files are still uploading lets later messages pass, and stays in its tab. chat_uploads.js queues it again when
 // the files are complete.
-import { roomQuery } from "./chat_room.js";
+import { roomQuery, threadOf } from "./chat_room.js";
 import { t } from "../language.js";
 import { keptStorage, tabStorage } from "../session.js";
 
@@ -31,6 +31,7 @@ export const isUploading = ({ files }) => files?.length === 0;
  * @property {() => void} changed
  * @property {(room: string) => number} lastId Returns the ID of the newest message that a room is known to have.
  * @property {(room: string) => boolean} hasHistory
+ * @property {(pending: PendingMessage) => Promise<void>} addressReply
  * @property {(pending: PendingMessage) => void} refused The server has refused to post the message, or to delete it if it is cancelled.
  * @property {() => void} overdue An accepted message has not been delivered.
  */
@@ -82,6 +83,14 @@ export class Outbox {
   /** @param {string} room */
   of(room) {
     return this.#pending.filter((pending) => pending.room === room && pending.state !== "cancelled");
+  }
+
+  // Works like of(), but a room's messages include the replies to its threads that the server does not have yet.
+  /** @param {string} room */
+  within(room) {
+    return this.#pending.filter(
+      ({ room: key, state }) => state !== "cancelled" && (key === room || (key.startsWith(`${room}&`) && state !== "sent")),
+    );
   }
 
   // The cancelled messages that may have reached the server unnoticed.
@@ -182,9 +191,11 @@ export class Outbox {
 
   /** @param {PendingMessage} pending */
   async #post(pending) {
+    if (threadOf(pending.room) && !pending.via) await this.#host.addressReply(pending);
     const { room, activity, files } = pending,
       { clock } = this.#herald,
-      query = roomQuery(room) + (files ? `&files=${files.flatMap(({ ids }) => ids)}` : "");
+      target = roomQuery(room).replace(/thread=\d+/, `thread=${pending.via}`),
+      query = target + (files ? `&files=${files.flatMap(({ ids }) => ids)}` : "");
     if (!this.of(room).includes(pending)) return;
     pending.after ??= this.#host.lastId(room);
     this.#save();
@@ -219,7 +230,9 @@ export class Outbox {
     const error =
       why.code === "identity_absent"
         ? t("this user’s account is disabled or deleted, or the site forbids direct messages to them")
-        : why.message;
+        : why.code === "activity_absent"
+          ? t("the message that you replied to was deleted")
+          : why.message;
     Object.assign(pending, { state: "failed", error });
     this.#save();
     this.#host.refused(pending);

@@ -2,7 +2,7 @@
 import { messageExcerpt } from "./chat_format.js";
 import { dayLabel } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
-import { arrange } from "./chat_timeline.js";
+import { arrange } from "./chat_rows.js";
 import { fill, hour, loadFailure, make, name } from "../dom.js";
 import { t } from "../language.js";
 

@@ -1,7 +1,7 @@
 // Plays video and audio in the timeline, with the browser's own controls. Only a preview is requested until the user starts a
 // player, so a file's description or name decides whether it gets one. A player's size depends only on that description.
 import { visibleName, whyUnavailable } from "./chat_download.js";
-import { arrange } from "./chat_timeline.js";
+import { arrange } from "./chat_rows.js";
 import { fill, make } from "../dom.js";
 import { t } from "../language.js";
 

@@ -24,19 +24,31 @@ const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** @param {RoomFields} fields */
 export const roomKey = ({ group, peer }) => (group ? `room=${group}` : peer ? `with=${peer}` : PUBLIC);
 
-// Returns the query that names the room in API requests.
+// Returns the key of a thread, or of its room if `thread` is 0. Drafts, uploads and unsent messages are kept under this key.
+/** @param {string} key @param {number} thread */
+export const threadKey = (key, thread) => (thread ? `${key}&thread=${thread}` : key);
+
+// Returns the ID of the root that a key or a query names, or 0.
+/** @param {string} key */
+export const threadOf = (key) => Number(/&thread=(\d{1,16})(&|$)/.exec(key)?.[1] ?? 0);
+
+// Returns the ID in a message's key, or 0 if the message is not stored.
+/** @param {unknown} key */
+export const storedId = (key) => Number(/^log\.rooms\/(\d{1,16})$/.exec(String(key))?.[1] ?? 0);
+
+// Returns the query that names the room or thread in API requests.
 /** @param {string} key */
 export const roomQuery = (key) => (key === PUBLIC ? "" : key.replace(/^room/, "to"));
 
 /** @param {WireMessage} wire @returns {ChatMessage} */
-export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0, files }) {
+export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0, files, thread = 0 }) {
   const login = String(activity.authenticated_user ?? "");
   // A room shows only the server's time. The claimed time would be appended to the text if the sender's clock is wrong.
   const { kind, text, as: actor } = read(author ? { ...activity, published: undefined } : activity, login, at);
   const mentioning = mentioningPart(activity);
   const key = name.join("/"),
     order = id || at * 1000;
-  const message = { key, id, order, at, editedAt, author, login, activity, text, caption: text, kind, actor, mentioning };
+  const message = { key, id, thread, order, at, editedAt, author, login, activity, text, caption: text, kind, actor, mentioning };
   // The description of the files outlasts the files.
   const described = activity.object?.attachment?.[0]?.url?.startsWith?.("/v1/files/");
   if (!(files || described) || !isWordless(activity)) return message;
@@ -92,6 +104,12 @@ export class Room {
     this.isGeneral = uuid === GENERAL;
     this.#me = me;
     this.#seenMentions = seenMentions;
+  }
+
+  // Returns the URL fragment of a thread, a message or both.
+  /** @param {number} thread @param {number} id */
+  address(thread, id) {
+    return threadKey(this.href, thread) + (id ? `&message=${id}` : "");
   }
 
   // Takes a description, except for the fields that events have set since it was requested.

@@ -1,12 +1,13 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
 import { avatarOf } from "../avatar.js";
-import { draftOf, Suggestions, userChoice } from "./chat_composer.js";
+import { draftOf } from "./chat_composer.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { fold, matchesUser } from "./chat_people.js";
 import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
-import { arrange } from "./chat_timeline.js";
+import { arrange } from "./chat_rows.js";
+import { Suggestions, userChoice } from "./chat_suggestions.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 import { locale, t, tn } from "../language.js";
 
@@ -149,7 +150,8 @@ export class Sidebar {
   render(current) {
     const { rooms, herald, outbox, features, direct: policy } = this.#state;
     /** @param {Room} room */
-    const hasUnsent = (room) => draftOf(herald, room).get() !== null || outbox.of(room.key).some(({ state }) => state !== "sent");
+    const hasUnsent = (room) =>
+      draftOf(herald, room).get() !== null || outbox.within(room.key).some(({ state }) => state !== "sent");
     // A room that the user has left stays listed while it holds unsent text. An archived room is reached through the dialogs.
     const listed = [...rooms.values()].filter(
       (room) =>

@@ -4,8 +4,11 @@ import { SharedConnection } from "./chat_connection.js";
 import { mentions } from "./chat_format.js";
 import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
+import { Pages } from "./chat_pages.js";
 import { People } from "./chat_people.js";
-import { GENERAL, merge, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
+import { ReplyCounts } from "./chat_reply_counts.js";
+import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, roomQuery, storedId, toMessage, UNREAD_MAX } from "./chat_room.js";
+import { addressReply } from "./chat_threads.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
 import { t, tn } from "../language.js";
@@ -17,8 +20,6 @@ const KEYS_MAX = 5000;
 const SEEN_MENTIONS_MAX = 500;
 // The least interval between two reloads of the room list.
 const REFRESH_MS = 300;
-// The number of messages that are requested before the room list has arrived.
-const PREFETCHED = 50;
 // The timeline waits this long for the code that shows files.
 const ATTACHMENTS_MS = 5000;
 // The subscription waits this long for the room list, whose newest message tells it where to start.
@@ -40,7 +41,7 @@ const ASSUMED_USERS = 5000;
  * @property {() => void} changed Something that the view shows has changed. The calls are frequent.
  * @property {(room: Room, message: ChatMessage, isNews: boolean) => void} added `isNews` is false for own and replayed messages.
  * @property {(message: ChatMessage) => void} edited
- * @property {(key: string) => void} deleted
+ * @property {(key: string, isReply: boolean) => void} deleted
  * @property {(key: string) => void} seen A tab has shown this message to the user.
  * @property {(gap: boolean) => void} recover Loads again what has failed, and after a gap also the loaded history.
  * @property {() => void} purged Any number of stored messages may be gone.
@@ -72,6 +73,9 @@ export class ChatState {
   features = new Set();
   // Describes the latest gap in the public stream, or is empty.
   publicGap = "";
+  /** @type {Pages} */
+  pages = new Pages(this);
+  replies = new ReplyCounts();
   /** @type {Attachments | undefined} The code for files, once loadAttachments() has loaded it. */
   attachments;
   /** @type {Promise<unknown> | undefined} */
@@ -94,8 +98,6 @@ export class ChatState {
   #memberships = "";
   /** @type {ChatEvent[]} The events that arrived before the room list. */
   #early = [];
-  /** @type {Map<string, ReturnType<ChatState["request"]>> | null} The newest messages by room, until their first use or a gap. */
-  #prefetched = new Map();
   /** @type {Set<Map<string, ChatMessage>>} For each running request for history, the edits that its response may lack. */
   #requests = new Set();
   // Stored messages up to this ID existed when the page was loaded.
@@ -135,6 +137,7 @@ export class ChatState {
         changed: observer.changed,
         lastId: (key) => this.room(key).last,
         hasHistory: (key) => Boolean(this.room(key).info?.history),
+        addressReply: (pending) => addressReply(this, pending),
         refused: (pending) => {
           this.refresh();
           observer.refused(pending);
@@ -191,13 +194,14 @@ export class ChatState {
 
   // Repeats a task at each recovery until it succeeds, the server refuses it, or the chat is closed.
   /** @param {() => Promise<unknown>} task */
-  #persist(task) {
+  persist(task) {
     return this.herald.persist(task, this.#closed.signal).catch(() => {});
   }
 
   // Returns the room with this key, and creates it if necessary.
-  /** @param {string} key */
-  room(key) {
+  /** @param {string} place The key of the room, or of one of its threads. */
+  room(place) {
+    const [key] = place.split("&");
     const room = this.rooms.get(key) ?? new Room(key, this.herald.me, this.#seenMentions);
     this.rooms.set(key, room);
     return room;
@@ -261,7 +265,7 @@ export class ChatState {
   // The other tabs get the list too, because it grows during a rolling upgrade.
   loadFeatures() {
     if (!this.herald.me) return;
-    this.#persist(async () => this.connection.emit({ type: "features", ...(await this.herald.attempt("GET", "/v1/features")) }));
+    this.persist(async () => this.connection.emit({ type: "features", ...(await this.herald.attempt("GET", "/v1/features")) }));
   }
 
   /** @param {string[]} features */
@@ -290,7 +294,7 @@ export class ChatState {
     if (this.#refreshing || !this.herald.me) return;
     this.#refreshing = true;
     while (this.#refreshAgain) {
-      await this.#persist(() => this.#loadRooms());
+      await this.persist(() => this.#loadRooms());
       await pause(REFRESH_MS);
     }
     this.#refreshing = false;
@@ -345,7 +349,8 @@ export class ChatState {
   // Searches the history for a cancelled message, which the subscription may have missed.
   /** @param {PendingMessage} pending */
   async #findCancelled(pending) {
-    const { info, query } = this.room(pending.room);
+    const { info } = this.room(pending.room),
+      query = roomQuery(pending.room);
     const position = pending.after ? `&after=${pending.after}` : "";
     const { messages } = info?.history ? await this.request(`${query}${position}&limit=${UNREAD_MAX}`) : { messages: [] };
     for (const { message } of messages)
@@ -364,7 +369,7 @@ export class ChatState {
   /** @param {Room} room */
   lookUp(room) {
     room.isOutdated = false;
-    return this.#persist(async () => {
+    return this.persist(async () => {
       const requestedAt = performance.now();
       const { rooms } = await this.herald.attempt("GET", `/v1/read?${room.query}`, undefined, PARTICIPANTS);
       for (const info of rooms) this.#describe(info, requestedAt);
@@ -420,6 +425,7 @@ export class ChatState {
    */
   async request(query) {
     const edits = new Map(),
+      { version } = this.replies,
       now = Date.now();
     this.#requests.add(edits);
     /** @type {{messages: WireMessage[], authors: Record<string, Omit<ChatUser, "uuid">>, next: number | null}} */
@@ -427,58 +433,14 @@ export class ChatState {
       .attempt("GET", `/v1/messages?${query}`)
       .finally(() => this.#requests.delete(edits));
     for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
-    for (const wire of messages) this.marks.learn(wire, now);
+    for (const wire of messages) {
+      this.marks.learn(wire, now);
+      this.replies.learn(wire, version);
+    }
     const found = messages.map((wire) => ({ room: this.room(roomKey(wire)), message: toMessage(wire) }));
     for (const { message } of found)
       if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, edits.get(message.key), { at: message.at });
     return { messages: found.filter(({ message }) => !this.#deleted.has(message.key)), next };
-  }
-
-  // Requests the newest messages of the room that will probably be opened, without waiting for the room list.
-  /** @param {string} key */
-  prefetch(key) {
-    if (!this.#prefetched || !this.herald.me || key === PUBLIC) return;
-    const newest = this.request(`${roomQuery(key)}&limit=${PREFETCHED}`);
-    this.#prefetched.set(key, newest);
-    newest.catch(() => this.#prefetched?.delete(key));
-  }
-
-  // Answers a request from the prefetched messages. Returns null unless they reach back to the position.
-  /** @param {Room} room @param {"before" | "after"} direction @param {number} order */
-  async #fromPrefetched(room, direction, order) {
-    const newest = room.unread < PREFETCHED && (await this.#prefetched?.get(room.key)?.catch(() => null));
-    // Only the two simultaneous requests that open the first room may use them, because no event keeps them current.
-    this.#prefetched = null;
-    // The subscription starts after the room list, so older messages would leave a hole.
-    if (!newest || (newest.messages[0]?.message.id ?? 0) < (room.info?.last ?? 0)) return null;
-    const older = newest.messages.filter(({ message }) => message.order < order),
-      newer = newest.messages.filter(({ message }) => message.order > order);
-    if (older.length === 0 && newest.next !== null) return null;
-    return direction === "before" ? { messages: older, next: newest.next } : { messages: newer.reverse(), next: null };
-  }
-
-  /**
-   * Returns a room's messages before or after a position, oldest first, and whether more follow in that direction. Live messages
-   * are included, because they may not be stored, and because the responding node may lag behind the subscription's node.
-   * @param {Room} room @param {"before" | "after"} direction @param {number} order Infinity stands for the end. @param {number} limit
-   */
-  async page(room, direction, order, limit) {
-    const position = order === Infinity ? "" : `&${direction}=${order}`;
-    const { messages, next } = room.isPublic
-      ? { messages: [], next: null }
-      : ((await this.#fromPrefetched(room, direction, order)) ?? (await this.request(`${room.query}${position}&limit=${limit}`)));
-    const [low, high] = direction === "before" ? [(next ?? 1) - 1, order] : [order, (next ?? Infinity) + 1];
-    const detached = direction === "after" && !room.continues(messages.at(-1)?.message.order ?? order);
-    const live = detached ? [] : room.recent.filter((message) => message.order > low && message.order < high);
-    const all = merge(
-      messages.map(({ message }) => message),
-      live,
-    );
-    for (const message of all) if (this.isOwn(message)) this.outbox.delivered(message);
-    return {
-      messages: direction === "before" ? all.slice(-limit) : all.slice(0, limit),
-      more: next !== null || all.length > limit || detached,
-    };
   }
 
   // --- read markers ---
@@ -527,7 +489,7 @@ export class ChatState {
     this.#savingMarkers = true;
     for (const room of this.#unsavedMarkers) {
       this.#unsavedMarkers.delete(room);
-      await this.#persist(() => this.herald.attempt("PUT", `/v1/read?${room.query}`, { id: room.read }));
+      await this.persist(() => this.herald.attempt("PUT", `/v1/read?${room.query}`, { id: room.read }));
     }
     this.#savingMarkers = false;
   }
@@ -560,7 +522,7 @@ export class ChatState {
         this.#edit(event.message);
         break;
       case "deleted":
-        this.#delete(event.key);
+        this.#delete(event.key, event.thread);
         break;
       case "updated":
         this.marks.update(event.marks);
@@ -632,12 +594,13 @@ export class ChatState {
   // The edits and deletions of the stored messages that arrived live may have been missed.
   #forgetStored() {
     for (const room of this.rooms.values()) room.forgetStored();
-    this.#prefetched = null;
+    this.pages.forgetPrefetched();
   }
 
   #reloadCountsAndMarks() {
     for (const room of this.rooms.values()) room.mentions.clear();
     this.marks.distrust();
+    this.replies.distrust();
     this.outbox.forgetSent();
     this.refresh();
   }
@@ -742,6 +705,7 @@ export class ChatState {
       (this.publicStream || !room.isPublic) &&
       (message.id ? message.id > Math.max(room.read, this.#lastAtStart) : message.at >= this.#startedAt);
     room.add(message);
+    if (message.thread) this.replies.add(message);
     // A replayed message has no reactions, so it must not replace what the history has reported.
     if (wire.files && this.marks.files(message.id).length === 0) this.marks.learn(wire);
     if (!message.id || message.id > this.#lastAtStart) this.typing.set(room.key, message.author, false);
@@ -767,7 +731,7 @@ export class ChatState {
     const room = this.room(roomKey(wire)),
       edit = toMessage({ ...wire, at: Math.floor((wire.id ?? 0) / 1000), edited_at: wire.at });
     room.recent = room.recent.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
-    this.#prefetched = null;
+    this.pages.forgetPrefetched();
     for (const edits of this.#requests) edits.set(edit.key, edit);
     room.mentions.delete(edit.id);
     this.#noteMention(room, edit);
@@ -775,10 +739,11 @@ export class ChatState {
   }
 
   /** @param {string} key */
-  #delete(key) {
-    const id = key.startsWith("log.rooms/") ? Number(key.split("/")[1]) : 0;
+  #delete(key, thread = 0) {
+    const id = storedId(key);
+    if (thread) this.replies.delete(thread, id);
     remember(this.#deleted, key);
-    this.#prefetched = null;
+    this.pages.forgetPrefetched();
     for (const room of this.rooms.values()) {
       room.recent = room.recent.filter((message) => message.key !== key);
       room.mentions.delete(id);
@@ -787,7 +752,7 @@ export class ChatState {
       if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount))
         this.#spread("unread", SOON, () => this.refresh());
     }
-    this.#observer.deleted(key);
+    this.#observer.deleted(key, thread > 0);
   }
 
   /** @param {Room} room @param {number} id */

@@ -1,27 +1,28 @@
-// The scrolling list of one room's messages. It holds a window of the history, which moves as the user scrolls:
+// The scrolling list of a room's or a thread's messages. It holds a window of the history, which moves as the user scrolls:
 //
 //   older pages ◄── #hasOlder ──[ #messages: at most WINDOW ]── #hasNewer ──► newer pages, then live messages
 //
-// Rendering reuses unchanged rows, and keeps the first visible message at the same place on the screen.
+// Rendering keeps the first visible message at the same place on the screen.
 //
 // The read marker never passes a message that has not been on the screen, unless the user asks for that, or goes to the end of
-// the room and posts there.
+// the room and posts there. A thread's timeline only notes what the user has seen, and the room's timeline moves the marker.
 import { isAttended } from "../attention.js";
-import { dayLabel, messageRow, pendingRow, Receipt, repliedId, separator } from "./chat_message.js";
+import { offersThreads, Receipt } from "./chat_message.js";
 import { fold } from "./chat_people.js";
-import { drawReactions, mayReact } from "./chat_reactions.js";
-import { merge, UNREAD_MAX } from "./chat_room.js";
+import { merge, storedId, UNREAD_MAX } from "./chat_room.js";
+import { Rows } from "./chat_rows.js";
+import { hasThreads } from "./chat_threads.js";
 import { fill, icon, loadFailure, make, name, toast } from "../dom.js";
 import { t, tn } from "../language.js";
 
 const WINDOW = 400;
 const PAGE = 50;
+// The server's limit for one request.
+const PAGE_MAX = 1000;
 // The next page loads when the user scrolls within this many pixels of an end.
 const LOAD_MARGIN = 600;
 // Within this many pixels of the bottom, the list follows new messages.
 const BOTTOM_MARGIN = 24;
-// Consecutive messages from one user within this time share a heading.
-const RUN_MS = 5 * 60_000;
 // Screen readers announce new messages only if at most this many arrive at once.
 const ANNOUNCED_MAX = 3;
 // The list does not scroll a new message out of view by itself before the user has had this long to see it.
@@ -30,8 +31,6 @@ const GLANCE_MS = 1000;
 const REPLAY_MS = 2000;
 // A message is on the screen if this many pixels of its text or its files are.
 const LEGIBLE_HEIGHT = 16;
-// The quick reactions are no tab stops, because the picker starts with the same emoji. "Copy link" stands in for the time.
-const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
 
 // Returns whether the user is looking at an element: its window is attended, and no dialog, drawer or panel covers it.
 /** @param {HTMLElement} element */
@@ -41,8 +40,15 @@ export const isWatched = (element) =>
   !element.closest("[inert], .covered, .concealed") &&
   !document.querySelector("dialog[open]");
 
-/** @param {ChatMessage} a @param {ChatMessage} b */
-const sameSender = (a, b) => a.login === b.login && a.actor === b.actor;
+/**
+ * @typedef {object} TimelineHost
+ * @property {ChatActions} actions
+ * @property {() => void} changed Asks for a call of render().
+ * @property {() => void} seen The user has seen the messages on the screen.
+ * @property {(thread: number, id: number) => void} redirect The message to open belongs to this thread.
+ */
+
+/** @typedef {{anchors: {key?: string, bottom: number}[], focused?: string}} Position */
 
 export class Timeline {
   /** @type {ChatMessage[]} */
@@ -52,7 +58,6 @@ export class Timeline {
   #ready = false;
   #following = true;
   #paused = false;
-  #filter = "";
   #error = "";
   // The "New messages" line stands before the first message of another user above this ID.
   #newAfter = Infinity;
@@ -72,10 +77,10 @@ export class Timeline {
   #keepsUnread = false;
   // The number of messages that arrived below the visible part.
   #arrived = 0;
-  /** @type {Map<string, {element: HTMLElement, inputs: unknown[]}>} Each row, with the values that it was rendered from. */
-  #rows = new Map();
-  /** @type {Map<number, ChatMessage | null | undefined>} The quoted messages by ID. Null is unavailable, and undefined is loading. */
-  #originals = new Map();
+  /** @type {Position | null} The position, while a thread is shown instead. */
+  #suspended = null;
+  // Whether open() has scrolled to its target.
+  #hasPosition = false;
   /** @type {ChatMessage[]} */
   #unannounced = [];
   // Loads run one after another, so that each starts from the window that the previous one left.
@@ -83,19 +88,19 @@ export class Timeline {
   #loading = 0;
   /** @type {import("./chat_joins.js").Joins | null | undefined} It is null while its code loads. */
   joins;
-  #context;
+  #rows;
+  #thread;
+  #host;
   #state;
   #room;
-  #changed;
 
   #top = make("div", "timeline-edge");
-  #list = make("ol");
   #bottom = make("div", "timeline-edge");
   #announcer = make("p", { className: "unseen", role: "status" });
   #scroller = make(
     "div",
     { className: "timeline-scroller", tabIndex: 0, role: "log", "aria-live": "off", "aria-label": t("Messages") },
-    make("div", "timeline-content", this.#top, this.#list, this.#bottom),
+    make("div", "timeline-content", this.#top, this.#bottom),
   );
   #jump = make("button", { className: "jump", hidden: true, onclick: () => this.jumpToLatest() });
   #unreadAbove = make(
@@ -108,17 +113,20 @@ export class Timeline {
   #resizes = new ResizeObserver(() => this.#following && this.#follow());
   element = make("div", "timeline", this.#unreadAbove, this.#scroller, this.#jump, this.#announcer);
 
-  /** @param {ChatState} state @param {Room} room @param {ChatActions} actions @param {() => void} changed Asks for a call of render(). */
-  constructor(state, room, actions, changed) {
+  /** @param {ChatState} state @param {Room} room @param {number} thread The root's ID, or 0. @param {TimelineHost} host */
+  constructor(state, room, thread, host) {
     this.#state = state;
     this.#room = room;
-    this.#changed = changed;
+    this.#thread = thread;
+    this.#host = host;
     if (room.loading) this.#loads = room.loading;
-    this.#context = { state, room, actions, expanded: new Set() };
+    this.#rows = new Rows({ state, room, thread, actions: host.actions, expanded: new Set() }, host.changed);
+    this.#top.after(this.#rows.element);
+    if (thread) this.#scroller.ariaLabel = t("Thread");
     this.#scroller.onscroll = () => this.#scrolled();
     this.#scroller.onkeydown = (event) => this.#moveFocus(event);
     this.#scroller.addEventListener("focusin", ({ target }) =>
-      this.#exposeControls(/** @type {Element} */ (target).closest(".message")),
+      this.#rows.exposeControls(/** @type {Element} */ (target).closest(".message")),
     );
     this.#resizes.observe(this.#scroller);
   }
@@ -131,9 +139,33 @@ export class Timeline {
     return this.#paused;
   }
 
+  get isReady() {
+    return this.#ready;
+  }
+
+  /** @param {number} id */
+  find(id) {
+    return this.#messages.find((message) => id && message.id === id);
+  }
+
+  // Notes the position and the focus before the element leaves the document.
+  suspend() {
+    this.#suspended = this.#position();
+  }
+
+  // Restores them afterwards. Returns false if the timeline has yet to be opened.
+  resume() {
+    const position = this.#suspended;
+    this.#suspended = null;
+    if (position && this.#hasPosition) this.#draw(position);
+    return (this.#ready &&= this.#hasPosition);
+  }
+
   // The user's latest message that can be edited.
   get lastOwn() {
-    return this.#messages.filter((message) => message.id && !message.kind && this.#state.isOwn(message)).at(-1);
+    return this.#messages
+      .filter((message) => message.id && !message.kind && this.#state.isOwn(message) && (this.#thread || !message.thread))
+      .at(-1);
   }
 
   get #mayHaveHoles() {
@@ -147,23 +179,47 @@ export class Timeline {
   open(id = 0) {
     const { read, unread } = this.#room;
     if (unread > 0) this.#newAfter = read;
+    this.#rows.fold ??= read;
     this.#target = id;
     this.#keepsUnread = id > 0;
     this.#passed = unread > 0 ? read : this.#room.last;
     return this.#load(async () => {
-      if (!id || !this.#messages.some((message) => message.id === id))
-        await this.#loadAround(id ? id - 1 : unread > 0 ? read : Infinity);
-      await this.#state.waitForAttachments(this.#messages);
+      const mayBeReply = id && !this.#thread && hasThreads(this.#state, this.#room),
+        linked = this.find(id) ?? (mayBeReply ? await this.#state.pages.find(this.#room, id) : null);
+      if (mayBeReply && linked?.thread) return this.#redirect(linked.thread, id);
+      if (!this.#ready || !this.find(id)) await this.#loadAround(id ? id - 1 : unread > 0 ? read : Infinity);
+      // The address may name a reply in place of the root.
+      const root = this.#thread && this.#messages.at(-1)?.thread;
+      if (root && root !== this.#thread) return this.#redirect(root, id);
+      await this.#rows.prepare(this.#messages);
       this.#following = !id && !unread;
+      this.#hasPosition = !this.#suspended;
       this.#draw();
       const found = this.#messages.find((message) => message.id >= id),
-        target = id ? this.#rows.get(found?.key ?? "") : this.#rows.get("new");
+        target = this.#rows.get(id ? found?.key : "new");
       if (id && found?.id !== id) toast(t("This message was deleted, or you cannot read it."));
-      if (target && (id || unread)) this.#scrollTo(target.element, id ? this.#scroller.clientHeight / 3 : 48);
+      if (target && (id || unread)) this.#scrollTo(target, id ? this.#scroller.clientHeight / 3 : 48);
       else if (id || unread) this.#scrollToBottom();
-      for (const { element } of this.#rows.values())
-        element.classList.toggle("highlighted", found?.id === id && element === target?.element);
+      for (const row of this.#rows.element.children) row.classList.toggle("highlighted", found?.id === id && row === target);
     });
+  }
+
+  // The user may have opened something else meanwhile.
+  /** @param {number} thread @param {number} id */
+  #redirect(thread, id) {
+    if (this.#target !== id) return;
+    this.#target = 0;
+    if (this.element.isConnected) this.#host.redirect(thread, id);
+  }
+
+  // The server omits the replies up to this ID.
+  get #fold() {
+    return (offersThreads({ state: this.#state, room: this.#room, thread: this.#thread }) && this.#rows.fold) || 0;
+  }
+
+  /** @param {"before" | "after"} direction @param {number} order */
+  #page(direction, order, limit = PAGE) {
+    return this.#state.pages.read(this.#room, direction, order, limit, { thread: this.#thread, fold: this.#fold });
   }
 
   jumpToLatest() {
@@ -171,7 +227,7 @@ export class Timeline {
     if (this.#jump === document.activeElement) this.#scroller.focus();
     return this.#load(async () => {
       if (this.#hasNewer || !this.#ready) await this.#loadAround(Infinity);
-      await this.#state.waitForAttachments(this.#messages);
+      await this.#rows.prepare(this.#messages);
       this.#following = true;
       this.#passed = Math.max(this.#room.last, ...this.#messages.map(({ id }) => id));
       this.#draw();
@@ -185,6 +241,7 @@ export class Timeline {
 
   // Shows the message that the user has just posted, unless that would cost their place among unread messages.
   posted() {
+    if (this.#thread) return void this.jumpToLatest();
     const room = this.#room,
       isAtEnd = this.#ready && this.#following;
     if (!isAtEnd && room.unread > 0) {
@@ -206,7 +263,11 @@ export class Timeline {
       this.#announcer.textContent = "";
       this.#unannounced = [];
     }
-    for (const [id, original] of this.#originals) if (gap || original === undefined) this.#originals.delete(id);
+    this.#rows.originals.recover(gap);
+    this.#reload();
+  }
+
+  #reload() {
     const isCurrent = () => this.#ready && !this.#error && this.#gaps === this.#gapsAtLoad;
     if (this.#reloadIsQueued || isCurrent()) return;
     this.#reloadIsQueued = true;
@@ -215,7 +276,8 @@ export class Timeline {
       this.#reloadIsQueued = false;
       if (isCurrent()) return;
       if (!this.#ready || this.#messages.length === 0) return void this.open(this.#target);
-      const { messages, more } = await this.#state.page(this.#room, "after", this.#messages[0].order - 1, WINDOW);
+      const limit = Math.min(PAGE_MAX, WINDOW + this.#messages.length - this.#rows.weigh(this.#messages));
+      const { messages, more } = await this.#page("after", this.#messages[0].order - 1, limit);
       const known = new Map(this.#messages.map((message) => [message.key, message]));
       this.#messages = messages.map(
         (message) => (known.get(message.key)?.editedAt === message.editedAt && known.get(message.key)) || message,
@@ -230,7 +292,7 @@ export class Timeline {
     this.#loading++;
     return (this.#loads = this.#loads
       .then(task)
-      .then(() => this.#state.waitForAttachments(this.#messages))
+      .then(() => this.#rows.prepare(this.#messages))
       .then(
         () => "",
         (why) => why.message,
@@ -240,28 +302,29 @@ export class Timeline {
         this.#error = error;
         this.#draw();
         this.#scrolled();
+        if (this.#suspended) this.#host.changed();
       }));
   }
 
   // Replaces the window with the messages on both sides of a position.
   /** @param {number} order */
   async #loadAround(order) {
-    const state = this.#state,
-      room = this.#room,
+    const room = this.#room,
+      omitted = this.#thread ? room.last : this.#fold,
       gaps = this.#gaps;
     const [older, newer] = await Promise.all([
-      state.page(room, "before", order + 1, PAGE),
-      order === Infinity ? { messages: [], more: false } : state.page(room, "after", order, PAGE),
+      this.#page("before", order + 1),
+      order === Infinity ? { messages: [], more: false } : this.#page("after", order),
     ]);
     const messages = merge(older.messages, newer.messages),
-      last = messages.at(-1)?.order ?? 0;
+      last = Math.max(omitted, messages.at(-1)?.order ?? 0);
     // Messages may have arrived while the slower of the two requests was under way.
     const more = newer.more || !room.continues(last);
     this.#messages = more
       ? messages
       : merge(
           messages,
-          room.recent.filter((message) => message.order > last),
+          room.recent.filter((message) => message.order > last && (!this.#thread || message.thread === this.#thread)),
         );
     [this.#hasOlder, this.#hasNewer, this.#ready, this.#gapsAtLoad] = [older.more, more, true, gaps];
     this.#trim("older");
@@ -272,7 +335,7 @@ export class Timeline {
     this.#load(async () => {
       const older = end === "older",
         edge = this.#messages.at(older ? 0 : -1)?.order ?? (older ? Infinity : 0);
-      const { messages, more } = await this.#state.page(this.#room, older ? "before" : "after", edge, PAGE);
+      const { messages, more } = await this.#page(older ? "before" : "after", edge);
       this.#messages = merge(messages, this.#messages);
       if (older) this.#hasOlder = more;
       else this.#hasNewer = more;
@@ -283,8 +346,9 @@ export class Timeline {
   // Drops the messages beyond the window's size from one end.
   /** @param {"older" | "newer"} end */
   #trim(end) {
-    if (this.#messages.length <= WINDOW) return;
-    this.#messages = end === "older" ? this.#messages.slice(-WINDOW) : this.#messages.slice(0, WINDOW);
+    const excess = this.#messages.length > WINDOW ? this.#rows.weigh(this.#messages) - WINDOW : 0;
+    if (excess <= 0) return;
+    this.#messages = end === "older" ? this.#messages.slice(excess) : this.#messages.slice(0, -excess);
     if (end === "older") this.#hasOlder = true;
     else [this.#hasNewer, this.#following] = [true, false];
   }
@@ -312,30 +376,38 @@ export class Timeline {
   /** @param {ChatMessage} edit */
   edit(edit) {
     this.#messages = this.#messages.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
-    if (this.#originals.has(edit.id)) this.#originals.set(edit.id, edit);
+    this.#rows.originals.edit(edit);
   }
 
-  /** @param {string} key */
-  delete(key) {
+  /** @param {string} key @param {boolean} isReply */
+  delete(key, isReply) {
+    const id = storedId(key),
+      wasShown = Boolean(this.find(id)),
+      start = this.#messages[0]?.order ?? 0;
     this.receipt.delete(key);
     // The text for screen readers may be that of the deleted message.
     this.#announcer.textContent = "";
     this.#unannounced = this.#unannounced.filter((message) => message.key !== key);
-    for (const message of [...this.#messages, ...this.#originals.values()])
-      if (message?.key === key) this.#originals.set(message.id, null);
+    this.#rows.originals.delete(id, wasShown);
     this.#messages = this.#messages.filter((message) => message.key !== key);
+    // The folded replies of a deleted root appear at their own places. Nothing tells whether a message outside the window had any.
+    const mayBeRoot = wasShown ? this.#state.replies.of(id) > 0 : this.#loading > 0 || (this.#hasOlder && id < start);
+    if (isReply || !id || id >= this.#fold || !mayBeRoot) return;
+    this.#hasOlder ||= id === start;
+    this.#gaps++;
+    this.#reload();
   }
 
   pause() {
     [this.#paused, this.#following] = [true, false];
-    this.#changed();
+    this.#host.changed();
   }
 
   // Shows only the loaded messages that contain a text.
   /** @param {string} text */
   filter(text) {
-    this.#filter = fold(text.trim());
-    this.#changed();
+    this.#rows.filter = fold(text.trim());
+    this.#host.changed();
   }
 
   /** @param {ChatMessage} message */
@@ -351,11 +423,11 @@ export class Timeline {
   // --- rendering ---
 
   render() {
-    if (this.joins === undefined && this.#room.info?.user_room && this.#state.features.has("moderation")) {
+    if (this.joins === undefined && !this.#thread && this.#room.info?.user_room && this.#state.features.has("moderation")) {
       this.joins = null;
       import("./chat_joins.js")
-        .then(({ Joins }) => (this.joins = new Joins(this.#state.herald, this.#room, this.#changed)))
-        .then(this.#changed, () => {});
+        .then(({ Joins }) => (this.joins = new Joins(this.#state.herald, this.#room, this.#host.changed)))
+        .then(this.#host.changed, () => {});
     }
     if (this.element.offsetParent === null || this.#state.waitForAttachments(this.#messages)) return;
     this.#draw();
@@ -363,30 +435,35 @@ export class Timeline {
     const news = this.#unannounced.splice(0),
       { people } = this.#state;
     if (news.length === 0) return;
-    this.#announcer.textContent =
-      news.length > ANNOUNCED_MAX
-        ? t("Several new messages")
-        : news.map((message) => `${people.authorOf(message).name || message.login}: ${message.text.slice(0, 300)}`).join("\n");
+    /** @param {ChatMessage} message */
+    const describe = (message) => {
+      const author = people.authorOf(message).name || message.login;
+      return `${message.thread === this.#thread ? author : t("{author} in a thread", { author })}: ${message.text.slice(0, 300)}`;
+    };
+    this.#announcer.textContent = news.length > ANNOUNCED_MAX ? t("Several new messages") : news.map(describe).join("\n");
   }
 
-  #draw() {
-    const scroller = this.#scroller,
-      { top } = scroller.getBoundingClientRect();
-    // Several anchors are noted, because the first one may be deleted.
-    const anchors = this.#following
-      ? []
-      : this.#visibleRows(top, Infinity)
-          .slice(0, 5)
-          .map((row) => ({ key: row.dataset.key ?? "", bottom: row.getBoundingClientRect().bottom }));
-    const focused = /** @type {HTMLElement | null} */ (this.#list.querySelector(".message:focus-within"));
+  // Several anchors are noted, because the first one may be deleted.
+  /** @returns {Position} */
+  #position() {
+    const rows = this.#following ? [] : this.#rows.visible(this.#scroller.getBoundingClientRect().top, Infinity);
+    return {
+      anchors: rows.slice(0, 5).map((row) => ({ key: row.dataset.key, bottom: row.getBoundingClientRect().bottom })),
+      focused: this.#rows.element.querySelector("[data-key]:focus-within")?.getAttribute("data-key") ?? undefined,
+    };
+  }
+
+  #draw({ anchors, focused } = this.#position()) {
+    if (this.#suspended) return;
+    const scroller = this.#scroller;
     this.#drawEdges();
     this.#drawRows();
-    if (focused && !focused.contains(document.activeElement))
-      (this.#rows.get(focused.dataset.key ?? "")?.element ?? scroller).focus({ preventScroll: true });
-    else if (focused) this.#exposeControls(focused);
+    const row = this.#rows.get(focused);
+    if (row?.contains(document.activeElement)) this.#rows.exposeControls(row);
+    else if (focused) (row ?? scroller).focus({ preventScroll: true });
 
-    const anchor = anchors.find(({ key }) => this.#rows.has(key));
-    const shift = anchor ? (this.#rows.get(anchor.key)?.element.getBoundingClientRect().bottom ?? 0) - anchor.bottom : 0;
+    const anchor = anchors.find(({ key }) => this.#rows.get(key));
+    const shift = anchor ? (this.#rows.get(anchor.key)?.getBoundingClientRect().bottom ?? 0) - anchor.bottom : 0;
     if (Math.abs(shift) >= 0.5) scroller.scrollTop += shift;
     if (this.#following) this.#follow();
   }
@@ -402,18 +479,18 @@ export class Timeline {
     if (!first || first === this.#messages.at(-1) || !this.#isAbove(first)) return;
     this.#newAfter = first.id - 1;
     this.#drawRows();
-    this.#scrollTo(/** @type {HTMLElement} */ (this.#rows.get("new")?.element), 48);
+    this.#scrollTo(/** @type {HTMLElement} */ (this.#rows.get("new")), 48);
   }
 
   // Returns whether a message starts above the view.
   /** @param {ChatMessage} message */
   #isAbove({ key }) {
-    return (this.#rows.get(key)?.element.getBoundingClientRect().top ?? Infinity) < this.#scroller.getBoundingClientRect().top;
+    return (this.#rows.get(key)?.getBoundingClientRect().top ?? Infinity) < this.#scroller.getBoundingClientRect().top;
   }
 
   #drawEdges() {
     const room = this.#room,
-      empty = this.#messages.length === 0 && !this.#hasOlder;
+      empty = this.#thread ? !this.find(this.#thread) : this.#messages.length === 0 && !this.#hasOlder;
     const kind = this.#error || (!this.#ready || this.#hasOlder ? "loading" : `${room.title} ${empty} ${introduction(room)}`);
     this.#bottom.textContent = this.#hasNewer && !this.#paused ? this.#error || t("Loading…") : "";
     if (this.#top.dataset.kind === kind) return;
@@ -424,6 +501,7 @@ export class Timeline {
         loadFailure(new Error(t("Cannot load messages: {reason}", { reason: this.#error })), () => this.recover(false)),
       );
     else if (kind === "loading") fill(this.#top, t("Loading…"));
+    else if (this.#thread) fill(this.#top, empty && t("The original message is not available."));
     else
       fill(
         this.#top,
@@ -437,140 +515,12 @@ export class Timeline {
   }
 
   #drawRows() {
-    const context = this.#context,
-      { people } = this.#state,
-      { info } = this.#room;
-    const previous = this.#rows,
-      rows = new Map();
-    /** @param {string} key @param {unknown[]} inputs @param {() => HTMLElement} create */
-    const put = (key, inputs, create) => {
-      const old = previous.get(key);
-      rows.set(key, old && inputs.every((input, index) => input === old.inputs[index]) ? old : { element: create(), inputs });
-    };
-    /** @type {ChatMessage | undefined} */
-    let before;
-    const putJoins = this.#ready ? this.joins?.start(this.#hasOlder ? this.#messages[0]?.at : 0, put) : null;
-    for (const [message, ...earlier] of this.#groups()) {
-      const date = new Date(message.at).toDateString(),
-        newDay = !before || new Date(before.at).toDateString() !== date;
-      const isFirstNew = !rows.has("new") && message.id > this.#newAfter && !this.#state.isOwn(message);
-      putJoins?.(Date.parse(date));
-      if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
-      const followsJoin = putJoins?.(message.at);
-      if (isFirstNew) put("new", [message.key], () => separator(t("New messages"), "new"));
-      const first =
-        followsJoin ||
-        !before ||
-        newDay ||
-        isFirstNew ||
-        !sameSender(before, message) ||
-        people.authorOf(before).uuid !== people.authorOf(message).uuid ||
-        message.at - before.at > RUN_MS ||
-        repliedId(message) > 0;
-      const user = people.authorOf(message),
-        original = this.#original(repliedId(message));
-      const names = original || /[@＠]/.test(message.text) ? people.version : 0;
-      const fileCount = this.#state.marks.files(message.id).length;
-      put(
-        message.key,
-        [
-          message,
-          first,
-          original,
-          earlier.length,
-          user.login,
-          user.name,
-          user.bot,
-          user.avatar,
-          this.#room.showsUsernames || people.hasNamesake(user),
-          names,
-          info?.can_post,
-          info?.moderator,
-          mayReact(this.#state, this.#room, message),
-          this.#state.marks.isPinned(message.id),
-          fileCount,
-          fileCount && this.#state.attachments,
-        ],
-        () => {
-          const row = messageRow(message, context, { first, original, earlier });
-          for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
-          if (previous.get(message.key)?.element.classList.contains("highlighted")) row.classList.add("highlighted");
-          return this.#state.attachments?.keepPlayers(row, previous.get(message.key)?.element) ?? row;
-        },
-      );
-      drawReactions(rows.get(message.key).element, message, context);
-      before = message;
-    }
-    if (this.#filter && !before) put("none", [], () => separator(t("No recent message matches your search."), "day"));
-    const endsWithJoin = !this.#hasNewer && putJoins?.(Infinity);
-    let continues = !endsWithJoin && before !== undefined && this.#state.isOwn(before) && Date.now() - before.at < RUN_MS;
-    for (const pending of this.#hasNewer ? [] : this.#state.outbox.of(this.#room.key)) {
-      const first = !continues;
-      put(pending.activity.id, [pending, pending.error, pending.state === "sent", first, this.#state.attachments], () =>
-        pendingRow(pending, context, first),
-      );
-      continues = true;
-    }
-    this.#rows = rows;
+    const layout = { hasOlder: this.#hasOlder, hasNewer: this.#hasNewer, newAfter: this.#newAfter };
+    this.#rows.draw(this.#messages, layout, this.#ready ? this.joins : null);
     this.#lastDrawn = Math.max(0, ...this.#messages.map(({ id }) => id));
-    arrange(
-      this.#list,
-      Array.from(rows.values(), ({ element }) => element),
-    );
-  }
-
-  // Returns the messages of each row, newest first. Consecutive activities of one type from one sender, such as the readings of a
-  // sensor, share a row in the public stream.
-  #groups() {
-    /** @type {ChatMessage[][]} */
-    const groups = [];
-    for (const message of this.#messages) {
-      const { login, actor, kind, text } = message,
-        last = groups.at(-1);
-      if (
-        this.#filter &&
-        !fold(`${login} ${this.#state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.#filter)
-      )
-        continue;
-      if (last && kind && this.#room.isPublic && last[0].kind === kind && sameSender(last[0], message)) last.unshift(message);
-      else groups.push([message]);
-    }
-    return groups;
-  }
-
-  // Returns a quoted message, and starts to load it if necessary. A reply holds no copy, so a deleted text disappears from quotes too.
-  /** @param {number} id */
-  #original(id) {
-    if (!id) return undefined;
-    if (this.#room.isPublic) return null;
-    // The window's messages are not remembered, because a reload of the window drops the purged ones.
-    const loaded = this.#messages.find((message) => message.id === id);
-    if (loaded) return loaded;
-    if (!this.#originals.has(id)) {
-      this.#originals.set(id, undefined);
-      this.#state
-        .page(this.#room, "after", id - 1, 1)
-        .then(
-          ({ messages: [found] }) => (found?.id === id ? found : null),
-          // The next recovery asks again if there was no response.
-          (why) => (why.status < 500 ? null : undefined),
-        )
-        .then((found) => this.#originals.set(id, found))
-        .then(this.#changed);
-    }
-    return this.#originals.get(id);
   }
 
   // --- scrolling ---
-
-  // Returns the message rows that reach below `top` and start above `bottom`.
-  /** @param {number} top @param {number} bottom */
-  #visibleRows(top, bottom) {
-    return /** @type {HTMLElement[]} */ ([...this.#list.querySelectorAll("[data-key]")]).filter((row) => {
-      const box = row.getBoundingClientRect();
-      return box.bottom > top && box.top < bottom;
-    });
-  }
 
   #scrollToBottom() {
     this.#scroller.scrollTop = this.#scroller.scrollHeight;
@@ -592,16 +542,16 @@ export class Timeline {
     if (following && !this.#following) this.#passed = Math.max(this.#passed, this.#lastDrawn);
     this.#following = following;
     if (following) this.receipt.track();
-    this.receipt.render(following ? [] : this.#state.outbox.of(room.key));
-    if (!this.#loading && !this.#error && !this.#filter) {
+    this.receipt.render(following ? [] : this.#rows.pending);
+    if (!this.#loading && !this.#error && !this.#rows.filter) {
       if (this.#hasOlder && scrollTop < LOAD_MARGIN) this.#extend("older");
       else if (this.#hasNewer && !this.#paused && below < LOAD_MARGIN) this.#extend("newer");
     }
     const unseen = this.#firstUnseen(),
-      skipped = room.unread > 0 && (!this.#reachesMarker() || (unseen !== undefined && this.#isAbove(unseen)));
+      skipped = !this.#thread && room.unread > 0 && (!this.#reachesMarker() || (unseen !== undefined && this.#isAbove(unseen)));
     this.#unreadAbove.hidden = !skipped;
     if (isWatched(this.element)) this.#glance();
-    const count = room.isPublic || !room.info?.history ? this.#arrived : skipped ? 0 : room.unread;
+    const count = this.#thread || room.isPublic || !room.info?.history ? this.#arrived : skipped ? 0 : room.unread;
     const label = count
       ? tn("{count} new message", "{count} new messages", count, { count: count >= UNREAD_MAX ? "99+" : count })
       : t("Jump to latest");
@@ -623,7 +573,7 @@ export class Timeline {
     const room = this.#room,
       last = this.#lastDrawn;
     if (this.#following) {
-      if (room.hasActivity) this.#changed();
+      if (room.hasActivity) this.#host.changed();
       [this.#arrived, room.hasActivity] = [0, false];
       if (last > this.#lastGlanced) setTimeout(() => (this.#passed = Math.max(this.#passed, last)), GLANCE_MS);
       this.#lastGlanced = last;
@@ -633,20 +583,37 @@ export class Timeline {
     this.#frame = requestAnimationFrame(() => this.#ready && isWatched(this.element) && this.#markRead());
   }
 
-  // Notes which messages are on the screen, and moves the read marker up to the first message that has never been there.
+  // Notes which messages are on the screen.
   #markRead() {
     const room = this.#room,
       { top: edge, bottom } = this.#scroller.getBoundingClientRect(),
       top = Math.max(edge, this.#unreadAbove.getBoundingClientRect().bottom);
-    const legible = this.#visibleRows(top, bottom).filter((row) => {
+    const legible = this.#rows.visible(top, bottom).filter((row) => {
       const text = (row.querySelector(".message-body:has(.files), .message-text") ?? row).getBoundingClientRect();
       return Math.min(text.bottom, bottom) - Math.max(text.top, top) >= Math.min(text.height - 1, LEGIBLE_HEIGHT);
     });
-    const keys = new Set(legible.map((row) => row.dataset.key));
-    for (const message of this.#messages) if (keys.has(message.key)) this.#state.see(room, message);
+    /** @type {Set<unknown>} */
+    const shown = new Set(legible);
+    for (const message of this.#messages) if (shown.has(this.#rows.get(message.key))) this.#state.see(room, message);
+    this.#host.seen();
+  }
+
+  // Moves the read marker up to the first message that has never been on the screen.
+  advanceMarker() {
     if (this.#mayHaveHoles || !this.#reachesMarker()) return;
     const end = this.#firstUnseen()?.id ?? Infinity;
-    this.#state.markRead(room, Math.max(0, ...this.#messages.map(({ id }) => (id < end ? id : 0))));
+    this.#state.markRead(this.#room, Math.max(0, ...this.#messages.map(({ id }) => (id < end ? id : 0))));
+    // The user may have read beyond the window in a thread.
+    if (
+      this.#suspended &&
+      end === Infinity &&
+      this.#hasNewer &&
+      this.#room.unread &&
+      this.#messages.at(-1)?.id === this.#room.read &&
+      !this.#loading &&
+      !this.#error
+    )
+      this.#extend("newer");
   }
 
   // --- keyboard ---
@@ -658,23 +625,16 @@ export class Timeline {
     if (event.key === "End") this.jumpToLatest();
     // Backspace is no shortcut, because users press it while they believe that they are typing.
     if (event.key === "Delete")
-      /** @type {HTMLElement | null} */ (this.#list.querySelector(".message:focus [aria-keyshortcuts=Delete]"))?.click();
+      /** @type {HTMLElement | null} */ (this.#rows.element.querySelector(".message:focus [aria-keyshortcuts=Delete]"))?.click();
     if (!step || event.altKey) return;
-    const rows = /** @type {HTMLElement[]} */ ([...this.#list.querySelectorAll("[data-key]")]),
+    const rows = /** @type {HTMLElement[]} */ ([...this.#rows.element.querySelectorAll("[data-key]")]),
       { top, bottom } = this.#scroller.getBoundingClientRect();
     const current = rows.findIndex((row) => row.contains(document.activeElement));
-    const next = current < 0 ? this.#visibleRows(top, bottom).at(-1) : rows[current + step];
+    const next = current < 0 ? this.#rows.visible(top, bottom).at(-1) : rows[current + step];
     if (!next) return;
     event.preventDefault();
     next.focus({ preventScroll: true });
     next.scrollIntoView({ block: "nearest" });
-  }
-
-  /** @param {Element | null} row */
-  #exposeControls(row) {
-    for (const control of this.#list.querySelectorAll("[data-key] [tabindex='0']:not(pre)"))
-      control.setAttribute("tabindex", "-1");
-    for (const control of row?.querySelectorAll(CONTROLS) ?? []) control.setAttribute("tabindex", "0");
   }
 }
 
@@ -689,19 +649,4 @@ function introduction({ isPublic, isDirect, isGeneral, info }) {
   if (info.user_room) return t("Every user can join this room and read its history.");
   if (info.past === "joined") return t("Only members can see this room. You see the messages that were sent since you joined.");
   return t("Only members can see this room.");
-}
-
-/**
- * Makes `elements` the children of `parent`. Elements that are already in place are not touched, so they keep the focus and the
- * text selection.
- * @param {Element} parent @param {Element[]} elements
- */
-export function arrange(parent, elements) {
-  const wanted = new Set(elements);
-  for (const child of [...parent.children]) if (!wanted.has(child)) child.remove();
-  let next = parent.firstElementChild;
-  for (const element of elements) {
-    if (element === next) next = next.nextElementSibling;
-    else parent.insertBefore(element, next);
-  }
 }

@@ -2,7 +2,7 @@
 import { byteSize } from "../byte_size.js";
 import { fileIcon, fileLabel, visibleName } from "./chat_download.js";
 import { iconButton } from "./chat_message.js";
-import { arrange } from "./chat_timeline.js";
+import { arrange } from "./chat_rows.js";
 import { fill, make } from "../dom.js";
 import { t } from "../language.js";
 

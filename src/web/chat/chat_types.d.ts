@@ -74,6 +74,8 @@ interface WireMessage extends RoomFields {
   id?: number;
   author?: string;
   edited_at?: number;
+  thread?: number;
+  replies?: { count: number; last: number };
   reactions?: Reaction[];
   pinned?: boolean;
   files?: StoredFile[];
@@ -103,6 +105,8 @@ interface ChatMessage {
   key: string;
   // The ID of a stored message, or 0.
   id: number;
+  // The ID of the root if the message is a reply in a thread, or 0.
+  thread: number;
   // The sort key: the ID, or the time in microseconds if the message is not stored.
   order: number;
   at: number;
@@ -135,7 +139,7 @@ interface MarkClick {
 // An event of the subscription, as the leading tab passes it to all tabs.
 type ChatEvent =
   | { type: "message" | "edited"; message: WireMessage }
-  | { type: "deleted"; key: string }
+  | { type: "deleted"; key: string; thread?: number }
   | { type: "read"; marker: RoomFields & { read: number } }
   | { type: "updated"; marks: MarksEvent }
   | { type: "typing"; notice: RoomFields & { author: string } }
@@ -157,7 +161,10 @@ type ChatEvent =
 
 // A message in the outbox. `error` is the reason why the server refused it.
 interface PendingMessage {
+  // The key of the room or thread.
   room: string;
+  // The message by which a reply names its thread. It is undefined until the first attempt.
+  via?: number;
   activity: Activity;
   state: "queued" | "sent" | "failed" | "cancelled";
   error?: string;
@@ -206,7 +213,9 @@ type Attachments = import("./chat_attachments.js").Attachments;
 // The actions that the parts of the chat view offer to the user. chat.js implements them.
 interface ChatActions {
   showProfile: (user: ChatUser, click: MouseEvent) => void;
-  reply: (message: ChatMessage) => void;
+  quote: (message: ChatMessage) => void;
+  openThread: (root: number, id?: number) => void;
+  replyInThread: (message: ChatMessage) => void;
   edit: (message: ChatMessage) => void;
   remove: (message: ChatMessage) => void;
   // Moves an unsent message back to the composer.

@@ -271,7 +271,7 @@ def test_a_message_with_only_files_is_named_in_notifications_quotes_pins_and_sea
     chat.shows_images(1)
     eventually(lambda: team.unread("bob")["7b"] == 0, "the read marker")
     chat.act("", "Pin")
-    chat.act("", "Reply")
+    chat.act("", "Quote")
     chat.send("Nice")
     chat.wait("document.querySelector('.message-quote').innerText === 'Ann Lee Image “harbour.png”'")
     chat.choose("Pinned messages")

@@ -236,7 +236,7 @@ def test_live_only_rooms_bulk_deletion_limits_and_a_private_directory(start, bro
     team.await_subscriptions(2)
     ann.send("only live")
     ann.shows("only live")
-    assert ann.actions("only live") == ["Reply", "Copy"]
+    assert ann.actions("only live") == ["Quote", "Copy"]
     ann.send("x" * 2000)
     ann.reads("This message is too long.")
     assert ann.draft() == "x" * 2000
@@ -263,7 +263,7 @@ def test_live_only_rooms_bulk_deletion_limits_and_a_private_directory(start, bro
     root.enter("public")
     ann.send("Ann's")
     ann.shows("Bob's", "Ann's")
-    assert ann.actions("Bob's") == ["Reply", "Copy"]
+    assert ann.actions("Bob's") == ["Quote", "Copy"]
     for chat, text in ((ann, "Ann's"), (root, "Bob's")):
         chat.act(text, "Delete")
         chat.click("dialog .main")
@@ -295,7 +295,7 @@ def test_the_keyboard_alone_is_enough(start, browse):
     ann.shows("Who is there?", "one\ntwo! (edited)")
     ann.wait("!document.querySelector(a[0]).value", FIELD)
     ann.keys("Shift+Tab", "Up", "Up")
-    reach("[title=Reply]")
+    reach("[title=Quote]")
     ann.keys("Enter", "Me.", "Enter")
     ann.find("a.message-quote")
     ann.keys("Shift+Tab")
@@ -339,7 +339,7 @@ def test_every_screen_fits_and_passes_axe(start, browse, width, dark):
 
     def check():
         assert not (problems := chat.beyond() + chat.barriers()), "\n".join(problems)
-    chat.act("see this", "Reply")
+    chat.act("see this", "Quote")
     chat.keys("@")
     chat.find(".suggestions li")
     check()

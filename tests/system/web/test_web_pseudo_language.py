@@ -211,7 +211,7 @@ def test_messages_reactions_and_search(page, chat):
         chat.run("[...document.querySelectorAll('.message')].at(-1).focus()")
         chat.click(f'.message:focus-within [title="{page.translate(label)}"]')
 
-    act("Reply")
+    act("Quote")
     chat.write("@")
     page.check("reply", "Notify everyone in this room")
     chat.send("mara Pizza")
@@ -237,6 +237,18 @@ def test_messages_reactions_and_search(page, chat):
     page.press("Close pinned messages")
     chat.type(".chat-header [type=search]", "Pizza\n")
     page.check("search", "{count} result")
+
+
+@pytest.mark.long
+def test_threads(page, chat, team):
+    root = team.post("bob", "lunch", "Pizza")["id"]
+    chat.wait("!document.querySelector(a[0]).focus()", f"[data-key='log.rooms/{root}']")
+    chat.click(f'.message:focus-within [title="{page.translate("Reply in thread")}"]')
+    page.check("empty-thread", "No replies yet")
+    team.post("bob", "lunch", "Pizza", "@ann Pizza", thread=root)
+    page.check("thread", selector=".mentioned")
+    page.press("Back")
+    page.check("room-with-threads", "View thread")
 
 
 @pytest.mark.long

@@ -7,7 +7,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
-from herald_harness.chat_page import FIELD, HOLD_TIMERS, ROW, Chat, Team
+from herald_harness.chat_page import FIELD, HOLD_HISTORY, HOLD_TIMERS, ROW, Chat, Team
 from herald_harness.rooms import School
 from herald_harness.unreliable_proxy import UnreliableProxy
 
@@ -25,13 +25,6 @@ POPUP_FITS = """[document.querySelector('dialog').getBoundingClientRect()]
 POPUP_IS_BESIDE = """[document.querySelector('dialog').getBoundingClientRect()]
     .map(({ left, top, right, bottom }) => Math.max(left - a[0].right, a[0].left - right, top - a[0].bottom, a[0].top - bottom))
     .every((gap) => gap > 0 && gap < 16)"""
-# Delays the responses with pages of history until the test calls release().
-HOLD_HISTORY = """const real = fetch, held = new Promise((resolve) => (window.release = resolve));
-    window.fetch = async (address, how) => {
-        const response = await real(address, how);
-        if (address.includes("/v1/messages")) await ((window.holding = true), held);
-        return response;
-    };"""
 # Delays the requests for reactions and pins until the test calls release(). A click without a result lasts until expire().
 HOLD_CLICKS = HOLD_TIMERS % 15_000 + """const real = fetch, gate = new Promise((resolve) => (window.release = resolve));
     window.fetch = async (address, how) => (address.includes("/log.rooms/") && await gate, real(address, how));"""
@@ -425,7 +418,7 @@ def test_nothing_is_offered_until_every_node_has_the_feature(team, chat):
     team.await_subscriptions(1)
     chat.type(FIELD, "typing")
     chat.click("[title='Room menu']")
-    assert chat.actions("Mixed") == ["Reply", "Copy", "Copy link"] and team.proxy.count("POST /v1/typing") == 0
+    assert chat.actions("Mixed") == ["Quote", "Copy", "Copy link"] and team.proxy.count("POST /v1/typing") == 0
     assert chat.run("return document.querySelector('.chat-title .menu').innerText") == "View members"
     # A second tab finds the feature. The first tab has the subscription, which must now ask for the new events.
     chat.run("window.fetch = upgraded")

@@ -225,7 +225,7 @@ def test_a_message_waits_for_its_uploads_in_any_room_and_lets_text_pass(team, ch
         chat.pick({"plan.bin": contents(100_000)})
         chat.find(".composer progress")
         assert chat.warns_before_leaving()
-        chat.act("Who has the plan?", "Reply")
+        chat.act("Who has the plan?", "Quote")
         chat.send("Here")
         chat.find(".pending progress")
         chat.send("It is large")

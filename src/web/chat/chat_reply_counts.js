@@ -1,0 +1,72 @@
+// The number of replies in each thread. A page of history reports the count up to its newest reply, and the replies that arrive
+// live after that reply are added. Nothing shows whether a page includes a deletion, so a deletion makes the page ask again.
+
+// The server stops counting here.
+export const REPLIES_MAX = 100;
+// Beyond this number of threads, those that were used least recently are forgotten.
+const THREADS_MAX = 5000;
+
+/**
+ * @typedef {object} Entry
+ * @property {number} count The number of replies up to the ID `last`.
+ * @property {number} last
+ * @property {number[]} live The IDs of the newest replies that arrived live.
+ * @property {number} counted The version at which `count` was requested.
+ * @property {number} outdated The version after the latest deletion, or 0 once the count has been requested again.
+ */
+
+/** @param {Entry} entry */
+const total = ({ count, last, live }) => Math.min(REPLIES_MAX, count + live.filter((id) => id > last).length);
+
+export class ReplyCounts {
+  /** @type {Map<number, Entry>} By the root's ID, with the most recently used last. */
+  #entries = new Map();
+  // This number increases with each deletion and gap. It tells which of two responses is newer.
+  version = 0;
+
+  /** @param {number} root */
+  #use(root) {
+    const entry = this.#entries.get(root) ?? { count: 0, last: 0, live: [], counted: 0, outdated: 0 };
+    this.#entries.delete(root);
+    this.#entries.set(root, entry);
+    if (this.#entries.size > THREADS_MAX) this.#entries.delete(this.#entries.keys().next().value ?? 0);
+    return entry;
+  }
+
+  /** @param {number} root @param {() => void} [reload] It is called once if the root must be requested again. */
+  of(root, reload) {
+    if (!this.#entries.has(root)) return 0;
+    const entry = this.#use(root);
+    if (reload && entry.outdated > entry.counted) {
+      entry.outdated = 0;
+      reload();
+    }
+    return total(entry);
+  }
+
+  /** @param {WireMessage} message A message of the history. @param {number} counted The version when it was requested. */
+  learn({ id = 0, replies }, counted) {
+    const entry = (replies || this.#entries.has(id)) && this.#use(id);
+    if (entry && counted >= entry.counted) Object.assign(entry, { count: 0, last: 0, counted }, replies);
+  }
+
+  /** @param {ChatMessage} reply */
+  add({ id, thread }) {
+    const entry = this.#use(thread);
+    entry.live = [...new Set(entry.live).add(id)].slice(-REPLIES_MAX);
+  }
+
+  /** @param {number} root @param {number} id */
+  delete(root, id) {
+    const entry = this.#use(root);
+    entry.live = entry.live.filter((other) => other !== id);
+    entry.outdated = ++this.version;
+  }
+
+  // Lets the next page of history replace the live replies too, because their deletion may have been missed.
+  distrust() {
+    this.version++;
+    for (const entry of this.#entries.values())
+      Object.assign(entry, { count: total(entry), last: Math.max(entry.last, ...entry.live), live: [] });
+  }
+}

@@ -1,0 +1,283 @@
+// The rows of a timeline: messages, separators, lines for new replies, and unsent messages. Unchanged rows are reused.
+//
+// A room shows a reply in one of three ways:
+//
+//   in full     if its root is unavailable, or if it is above `fold` and mentions the user
+//   in a line   if it is above `fold`, together with the adjacent replies of its thread
+//   not at all  otherwise. The button below its root leads to it.
+import { dayLabel, messageRow, offersThreads, pendingRow, quotedId, separator } from "./chat_message.js";
+import { Originals } from "./chat_originals.js";
+import { fold } from "./chat_people.js";
+import { drawReactions, mayReact } from "./chat_reactions.js";
+import { REPLIES_MAX } from "./chat_reply_counts.js";
+import { threadKey, threadOf } from "./chat_room.js";
+import { hasThreads, repliesButton, repliesLabel, threadLine, threadLink } from "./chat_threads.js";
+import { make } from "../dom.js";
+import { t } from "../language.js";
+
+// Consecutive messages from one user within this time share a heading.
+const RUN_MS = 5 * 60_000;
+// The quick reactions are no tab stops, because the picker starts with the same emoji. "Copy link" stands in for the time.
+const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
+
+/** @param {ChatMessage} a @param {ChatMessage} b */
+const sameSender = (a, b) => a.login === b.login && a.actor === b.actor;
+
+/** @param {ChatMessage} message */
+const dateOf = ({ at }) => new Date(at).toDateString();
+
+/** @typedef {Map<string, {element: HTMLElement, inputs: unknown[]}>} Drawn Each row, with the values that it was rendered from. */
+
+export class Rows {
+  /** @type {number | undefined} The read marker at which the room was opened. */
+  fold;
+  // Only the messages that contain this text are shown.
+  filter = "";
+  /** @type {Drawn} */
+  #rows = new Map();
+  /** @type {Drawn} */
+  #previous = new Map();
+  /** @type {Map<string, HTMLElement>} The line of each reply that has one, by the reply's key. */
+  #lines = new Map();
+  /** @type {Map<number, ChatMessage>} The timeline's messages by ID. */
+  #window = new Map();
+  #context;
+  #changed;
+  element = make("ol");
+
+  /** @param {import("./chat_message.js").MessageContext} context @param {() => void} changed */
+  constructor(context, changed) {
+    this.#context = context;
+    this.#changed = changed;
+    this.originals = new Originals((id) => context.state.pages.find(context.room, id), changed);
+  }
+
+  // Returns the element that shows a message, or the "New messages" line for the key "new".
+  get(key = "") {
+    return this.#lines.get(key) ?? this.#rows.get(key)?.element;
+  }
+
+  // The unsent messages that belong to this timeline.
+  get pending() {
+    const { state, room, thread } = this.#context;
+    return state.outbox.within(threadKey(room.key, thread));
+  }
+
+  get #foldsReplies() {
+    const { state, room, thread } = this.#context;
+    return !thread && hasThreads(state, room);
+  }
+
+  // Resolves once the messages can be drawn with their final height.
+  /** @param {ChatMessage[]} messages */
+  async prepare(messages) {
+    const roots = new Set(this.#foldsReplies ? messages.flatMap(({ thread }) => thread || []) : []);
+    for (const { id } of messages) roots.delete(id);
+    await Promise.all([this.#context.state.waitForAttachments(messages), ...Array.from(roots, (id) => this.originals.load(id))]);
+  }
+
+  // Returns a quoted message or a root. The window's messages are not remembered, because a reload drops the purged ones.
+  /** @param {number} id */
+  #original(id) {
+    if (!id) return undefined;
+    return this.#context.room.isPublic ? null : (this.#window.get(id) ?? this.originals.get(id));
+  }
+
+  // Returns the messages of each row. Consecutive activities of one type from one sender, such as the readings of a sensor, share
+  // a row in the public stream, newest first.
+  /** @param {ChatMessage[]} messages */
+  #groups(messages) {
+    const { state, room } = this.#context;
+    /** @type {{members: ChatMessage[], isLine: boolean}[]} */
+    const groups = [];
+    this.#window = new Map(messages.map((message) => [message.id, message]));
+    for (const message of messages) {
+      const { id, thread, login, actor, kind, text } = message,
+        isFolded = thread > 0 && this.#foldsReplies && this.#original(thread) !== null;
+      if (isFolded && id <= (this.fold ?? 0)) continue;
+      if (this.filter && !fold(`${login} ${state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.filter))
+        continue;
+      const isLine = isFolded && !state.mentionsMe(message),
+        members = groups.at(-1)?.members ?? [],
+        followsLine = groups.at(-1)?.isLine,
+        [head] = members;
+      if (isLine && followsLine && head.thread === thread && members.length < REPLIES_MAX && dateOf(head) === dateOf(message))
+        members.push(message);
+      else if (kind && room.isPublic && head?.kind === kind && sameSender(head, message)) members.unshift(message);
+      else groups.push({ members: [message], isLine });
+    }
+    return groups;
+  }
+
+  // Returns how many of the messages count towards the size of a window. A window of replies might otherwise not fill the screen.
+  /** @param {ChatMessage[]} messages */
+  weigh(messages) {
+    return messages.some(({ thread }) => thread) ? this.#groups(messages).length : messages.length;
+  }
+
+  /** @param {string} key @param {unknown[]} inputs @param {() => HTMLElement} create */
+  #put = (key, inputs, create) => {
+    const old = this.#previous.get(key),
+      row = old && inputs.every((input, index) => input === old.inputs[index]) ? old : { element: create(), inputs };
+    this.#rows.set(key, row);
+    return row.element;
+  };
+
+  /**
+   * @param {ChatMessage[]} messages @param {{hasOlder: boolean, hasNewer: boolean, newAfter: number}} layout
+   * @param {import("./chat_joins.js").Joins | null} [joins]
+   */
+  draw(messages, { hasOlder, hasNewer, newAfter }, joins) {
+    const { state, thread } = this.#context,
+      { people } = state,
+      put = this.#put,
+      drafts = Object.keys(sessionStorage)
+        .filter((key) => key.startsWith(`${state.herald.me?.uuid} draft `))
+        .map(threadOf);
+    [this.#previous, this.#rows, this.#lines] = [this.#rows, new Map(), new Map()];
+    /** @type {ChatMessage | undefined} The previous message, if the next one can continue its run. */
+    let before;
+    let date = "";
+    const putJoins = joins?.start(hasOlder ? messages[0]?.at : 0, put);
+    for (const { members, isLine } of this.#groups(messages)) {
+      const [message, ...earlier] = members,
+        newDay = date !== dateOf(message),
+        firstNew = members.find((one) => one.id > newAfter && !state.isOwn(one)),
+        isFirstNew = firstNew && !this.#rows.has("new");
+      date = dateOf(message);
+      putJoins?.(Date.parse(date));
+      if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
+      const followsJoin = putJoins?.(message.at);
+      if (isFirstNew) put("new", [message.key], () => separator(t("New messages"), "new"));
+      const first =
+        followsJoin ||
+        !before ||
+        newDay ||
+        isFirstNew ||
+        before.thread !== message.thread ||
+        !sameSender(before, message) ||
+        people.authorOf(before).uuid !== people.authorOf(message).uuid ||
+        message.at - before.at > RUN_MS ||
+        quotedId(message) > 0;
+      if (isLine) this.#putLine(members, firstNew ?? message);
+      else this.#putMessage(message, first, earlier, message.id > 0 && drafts.includes(message.id));
+      before = isLine || message.thread !== thread ? undefined : message;
+    }
+    if (this.filter && !date) put("none", [], () => separator(t("No recent message matches your search."), "day"));
+    if (!hasNewer)
+      this.#putPending(!putJoins?.(Infinity) && before !== undefined && state.isOwn(before) && Date.now() - before.at < RUN_MS);
+    this.#previous.clear();
+    arrange(
+      this.element,
+      Array.from(this.#rows.values(), ({ element }) => element),
+    );
+  }
+
+  /** @param {ChatMessage[]} replies @param {ChatMessage} target */
+  #putLine(replies, target) {
+    const root = this.#original(target.thread),
+      inputs = [replies.length, replies.at(-1), target, root, this.#context.state.people.version],
+      row = this.#put(`line ${replies[0].key}`, inputs, () => threadLine(replies, target, root, this.#context));
+    for (const { key } of replies) this.#lines.set(key, /** @type {HTMLElement} */ (row.firstChild));
+  }
+
+  /** @param {ChatMessage} message @param {boolean} first @param {ChatMessage[]} earlier @param {boolean} hasDraft */
+  #putMessage(message, first, earlier, hasDraft) {
+    const context = this.#context,
+      { state, room, thread } = context,
+      { people, marks } = state,
+      { id, key } = message,
+      folds = this.#foldsReplies;
+    const user = people.authorOf(message),
+      original = this.#original(quotedId(message)),
+      root = this.#original(folds ? message.thread : 0),
+      fileCount = marks.files(id).length,
+      count = state.replies.of(id, () => state.persist(() => state.pages.find(room, id)).then(this.#changed));
+    const inputs = [
+      message,
+      first,
+      original,
+      root,
+      folds && count,
+      folds && hasDraft,
+      offersThreads(context),
+      earlier.length,
+      user.login,
+      user.name,
+      user.bot,
+      user.avatar,
+      room.showsUsernames || people.hasNamesake(user),
+      original || root || /[@＠]/.test(message.text) ? people.version : 0,
+      room.info?.can_post,
+      room.info?.moderator,
+      mayReact(state, room, message),
+      marks.isPinned(id),
+      fileCount,
+      fileCount && state.attachments,
+    ];
+    const element = this.#put(key, inputs, () => {
+      const row = messageRow(message, context, { first, original, earlier }),
+        body = row.querySelector(".message-body"),
+        old = this.#previous.get(key)?.element;
+      if (folds && message.thread) body?.prepend(threadLink(message, root, context));
+      if (folds && (count || hasDraft)) body?.append(repliesButton(message, count, hasDraft, context));
+      for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
+      if (old?.classList.contains("highlighted")) row.classList.add("highlighted");
+      return state.attachments?.keepPlayers(row, old) ?? row;
+    });
+    drawReactions(element, message, context);
+    if (thread && id === thread)
+      this.#put("replies", [count], () => separator(count ? repliesLabel(count) : t("No replies yet"), "thread-start"));
+  }
+
+  /** @param {boolean} continues Whether the first unsent message continues a run. */
+  #putPending(continues) {
+    const context = this.#context;
+    for (const pending of this.pending) {
+      const thread = context.thread ? 0 : threadOf(pending.room),
+        root = this.#original(thread),
+        first = !continues || thread > 0;
+      this.#put(
+        pending.activity.id,
+        [pending, pending.error, pending.state === "sent", first, root, context.state.attachments],
+        () => {
+          const row = pendingRow(pending, context, first);
+          if (thread) row.querySelector(".message-body")?.prepend(threadLink({ thread }, root, context));
+          return row;
+        },
+      );
+      continues = !thread;
+    }
+  }
+
+  // Returns the message rows that reach below `top` and start above `bottom`.
+  /** @param {number} top @param {number} bottom */
+  visible(top, bottom) {
+    return /** @type {HTMLElement[]} */ ([...this.element.querySelectorAll("[data-key]")]).filter((row) => {
+      const box = row.getBoundingClientRect();
+      return box.bottom > top && box.top < bottom;
+    });
+  }
+
+  /** @param {Element | null} row */
+  exposeControls(row) {
+    for (const control of this.element.querySelectorAll("[data-key] [tabindex='0']:not(pre)"))
+      control.setAttribute("tabindex", "-1");
+    for (const control of row?.querySelectorAll(CONTROLS) ?? []) control.setAttribute("tabindex", "0");
+  }
+}
+
+/**
+ * Makes `elements` the children of `parent`. Elements that are already in place are not touched, so they keep the focus and the
+ * text selection.
+ * @param {Element} parent @param {Element[]} elements
+ */
+export function arrange(parent, elements) {
+  const wanted = new Set(elements);
+  for (const child of [...parent.children]) if (!wanted.has(child)) child.remove();
+  let next = parent.firstElementChild;
+  for (const element of elements) {
+    if (element === next) next = next.nextElementSibling;
+    else parent.insertBefore(element, next);
+  }
+}

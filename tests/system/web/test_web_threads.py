@@ -1,0 +1,395 @@
+"""Threads in the web UI, in Chromium."""
+
+import pytest
+from herald_harness import eventually
+from herald_harness.chat_page import FIELD, HOLD_HISTORY, RECORD_NOTIFICATIONS, ROW
+from herald_harness.user_room_page import chat, driver, team
+
+__all__ = ["chat", "driver", "team"]
+
+LINES = "Array.from(document.querySelectorAll('.thread-line'), (one) => one.dataset.ids.split(' ').map(Number))"
+
+
+def post(team, login, *texts, thread=0, room="7b"):
+    """Returns the ID of the last message."""
+    return team.post(login, room, *texts, thread=thread)["id"]
+
+
+def numbered(word, count):
+    return [f"{word} {number}" for number in range(count)]
+
+
+def delete(team, message):
+    team.ask("DELETE", f"/v1/activities/log.rooms/{message}")
+
+
+def newest(team):
+    return team.request("ann", "GET", "/v1/messages?to=7b&limit=1")["messages"][0]
+
+
+def read_all(team):
+    team.request("ann", "PUT", "/v1/read?to=7b", {"id": newest(team)["id"]})
+
+
+def awaits_unread(team, count):
+    eventually(lambda: team.unread("ann")["7b"] == count, f"{count} unread messages")
+
+
+def has_lines(chat, *lines):
+    chat.wait(f"JSON.stringify({LINES}) === JSON.stringify(a[0])", lines)
+
+
+def has_replies(chat, count):
+    chat.wait("Number(document.querySelector('.replies')?.dataset.count ?? 0) === a[0]", count)
+
+
+def is_in_thread(chat, root, highlighted=None):
+    chat.wait("document.querySelector('.thread-back') && location.hash.includes(`&thread=${a[0]}`)", root)
+    if highlighted:
+        chat.wait("document.querySelector('.highlighted .message-text').innerText === a[0]", highlighted)
+
+
+def leave_thread(chat):
+    chat.click(".thread-back")
+    chat.wait("!document.querySelector('.thread-back')")
+
+
+def visit_link(chat, query, room="7b"):
+    chat.go(f"{chat.team.address}#stream?{chat.team.key(room)}&{query}")
+    return chat.sign_in("ann")
+
+
+def test_a_room_folds_old_replies_announces_new_ones_and_opens_their_thread(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", "Pizza", thread=root)
+    read_all(team)
+    new = [post(team, "mara", text, thread=root) for text in ("Or soup", "At noon")]
+    chat.visit("ann", "7b").shows("Lunch?")
+    has_lines(chat, new)
+    has_replies(chat, 3)
+    awaits_unread(team, 0)
+    chat.click(".thread-line")
+    is_in_thread(chat, root, "Or soup")
+    chat.send("Soup")
+    chat.shows("Lunch?", "Pizza", "Or soup", "At noon", "Soup")
+    assert not chat.run("return document.querySelector('.message-quote')")
+    reply = newest(team)
+    assert reply["thread"] == root and reply["activity"]["object"]["inReplyTo"] == f"log.rooms/{root}"
+    assert [tag["name"] for tag in reply["activity"]["object"]["tag"]] == ["@bob", "@mara"]
+    leave_thread(chat)
+    has_lines(chat, [*new, reply["id"]])
+    has_replies(chat, 4)
+
+
+@pytest.mark.long
+def test_the_screens_of_threads_fit_and_pass_axe(team, chat):
+    root = post(team, "ann", "Which day suits everybody for the trip to the science museum? We need to book by Friday.")
+    post(team, "bob", "Tuesday works", thread=root)
+    post(team, "mara", "Not for me", thread=root)
+    post(team, "bob", "The projector is back")
+    post(team, "mara", "@ann, what about Thursday?", thread=root)
+    chat.visit("ann", "7b").reads("2 replies from")
+    chat.wait(f"!{ROW}.focus() && document.querySelector('[title=\"Reply in thread\"]')", "Which day")
+    chat.check_screen("room-with-threads")
+    chat.click(".mentioned .thread-link")
+    is_in_thread(chat, root, "@Ann Lee, what about Thursday?")
+    chat.check_screen("thread")
+
+
+@pytest.mark.long
+def test_back_restores_the_position_and_the_focus(team, chat):
+    post(team, "bob", *numbered("before", 30))
+    root = post(team, "bob", "Lunch?")
+    post(team, "bob", *numbered("after", 40))
+    post(team, "mara", "Pizza", thread=root)
+    read_all(team)
+    visit_link(chat, f"message={root}").find(".highlighted")
+    top = chat.wait(f"(document.querySelector('.timeline-scroller').scrollTop -= 90, {ROW}.getBoundingClientRect().top)", "Lunch?")
+    for leave in lambda: chat.keys("Escape"), lambda: chat.ask("POST", "/back"), lambda: leave_thread(chat):
+        chat.click(".replies")
+        chat.shows("Lunch?", "Pizza")
+        chat.find(f"{FIELD}:focus")
+        post(team, "bob", "meanwhile")
+        leave()
+        chat.find(".message:focus .replies")
+        chat.wait(f"Math.abs({ROW}.getBoundingClientRect().top - a[1]) < 2", "Lunch?", top)
+    chat.counts(_7b=3)
+
+
+@pytest.mark.long
+def test_the_keyboard_reaches_a_line_and_screen_readers_hear_of_a_reply(team, chat):
+    root = post(team, "bob", "Lunch?")
+    chat.visit("ann", "7b")
+    post(team, "mara", "Pizza", thread=root)
+    chat.wait("document.querySelector('.timeline > [role=status]').textContent.endsWith(' in a thread: Pizza')")
+    chat.reach(".timeline-scroller", "Shift+Tab")
+    chat.keys("Up", "Up")
+    chat.reach(".replies")
+    chat.keys("Down")
+    post(team, "mara", "Soup", thread=root)
+    chat.find(".thread-line[data-ids*=' ']:focus")
+    chat.keys("Enter")
+    is_in_thread(chat, root, "Pizza")
+    chat.keys("Escape")
+    chat.find(".thread-line:focus")
+
+
+@pytest.mark.long
+def test_a_thread_moves_the_marker_only_up_to_the_first_unseen_message(team, chat):
+    root = post(team, "bob", "Lunch?")
+    first = post(team, "mara", "Pizza", thread=root)
+    post(team, "bob", "unseen")
+    post(team, "mara", "Soup", thread=root)
+    visit_link(chat, f"message={first}")
+    is_in_thread(chat, root, "Pizza")
+    chat.send("Salad")
+    chat.shows("Lunch?", "Pizza", "Soup", "Salad")
+    awaits_unread(team, 2)
+    chat.counts(_7b=2)
+    leave_thread(chat)
+    chat.shows("Lunch?", "unseen")
+    awaits_unread(team, 0)
+    chat.click(".replies")
+    post(team, "mara", "Fine", thread=root)
+    chat.receives("Fine")
+    awaits_unread(team, 0)
+    # The page still has the live copies of these replies when it opens the room again.
+    chat.enter("10a")
+    chat.enter("7b")
+    has_replies(chat, 4)
+    has_lines(chat)
+
+
+@pytest.mark.long
+def test_a_thread_has_its_own_draft_files_edits_reactions_and_quotes(team, chat, tmp_path):
+    root = post(team, "bob", "Lunch?")
+    (menu := tmp_path / "menu.txt").write_text("Pizza")
+    chat.visit("ann", "7b").write("for the room")
+    chat.act("Lunch?", "'Reply in thread'")
+    chat.reads("No replies yet")
+    chat.write("The menu")
+    picker = chat.wait("document.querySelector('.composer [type=file]')")
+    chat.ask("POST", f"/element/{next(iter(picker.values()))}/value", {"text": str(menu)})
+    chat.find(".tray:not(:has(progress:not([hidden])))")
+    leave_thread(chat)
+    assert chat.draft() == "for the room" and "5 bytes" not in chat.text()
+    chat.click(".thread-draft")
+    chat.reload()
+    chat.reads("5 bytes")
+    chat.send()
+    chat.shows("Lunch?", "The menu")
+    assert newest(team)["thread"] == root and newest(team)["files"][0]["name"] == "menu.txt"
+    chat.keys("Up")
+    chat.send("!")
+    chat.receives("The menu! (edited)")
+    chat.wait("document.querySelector('.composer-banner').hidden")
+    chat.act("The menu", "'React with 👍'")
+    chat.find(".reactions button")
+    chat.act("The menu", "Quote")
+    chat.send("See above")
+    chat.click("a.message-quote")
+    is_in_thread(chat, root, "The menu! (edited)")
+    leave_thread(chat)
+    has_replies(chat, 2)
+
+
+@pytest.mark.long
+def test_an_unsent_reply_survives_a_reload_a_refusal_and_the_deletion_of_its_root(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", "Pizza", thread=root)
+    visit_link(chat, f"thread={root}")
+    team.proxy.rule = lambda request: "502" if request.startswith("POST /v1/activities") else "pass"
+    chat.send("Soup")
+    eventually(lambda: team.proxy.count("POST /v1/activities"), "the first attempt")
+    delete(team, root)
+    team.proxy.rule = lambda request: "pass"
+    chat.reload()
+    chat.reads("Not sent: the message that you replied to was deleted")
+    leave_thread(chat)
+    chat.find(".pending .thread-link")
+    chat.receives("Pizza")
+    chat.press("Edit")
+    is_in_thread(chat, root)
+    chat.reads("The original message is not available.")
+    team.proxy.fail_once("POST /v1/activities", "late-502")
+    chat.send()
+    chat.shows("Pizza", "Soup")
+    assert newest(team)["thread"] == root and team.history("ann", "7b") == [("mara", "Pizza"), ("ann", "Soup")]
+
+
+@pytest.mark.long
+def test_a_reply_mentions_the_last_ten_authors_even_if_they_are_not_loaded(team, chat):
+    root = post(team, "bob", "Lunch?")
+    first = post(team, "root", "early", thread=root)
+    post(team, "root", *numbered("reply", 120), thread=root)
+    post(team, "mara", "tenth from the end", thread=root)
+    post(team, "ann", *numbered("own", 9), thread=root)
+    visit_link(chat, f"message={first}")
+    is_in_thread(chat, root, "early")
+    chat.send("Soup")
+    chat.receives("Soup")
+    assert [tag["name"] for tag in newest(team)["activity"]["object"]["tag"]] == ["@bob", "@mara"]
+
+
+@pytest.mark.long
+def test_search_results_pins_mentions_quotes_and_notifications_open_the_thread(team, chat):
+    root = post(team, "bob", "Lunch?")
+    reply = post(team, "mara", "Pizza, @ann", thread=root)
+    team.request("bob", "POST", "/v1/activities?to=7b", {"object": {"content": "Yes", "inReplyTo": f"log.rooms/{reply}"}})
+    read_all(team)
+    chat.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
+    chat.visit("ann", "7b").shows("Lunch?", "Yes")
+    chat.click("a.message-quote")
+    is_in_thread(chat, root, "Pizza, @Ann Lee")
+    chat.act("Pizza", "Pin")
+    for title, show_list in {"Search results": lambda: chat.type(".chat-header [type=search]", "Pizza\n"),
+                             "Pinned messages": lambda: chat.choose("Pinned messages"),
+                             "Mentions and replies": lambda: chat.click(".sidebar-mentions")}.items():
+        leave_thread(chat)
+        show_list()
+        chat.click(f"[aria-label='{title}'] .search-results a")
+        is_in_thread(chat, root, "Pizza, @Ann Lee")
+    direct = post(team, "ann", "Tea?", room="bob")
+    post(team, "bob", "Gladly", thread=direct, room="ann")
+    chat.wait("notified.length === 1 && !notified[0].onclick()")
+    is_in_thread(chat, direct, "Gladly")
+    chat.run("location.hash = arguments[0]", f"stream?{team.key('7b')}&thread={reply}")
+    is_in_thread(chat, root)
+
+
+@pytest.mark.long
+def test_the_count_follows_deletions_at_its_limit_purges_and_reconnects(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", *numbered("reply", 98), thread=root)
+    last = [post(team, "bob", text, thread=root) for text in "abc"]
+    read_all(team)
+    chat.visit("ann", "7b").reads("99+ replies")
+    delete(team, last.pop())
+    delete(team, last.pop())
+    has_replies(chat, 99)
+    post(team, "mara", "live", thread=root)
+    has_replies(chat, 100)
+    team.ask("DELETE", "/v1/messages?by=mara")
+    has_replies(chat, 1)
+    team.proxy.stall_streams()
+    missed = [post(team, "bob", text, thread=root) for text in "def"]
+    delete(team, last.pop())
+    team.proxy.cut_streams()
+    has_lines(chat, missed)
+    has_replies(chat, 3)
+
+
+@pytest.mark.long
+def test_the_count_includes_the_events_that_overtake_a_page(team, chat):
+    root = post(team, "bob", "Lunch?")
+    old = [post(team, "mara", text, thread=root) for text in "abc"]
+    read_all(team)
+    chat.visit("ann", "10a").run(HOLD_HISTORY)
+    chat.click(f".sidebar a[href$='{team.key('7b')}']")
+    chat.wait("window.holding")
+    delete(team, old[0])
+    delete(team, old[2])
+    new = post(team, "mara", "d", thread=root)
+    chat.counts(_7b=1)
+    chat.run("release()")
+    has_lines(chat, [new])
+    has_replies(chat, 2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("between", [0, 150])
+def test_replies_unfold_when_their_root_is_deleted(team, chat, between):
+    root = post(team, "bob", "Lunch?")
+    if between:
+        post(team, "bob", *numbered("line", between))
+    post(team, "mara", "Pizza", thread=root)
+    post(team, "bob", "last")
+    read_all(team)
+    new = post(team, "mara", "Soup", thread=root)
+    has_lines(chat.visit("ann", "7b"), [new])
+    assert "Pizza" not in chat.texts()
+    delete(team, root)
+    chat.receives("Pizza")
+    assert chat.texts()[-3:] == ["Pizza", "last", "Soup"]
+
+
+@pytest.mark.long
+def test_a_new_member_reads_and_continues_a_thread_whose_root_is_hidden(team, chat):
+    root = post(team, "bob", "secret", room="10a")
+    team.put("root", "10a")
+    reply = post(team, "mara", "Pizza", thread=root, room="10a")
+    team.request("root", "PUT", "/v1/read?to=10a", {"id": reply})
+    chat.visit("root", "10a").shows("Pizza")
+    chat.act("Pizza", "'Reply in thread'")
+    is_in_thread(chat, root)
+    chat.send("Soup")
+    chat.shows("Pizza", "Soup")
+    assert "secret" not in chat.text()
+
+
+@pytest.mark.long
+def test_more_replies_than_a_window_holds_are_read_as_lines_and_then_folded(team, chat):
+    quiet = post(team, "bob", "Tea?")
+    root = post(team, "bob", "Lunch?")
+    chat.visit("ann", "10a")
+    post(team, "mara", *numbered("reply", 450), thread=root)
+    chat.enter("7b")
+    chat.wait(f"{LINES}.flat().length === 450")
+    awaits_unread(team, 0)
+    chat.enter("10a")
+    chat.enter("7b")
+    post(team, "bob", "last")
+    chat.shows("Tea?", "Lunch?", "last")
+    has_lines(chat)
+    chat.act("Tea?", "'Reply in thread'")
+    chat.shows("Tea?")
+    post(team, "mara", "Gladly", thread=quiet)
+    chat.shows("Tea?", "Gladly")
+    assert "Loading…" not in chat.run("return document.querySelector('.timeline').innerText")
+
+
+@pytest.mark.long
+def test_a_muted_user_reads_threads_and_the_public_stream_has_none(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", "Pizza", thread=root)
+    team.ask("PUT", f"/v1/groups/{team.groups['7b']}/members/{team['ann'].uuid}", {"muted": True})
+    visit_link(chat, f"thread={root}", "public")
+    assert not chat.run("return document.querySelector('.thread-back') || location.hash.includes('thread')")
+    chat.enter("7b")
+    assert "Reply in thread" not in chat.actions("Lunch?")
+    chat.click(".replies")
+    chat.shows("Lunch?", "Pizza")
+    chat.find(".thread-back:focus")
+
+
+@pytest.mark.long
+def test_the_reply_of_a_blocked_user_is_visible_but_gets_no_badge(team, chat):
+    root = post(team, "ann", "Lunch?")
+    team.request("ann", "PUT", f"/v1/blocks/{team['bob'].uuid}")
+    chat.visit("ann", "10a")
+    post(team, "bob", "Pizza, @ann", thread=root)
+    post(team, "mara", "Soup, @ann", thread=root)
+    chat.counts(_7b=2)
+    chat.wait("parseInt(document.querySelector('.sidebar-mentions .badge').textContent) === 1")
+    chat.enter("7b")
+    chat.shows("Lunch?", "Pizza, @Ann Lee", "Soup, @Ann Lee")
+
+
+@pytest.mark.long
+def test_the_page_continues_after_empty_folded_pages(team, chat):
+    post(team, "mara", *numbered("reply", 9), thread=post(team, "bob", "Lunch?"))
+    read_all(team)
+    chat.visit("ann", "10a").find("[title='Attach files']")
+    # The server ends a page when its time is up, which needs a huge thread. Here it seems to end each page after two messages.
+    chat.run(r"""const real = fetch;
+        window.emptyPages = 0;
+        window.fetch = async (address, how) => {
+            if (!address.includes("&fold=")) return real(address, how);
+            const page = await (await real(address.replace(/&fold=\d+/, "").replace(/limit=\d+/, "limit=2"), how)).json();
+            page.messages = page.messages.filter(({ thread }) => !thread);
+            emptyPages += page.messages.length === 0;
+            return Response.json(page);
+        };""")
+    chat.enter("7b")
+    has_replies(chat, 9)
+    assert chat.run("return emptyPages") >= 4
