@@ -43,6 +43,30 @@ bool message_key_is_set(const struct message_key *key) {
     return memcmp(key->digest, none, sizeof none) != 0;
 }
 
+// Returns the length of the plain Mention at the start of minimal JSON, with the comma after it, or 0.
+static size_t mention_length(struct str json) {
+    const struct str start = STR("{\"type\":\"Mention\",\"name\":\"");
+    if (!str_starts_with(json, start.ptr)) return 0;
+    size_t end = start.len;
+    while (end < json.len && json.ptr[end] != '"') end += json.ptr[end] == '\\' ? 2 : 1;
+    if (end + 2 >= json.len || json.ptr[end + 1] != '}') return 0;
+    return json.ptr[end + 2] == ',' ? end + 3 : end + 2;
+}
+
+// A client mentions a thread's latest authors, who can change before it repeats a reply. The hash of a reply
+// therefore omits the mentions that start its `tag`. The pattern cannot match inside a string, where quotes are escaped.
+static uint64_t hash_content(const struct secret_table_key *room, const struct change *change) {
+    const struct str json = change->value, field = STR("\"tag\":[");
+    const char *found =
+        change->extension.in_thread && json.len > 0 ? memmem(json.ptr, json.len, field.ptr, field.len) : NULL;
+    if (found == NULL) return secret_table_hash(room, json);
+    const struct str before = {json.ptr, (size_t)(found - json.ptr) + field.len};
+    struct str after = {json.ptr + before.len, json.len - before.len};
+    for (size_t len; (len = mention_length(after)) > 0;)
+        after = (struct str){after.ptr + len, after.len - len};
+    return secret_table_hash(room, before) + secret_table_hash(room, after);
+}
+
 // The fingerprint can be short and its hash key public, because it is compared only between two messages of
 // the same author.
 void message_change_set_key(struct change *change, struct str key) {
@@ -55,7 +79,7 @@ void message_change_set_key(struct change *change, struct str key) {
     secret_digest(&author, key, &digest);
     memcpy(message->key.digest, digest.bytes, sizeof message->key.digest);
     memcpy(room.bytes, message->room.uuid.bytes, sizeof room.bytes);
-    message->key.fingerprint = secret_table_hash(&room, change->value);
+    message->key.fingerprint = hash_content(&room, change);
     const struct str files = {(const char *)message->files.ids, message->files.count * sizeof(struct uuid)};
     if (files.len > 0) message->key.fingerprint += secret_table_hash(&room, files);
     message->key.fingerprint += change->extension.thread;
