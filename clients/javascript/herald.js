@@ -137,6 +137,8 @@ const SOCKET_ATTEMPTS = 3; // A subscription uses SSE after this many WebSockets
 const SIGN_IN_ATTEMPTS = 3; // A new session does not help if a proxy removes the cookie.
 const STORED_MAX_BYTES = 2 ** 20; // The server stores neither a larger message nor its key.
 const TAGGED_REPLIES = 10; // A reply notifies the authors of this many earlier replies.
+// The refusals of a reply to a deleted root. With the second code, an earlier attempt has named the thread by a reply.
+const ROOT_MAY_BE_GONE = ["activity_absent", "idempotency_key_reused"];
 const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const LINEARIZABLE = { "Herald-Consistency": "linearizable" }; // A node first catches up with its cluster.
@@ -1432,11 +1434,12 @@ class Outbox {
   }
 
   /**
-   * Tags the authors of a reply's thread, and returns the ID by which to name the thread. A deleted root cannot name it.
+   * Checks that the server supports a reply, and adds the tags to its text.
    * @param {Pending} message @param {AbortSignal} signal
    */
-  async #joinThread({ room, thread, replied, activity, isText, as }, signal) {
+  async #prepareReply({ room, thread, replied, activity, isText, as }, signal) {
     await requireThreads(this.#herald, signal);
+    if (!isText || activity.object.tag) return;
     const messages = await readThread(this.#herald, { ...room, thread }, signal);
     const sender = (as ?? (this.#transport.user || this.#transport.login)).toLowerCase();
     const answered = replied ? [{ author: replied.author, user: { login: replied.activity.authenticated_user } }] : [];
@@ -1444,8 +1447,7 @@ class Outbox {
     const logins = [...answered, ...messages.filter(({ user }) => user.login && !user.bot)]
       .filter(({ author, user }) => author !== sender && user.login.toLowerCase() !== sender)
       .map(({ user }) => user.login);
-    if (isText) activity.object.tag ??= [...new Set(logins)].map(mentionOf);
-    return messages.at(-1)?.id ?? (replied?.thread === thread ? replied?.id : thread);
+    activity.object.tag = [...new Set(logins)].map(mentionOf);
   }
 
   /** @param {Pending} message */
@@ -1467,7 +1469,8 @@ class Outbox {
       ...(user && (this.#transport.usesCookie || this.#transport.account) && { "Herald-Account": user }),
     };
     try {
-      const thread = message.thread ? `&thread=${await this.#joinThread(message, signal)}` : "";
+      if (message.thread) await this.#prepareReply(message, signal);
+      const thread = message.thread ? `&thread=${message.thread}` : "";
       const response = await this.#herald.ask(
         "POST",
         `/v1/activities${query && `?${query}`}${thread}`,
@@ -1530,6 +1533,8 @@ class Outbox {
     message.failure = why;
     if (message.key && !message.target && why?.field === "Idempotency-Key") {
       Object.assign(message, { key: "", posted: false }); // An older server rejects keys.
+    } else if (message.thread && message.thread === message.replied?.thread && ROOT_MAY_BE_GONE.includes(why?.code)) {
+      Object.assign(message, { thread: message.replied?.id, posted: false }); // A reply also names its thread.
     } else if (status === 401 && !this.#transport.hasOwnCredential && (this.#herald.me || this.#transport.signIns > 0)) {
       this.#signedOut = me !== null && this.#herald.me === me; // The next signIn() resumes the queue.
       this.#retryLater(message, why, this.#signedOut);

@@ -53,6 +53,9 @@ _PIECE_S = 5  # The intended duration of such a request. The server ends a reque
 _AVATAR_MAX_BYTES = 2**16
 _CLEANUP_S = 3  # A failed upload waits this long for the deletion of its file.
 _READ_BYTES = 2**18  # A download holds at most this much in memory.
+_TAGGED_REPLIES = 10  # A reply notifies the authors of this many earlier replies.
+# The refusals of a reply to a deleted root. With the second code, an earlier attempt has named the thread by a reply.
+_ROOT_MAY_BE_GONE = "activity_absent", "idempotency_key_reused"
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"  # The UUID of the room "@general".
 
 Activity = dict[str, Any]  # The content of a message: any JSON object.
@@ -249,6 +252,11 @@ def _attachment(file: StoredFile | str) -> Activity:
     return _given(type="Image" if format else "Document", name=name, mediaType=media_type, url=_file_path(file))
 
 
+def _mention(login: str) -> Activity:
+    """Returns the tag for which the chat notifies a user."""
+    return {"type": "Mention", "name": f"@{login}"}
+
+
 def _activity(what: str | Activity, replied: Message | None = None, files: Iterable[StoredFile | str] = (),
               **more: str) -> Activity:
     """Wraps text in an Activity Streams Note."""
@@ -256,8 +264,7 @@ def _activity(what: str | Activity, replied: Message | None = None, files: Itera
         return what
     note: Activity = {"type": "Note", "mediaType": "text/plain", "content": what}
     if replied and "id" in replied:
-        mention = {"type": "Mention", "name": f"@{replied['activity']['authenticated_user']}"}  # The chat notifies that user.
-        note |= {"inReplyTo": f"log.rooms/{replied['id']}", "tag": [mention]}
+        note |= {"inReplyTo": f"log.rooms/{replied['id']}", "tag": [_mention(replied["activity"]["authenticated_user"])]}
     if attachments := [_attachment(file) for file in files]:
         note["attachment"] = attachments
     return {"@context": "https://www.w3.org/ns/activitystreams", "type": "Create", **more, "object": note}
@@ -324,6 +331,7 @@ class _Client:
         self.headers = {"Content-Type": "application/json"}
         self._account = ""  # The UUID of the access token's user, once the server has named it.
         self._login = login
+        self._has_threads = False  # The server is known to support threads.
         if login:
             self.headers["Authorization"] = "Basic " + base64.b64encode(f"{login}:{password}".encode()).decode()
         if isinstance(token, str) and token and not self._use_token(token):
@@ -382,15 +390,57 @@ class _Exchange:
         client._doubts_clock = clock < min(self.known, client.clock)
 
 
+def _features(get: Callable[[str], _Steps[Any]]) -> _Steps[list[str]]:
+    """Returns the features that every node has. An older server lacks the route."""
+    try:
+        return list((yield from get("/v1/features"))["features"])
+    except Refused as refused:
+        if refused.status != 404:
+            raise
+        return []
+
+
+def _get(path: str) -> _Steps[Any]:
+    return (yield "GET", path, None)
+
+
+def _require_threads(client: _Client, get: Callable[[str], _Steps[Any]]) -> _Steps[None]:
+    if not client._has_threads and "threads" not in (yield from _features(get)):
+        raise _refused(501, "threads_unsupported", "this server does not support threads; an admin must upgrade every node")
+    client._has_threads = True
+
+
+def _thread_authors(get: Callable[[str], _Steps[Any]], **query: Any) -> _Steps[dict[str, str]]:
+    """Maps the UUIDs of the authors of a thread's latest replies and of its root to their logins."""
+    try:
+        page = yield from get("/v1/messages" + _query(**query, limit=_TAGGED_REPLIES))
+        messages, users = page["messages"], page["authors"]
+        if messages and "thread" in messages[-1]:
+            page = yield from get("/v1/messages" + _query(**query, after=0, limit=1))
+            messages += [message for message in page["messages"] if "thread" not in message]
+            users |= page["authors"]
+    except Refused as refused:
+        if refused.status not in (400, 403, 404) or not refused.code:
+            raise
+        return {}  # A credential may be able to publish without reading.
+    authors = {one["author"]: users.get(one["author"], {"login": one["activity"]["authenticated_user"]}) for one in messages}
+    # Two bots that answer mentions would notify each other without end.
+    return {author: user["login"] for author, user in authors.items() if not user.get("bot")}
+
+
 class _Publication:
     """One message, and the decision whether to send it again."""
 
     def __init__(self, client: _Client, what: str | Activity, room: Mapping[str, str | None], key: str | None,
-                 timeout: float | None, files: Iterable[StoredFile | str], replied: Message | None = None) -> None:
+                 timeout: float | None, files: Iterable[StoredFile | str], thread: int | None,
+                 replied: Message | None = None) -> None:
         if key and not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError("a key has 1 to 255 printable ASCII characters")
         self.client = client
         self.is_public = room.get("to") is None and room.get("with_") is None
+        if thread is not None and (self.is_public or type(thread) is not int or thread < 1):
+            raise ValueError("`thread` needs a room, and the ID of a message in that room")
+        self.room, self.thread, self.replied = room, thread, replied or {}
         if isinstance(files, (str, Mapping)):
             raise TypeError("`files` is a list of files or of their IDs")
         files = list(files)
@@ -401,22 +451,43 @@ class _Publication:
         self.headers = {"Idempotency-Key": key or uuid.uuid4().urn}  # With the key, a retry is not published twice.
         self.bind_to_user()
         # A repeat with the caller's key must have the same content, so such a note has no random ID.
-        self.body = _body(_activity(what, replied, files) if key else _activity(what, replied, files, id=uuid.uuid4().urn))
+        activity = _activity(what, replied, files) if key else _activity(what, replied, files, id=uuid.uuid4().urn)
+        self.body = _body(activity)
+        self.untagged = activity if thread and isinstance(what, str) else None  # A reply's note, until it has its tags.
         self.deadline = None if timeout is None else time.monotonic() + timeout
         self.retries = _Retries("publish")
         self.fault: Exception | None = None
 
     @classmethod
     def reply(cls, client: _Client, event: Message | Event, what: str | Activity, key: str | None,
-              timeout: float | None, files: Iterable[StoredFile | str]) -> "_Publication":
+              timeout: float | None, files: Iterable[StoredFile | str], thread: int | None) -> "_Publication":
         message = event.get("room") or event.get("edited") or event
         room = {"to": message.get("group"), "with_": message.get("peer")}
         name = message.get("name")
         if not any(room.values()) and (not isinstance(name, list) or "activity" not in message or name[0].endswith(".rooms")):
             raise ValueError("reply() needs the whole message, as a subscription or the history has returned it")
-        answer = cls(client, what, room, key, timeout, files, message)
+        answer = cls(client, what, room, key, timeout, files, message.get("thread") if thread is None else thread, message)
         answer.queue = _query(to=message.get("to"), with_=message.get("with")).lower()
         return answer
+
+    def get(self, path: str) -> _Steps[Any]:
+        client: Any = self.client
+        return (yield functools.partial(client._fetch, "GET", path, None, self.time_left(client.timeout), _LINEARIZABLE))
+
+    def prepare_reply(self) -> _Steps[None]:
+        """Checks that the server supports a reply, and adds the tags to its text."""
+        yield from _require_threads(self.client, self.get)
+        if not self.untagged:
+            return
+        authors = {self.replied["author"]: self.replied["activity"]["authenticated_user"]} if "author" in self.replied else {}
+        authors |= yield from _thread_authors(self.get, to=self.room["to"], with_=self.room["with_"], thread=self.thread)
+        sender = (self.room.get("as_") or self.client._account or self.client._login).casefold()
+        tags = [_mention(login) for author, login in authors.items() if sender not in (author, login.casefold())]
+        self.untagged["object"] |= {"inReplyTo": f"log.rooms/{self.replied.get('id', self.thread)}", "tag": tags}
+        self.body, self.untagged = _body(self.untagged), None
+
+    def next_path(self) -> str:
+        return f"{self.path}&thread={self.thread}" if self.thread else self.path
 
     def next_headers(self) -> dict[str, str]:
         """Returns the headers of the next attempt, with the revision that the client knows by now."""
@@ -442,6 +513,9 @@ class _Publication:
         """Returns the seconds before the next attempt. Raises the fault if there must be none."""
         self.fault = fault
         self.bind_to_user()
+        if self.thread and self.thread == self.replied.get("thread") and getattr(fault, "code", "") in _ROOT_MAY_BE_GONE:
+            self.thread = self.replied["id"]  # A reply also names its thread.
+            return 0
         if isinstance(fault, Refused) and fault.field == "Idempotency-Key" and not self.has_own_key:
             if self.headers.pop(fault.field, None):
                 return 0  # An older server rejects keys.
@@ -511,6 +585,8 @@ class _Feed:
             self.started = True
             self.retries.reset()
         kind = fields.get("event")
+        if kind == "gone" and "thread" in fields:
+            return {kind: data, "thread": int(fields["thread"])}
         return None if data is None or kind == "heartbeat" else {kind: data} if kind else data
 
     def delay_after(self, fault: Refused | OSError) -> float:
@@ -685,12 +761,7 @@ class _Upload(_Transfer):
                 yield from self.fetch("DELETE", _file_path(file["id"]))
 
     def create(self, name: str) -> _Steps[Any]:
-        try:
-            features = (yield from self.persist(lambda: self.fetch("GET", "/v1/features")))["features"]
-        except Refused as refused:
-            if refused.status != 404:
-                raise
-            features = []
+        features = yield from _features(lambda path: self.persist(lambda: self.fetch("GET", path)))
         if features and "files" not in features:  # A cluster lists no feature until every node is upgraded.
             raise _refused(403, "uploads_off", "uploads are off on this server; an admin can turn them on with herald.files.size")
         if not features:
@@ -807,6 +878,20 @@ class _Requests(_Client):
             user = yield "GET", f"/v1/identities/{claims['sub']}", None
         self.me = Me(login=user["login"], uuid=user["uuid"])
         return self.me
+
+    def history(self, /, to: str | None = None, **query: Any) -> _Steps[Page]:
+        """Returns one page of stored messages: newest first, or oldest first with `after`. The other parameters are `with_`,
+        `before`, `limit`, `q`, `by`, `mentions` and `pinned`. Without a room, the page covers all of the user's rooms.
+
+        `thread` selects one thread, and `fold` omits replies up to an ID. A reply has its root's ID in "thread", and a root has
+        "replies", with "count" and "last"."""
+        if query.get("thread") is not None or query.get("fold") is not None:
+            yield from _require_threads(self, _get)
+        page: Page = yield from _get("/v1/messages" + _query(to=to, **query))
+        return page
+
+    def _prepare_reply(self, message: _Publication) -> _Steps[None]:
+        return message.prepare_reply()
 
     def edit(self, message: MessageRef, what: str | Activity) -> _Steps[None]:
         """Replaces one of the user's room messages. With text, it keeps the description of its files, and stays a reply."""
@@ -1146,25 +1231,30 @@ class Herald(_Client):
         return self._fetch(method, path, _body(body), self.timeout, headers)
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
-                key: str | None = None, timeout: float | None = None, files: Iterable[StoredFile | str] = ()) -> Receipt:
+                key: str | None = None, timeout: float | None = None, files: Iterable[StoredFile | str] = (),
+                thread: int | None = None) -> Receipt:
         """Publishes text or an activity: publicly, `to` a room (a group, "@general", "@NAME" or a UUID), or `with_` a user.
 
         Retries while the server is down or busy, and raises TimeoutError after `timeout` seconds. A room message is also retried
         if its response is lost. For a public message, a lost response raises OSError, and it may have been published.
         `as_` publishes for that user, with a token that may act for them. With a `key`, it is safe to repeat the call.
-        `files` attaches results of upload(), or their IDs, to a room message."""
-        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files))
+        `files` attaches results of upload(), or their IDs, to a room message.
+        `thread` replies in the thread of the message with this ID. Text then notifies the thread's recent authors."""
+        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files, thread))
 
     def reply(self, message: Message | Event, what: str | Activity, *, key: str | None = None,
-              timeout: float | None = None, files: Iterable[StoredFile | str] = ()) -> Receipt:
-        """Answers a message where it was sent: in its room, in its direct conversation, or on the public stream."""
-        return self._publish(_Publication.reply(self, message, what, key, timeout, files))
+              timeout: float | None = None, files: Iterable[StoredFile | str] = (), thread: int | None = None) -> Receipt:
+        """Answers a message where it was sent: in its thread, room or direct conversation, or on the public stream."""
+        return self._publish(_Publication.reply(self, message, what, key, timeout, files, thread))
 
     def _publish(self, message: _Publication) -> Receipt:
         while True:
             seconds = message.time_left(self.timeout)
             try:
-                receipt: Receipt = self._fetch("POST", message.path, message.body, seconds, message.next_headers())
+                if message.thread:
+                    self._prepare_reply(message)
+                    seconds = message.time_left(self.timeout)
+                receipt: Receipt = self._fetch("POST", message.next_path(), message.body, seconds, message.next_headers())
                 return receipt
             except (Refused, OSError) as fault:
                 self._closer.closed.wait(message.delay_after(fault))
@@ -1180,7 +1270,7 @@ class Herald(_Client):
 
             {"activity", "at", "name"}                           a public message; `name` is its ID
             {"missed": [{"id", "count"}]}                        public messages that are no longer available, by server
-            {"gone": name}                                       the message with this ID was deleted
+            {"gone": name}                                       the message with this ID was deleted; a reply adds "thread"
             {"room": {"to", "group", "activity", "at", "name"}}  a message in one of the user's rooms (only with `rooms`)
             {"missed": "rooms"}                                  some room messages may be missing (only with `rooms`)
             {"edited": {"id", "activity", ...}}                  the new content of a room message
@@ -1220,12 +1310,6 @@ class Herald(_Client):
             if refused.status != 404:
                 raise
             return []
-
-    def history(self, to: str | None = None, **query: Any) -> Page:
-        """Returns one page of stored messages: newest first, or oldest first with `after`. The other parameters are `with_`,
-        `before`, `limit`, `q`, `by`, `mentions` and `pinned`. Without a room, the page covers all of the user's rooms."""
-        page: Page = self.request("GET", "/v1/messages" + _query(to=to, **query))
-        return page
 
     def messages(self, to: str | None = None, **query: Any) -> Iterator[Message]:
         """Yields the messages of all pages of history()."""
@@ -1276,6 +1360,8 @@ class Herald(_Client):
         self.request("PUT", f"/v1/groups/{room}/members/{member}", flags)
 
     identify = _blocking(_Requests.identify)
+    history = _blocking(_Requests.history)
+    _prepare_reply = _blocking(_Requests._prepare_reply)
     edit = _blocking(_Requests.edit)
     react = _blocking(_Requests.react)
     unreact = _blocking(_Requests.unreact)

@@ -21,7 +21,7 @@ import weakref
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Iterator, Mapping
 from typing import Any, Concatenate, Literal, ParamSpec, TypeVar
 
-from . import (_READ_BYTES, ANSWER_S, Activity, Closed, Event, Message, MessageRef, OptionalEvent, Page, Receipt, Refused,
+from . import (_READ_BYTES, ANSWER_S, Activity, Closed, Event, Message, MessageRef, OptionalEvent, Receipt, Refused,
                StoredFile, _body, _Client, _Exchange, _Feed, _json, _lookup, _path, _Publication, _query, _Requests, _Steps,
                _TokenError)
 
@@ -281,13 +281,14 @@ class AsyncHerald(_Client):
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
                 key: str | None = None, timeout: float | None = None,
-                files: Iterable[StoredFile | str] = ()) -> Coroutine[Any, Any, Receipt]:
+                files: Iterable[StoredFile | str] = (), thread: int | None = None) -> Coroutine[Any, Any, Receipt]:
         """The content is fixed at the call. Messages to one room are published in the order in which their tasks start."""
-        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files))
+        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files, thread))
 
     def reply(self, message: Message | Event, what: str | Activity, *, key: str | None = None,
-              timeout: float | None = None, files: Iterable[StoredFile | str] = ()) -> Coroutine[Any, Any, Receipt]:
-        return self._publish(_Publication.reply(self, message, what, key, timeout, files))
+              timeout: float | None = None, files: Iterable[StoredFile | str] = (),
+              thread: int | None = None) -> Coroutine[Any, Any, Receipt]:
+        return self._publish(_Publication.reply(self, message, what, key, timeout, files, thread))
 
     async def _publish(self, message: _Publication) -> Receipt:
         return await self._tasks.run(self._publish_in_turn(message))
@@ -301,7 +302,9 @@ class AsyncHerald(_Client):
                     message.bind_to_user()
                     headers = message.next_headers()
                     try:
-                        receipt: Receipt = await self._fetch("POST", message.path, message.body, self.timeout, headers)
+                        if message.thread:
+                            await self._prepare_reply(message)
+                        receipt: Receipt = await self._fetch("POST", message.next_path(), message.body, self.timeout, headers)
                         return receipt
                     except (Refused, OSError) as fault:
                         await asyncio.sleep(message.delay_after(fault))
@@ -336,10 +339,6 @@ class AsyncHerald(_Client):
             if refused.status != 404:
                 raise
             return []
-
-    async def history(self, to: str | None = None, **query: Any) -> Page:
-        page: Page = await self.request("GET", "/v1/messages" + _query(to=to, **query))
-        return page
 
     async def messages(self, to: str | None = None, **query: Any) -> AsyncIterator[Message]:
         direction = "before" if query.get("after") is None else "after"
@@ -386,6 +385,8 @@ class AsyncHerald(_Client):
         await self.request("PUT", f"/v1/groups/{room}/members/{member}", flags)
 
     identify = _awaitable(_Requests.identify)
+    history = _awaitable(_Requests.history)
+    _prepare_reply = _awaitable(_Requests._prepare_reply)
     edit = _awaitable(_Requests.edit)
     react = _awaitable(_Requests.react)
     unreact = _awaitable(_Requests.unreact)
