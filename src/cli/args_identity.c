@@ -12,7 +12,7 @@ bool args_is_anonymous(const struct args *args) {
 
 bool args_uses_http(const struct args *args) {
     return cli_in_http(args->command) || args->with_token || args_listed(args, CLI_OPTION_as) != NULL ||
-           args_listed(args, CLI_OPTION_attach) != NULL;
+           args_listed(args, CLI_OPTION_attach) != NULL || args_listed(args, CLI_OPTION_thread) != NULL;
 }
 
 // To a messaging command, an address that is not a URL is that of the TCP port.
@@ -83,9 +83,15 @@ static int check_room(const struct args *args, struct err *err) {
 
 int args_settle_identity(struct args *args, const struct args_addresses *given,
                          enum default_token (*find_token)(void), struct err *err) {
-    if (args_listed(args, CLI_OPTION_attach) != NULL && names_tcp_port(args, given))
+    bool attaches = args_listed(args, CLI_OPTION_attach) != NULL;
+    bool replies = args->command == CLI_post && args_listed(args, CLI_OPTION_thread) != NULL &&
+                   args_listed(args, CLI_OPTION_as) == NULL;
+    if (replies && args->token_file && (args->user || args->secret_option || args->secret_file))
+        return err_set(err, ERR_INVALID, "--token-file: cannot be combined with a user or password");
+    if ((attaches || replies) && names_tcp_port(args, given))
         return err_set(err, ERR_INVALID,
-                       "--attach: files need the HTTP API, but the address is that of a TCP port; use "
-                       "--server URL, such as https://HOST:3781");
+                       "%s need the HTTP API, but the address is that of a TCP port; use "
+                       "--server URL, such as https://HOST:3781",
+                       attaches ? "--attach: files" : "--thread: replies");
     return choose_token(args, given, find_token, err) || check_room(args, err) ? -1 : 0;
 }

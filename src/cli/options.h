@@ -3,6 +3,7 @@
 
 #include "cli/app_options.h"
 #include "cli/commands.h"
+#include "cli/history_options.h"
 #include "cli/list_options.h"
 
 // name, long form, short form, word for its value, whether it has one (NONE, ONE, or MAYBE: not when another
@@ -128,16 +129,7 @@
     X(attach, "--attach", NULL, "PATH", ONE, CLI_IN(post), "attach this file; repeat it for up to 20 files") \
     X(force, "--force", NULL, NULL, NONE, CLI_IN(file), "replace PATH if it exists")                         \
     X(avatar, "--avatar", NULL, "PATH", ONE, CLI_IN(modify), "a picture of at most 64 KiB; '' for none")     \
-    X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
-      "only messages that contain all of these words")                                                       \
-    X(before, "--before", NULL, "ID", ONE, CLI_IN(history), "only messages older than this one")             \
-    X(after, "--after", NULL, "ID", ONE, CLI_IN(history),                                                    \
-      "read forwards from this message; 0 is the beginning")                                                 \
-    X(limit, "--limit", NULL, "N", ONE, CLI_IN(history), "print at most N messages")                         \
-    X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from your read marker")          \
-    X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
-      "move your read marker to the last printed message")                                                   \
-    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message) | CLI_IN(history), "the author's login or UUID")       \
+    CLI_HISTORY_OPTIONS(X)                                                                                   \
     X(conversations, "--conversations", NULL, NULL, NONE, CLI_IN(user),                                      \
       "also erase the direct messages that the user received")                                               \
     X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "only members can see the room")            \

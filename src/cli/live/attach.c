@@ -10,6 +10,7 @@
 #include "base/size_text.h"
 #include "cli/live/note.h"
 #include "cli/live/room_messages.h"
+#include "cli/live/thread.h"
 #include "cli/manage/file_upload.h"
 #include "cli/manage/server_features.h"
 #include "wire/json_writer.h"
@@ -24,6 +25,7 @@ struct attaching {
     struct api api;
     struct file_transfer transfer;
     struct file_upload uploads[MESSAGE_FILES_MAX];
+    struct buf reply_fields;
     size_t count;
     uint64_t total; // bytes
 };
@@ -145,6 +147,7 @@ static int compose(const struct attaching *attaching, struct buf *activity, stru
                  describe(&attachments, &attaching->uploads[i]);
     status = status || buf_append(ids, "", 1) ||
              note_write_words(activity, args, 0, args->user, clock_wall_ms()) ||
+             note_add_fields(activity, buf_str(&attaching->reply_fields)) ||
              note_add_attachments(activity, buf_str(&attachments));
     buf_free(&attachments);
     return status ? -1 : 0;
@@ -161,6 +164,7 @@ static enum exits publish(struct attaching *attaching, struct str activity, cons
     api_add_parameter(&ask, "to", api->args->to);
     api_add_parameter(&ask, "with", api->args->with);
     api_add_parameter(&ask, "files", ids);
+    api_add_parameter(&ask, "thread", thread_option(api->args));
     ask.body = activity;
     ask.type = "Content-Type: application/json";
     ask.key = key;
@@ -205,6 +209,7 @@ static enum exits upload_and_post(struct attaching *attaching) {
     enum exits outcome = server_features_require(api, "files", "uploads");
     if (outcome == EXIT_DONE) outcome = check_limits(attaching);
     if (outcome == EXIT_DONE) outcome = check_room(api);
+    if (outcome == EXIT_DONE) outcome = thread_prepare_reply(api, &attaching->reply_fields);
     if (outcome != EXIT_DONE) return outcome;
     file_transfer_begin(&attaching->transfer, api, attaching->total);
     for (size_t i = 0; i < attaching->count && outcome == EXIT_DONE; i++)
@@ -215,25 +220,16 @@ static enum exits upload_and_post(struct attaching *attaching) {
     return outcome;
 }
 
-// The parser has stored the password for the message stream, but files need the HTTP API.
-static int use_stream_password(struct args *args) {
-    args->password.ask = args->ask_secret;
-    args->password.line = args->secret_on_stdin;
-    args->password.file = args->secret_file;
-    return args->has_secret ? args_set_password(&args->password, str_of(args->secret.data)) : 0;
-}
-
 enum exits attach_post(struct args *args) {
     struct attaching attaching = {0};
     enum exits outcome = EXIT_REFUSED;
     if (!check_options(args) || !check_text(args) || !open_files(&attaching, args)) {
         outcome = EXIT_USAGE;
-    } else if (use_stream_password(args) != 0) {
-        say("out of memory");
-    } else if (message_api_open(&attaching.api, args, &outcome)) {
+    } else if (message_api_open_for_post(&attaching.api, args, &outcome)) {
         outcome = upload_and_post(&attaching);
         api_close(&attaching.api);
     }
     for (size_t i = 0; i < attaching.count; i++) file_upload_close(&attaching.uploads[i]);
+    buf_free(&attaching.reply_fields);
     return outcome;
 }

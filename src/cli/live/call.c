@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cli/live/http_session.h"
+#include "cli/live/thread.h"
 #include "cli/local/known.h"
 #include "cli/local/password.h"
 #include "cli/local/place.h"
@@ -83,6 +84,7 @@ static enum exits find_secret(struct args *args, bool registers) {
     if (args->secret_on_stdin) return take_line(args);
     if (args->ask_secret) return ask(args, registers);
     if (registers) return make(args);
+    if (thread_option(args) != NULL) return EXIT_DONE; // message_api_open finds a saved password.
     int found = saved_find(args, &err);
     if (found > 0) return EXIT_DONE;
     if (found < 0)
@@ -208,7 +210,7 @@ bool call_open(struct live_call *call, struct args *args, const struct call_plan
     *outcome = find_secret(args, plan->registers);
     if (*outcome == EXIT_DONE && plan->hears && !find_since(call, &since)) *outcome = EXIT_REFUSED;
     call->replays = since.len > 1;
-    if (*outcome == EXIT_DONE && args->with_token)
+    if (*outcome == EXIT_DONE && args_uses_http(args))
         call->http = http_session_open(args, since.data, plan->once, outcome);
     else if (*outcome == EXIT_DONE)
         *outcome = open_tcp(call, args, plan, since.data);
@@ -236,6 +238,10 @@ int call_publish(struct live_call *call, struct str activity) {
                      : herald_publish(call->session, activity.ptr, activity.len);
     if (status) (void)err_set(&call->refusal, ERR_INVALID, "%s", herald_error(call->session));
     return status;
+}
+
+struct str call_reply_fields(const struct live_call *call) {
+    return call->http ? http_session_reply_fields(call->http) : STR("");
 }
 
 size_t call_unsent(const struct live_call *call) {

@@ -1,5 +1,5 @@
 // A session of libherald, and what else a command waits for beside it: input, output, signals. With an access
-// token, an HTTP session (http_session.h) takes the place of libherald.
+// token or --thread, an HTTP session (http_session.h) takes the place of libherald.
 //
 //   argv ─► args_parse ─► commands[] ─► call_open: the secret, herald_open
 //                                           │
@@ -69,7 +69,8 @@ enum exits call_find_password(struct args *args);
 // Publishes a JSON object to the room of the arguments, or publicly. Returns -1 with the cause in call->refusal, and
 // -2 if the caller should wait and try again.
 int call_publish(struct live_call *call, struct str activity);
-size_t call_unsent(const struct live_call *call); // in bytes
+struct str call_reply_fields(const struct live_call *call); // for note_add_fields; empty without --thread
+size_t call_unsent(const struct live_call *call);           // in bytes
 
 // Returns advice for a HERALD_LOST event whose cause waiting may never remove, but only once. Otherwise returns NULL.
 const char *call_advice(struct live_call *call, const struct herald_event *lost);

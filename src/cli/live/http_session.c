@@ -1,10 +1,11 @@
-// Posts or follows over HTTP with an access token. See http_session.h.
+// Posts or follows over HTTP. See http_session.h.
 #include "cli/live/http_session.h"
 
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cli/live/event_stream.h"
 #include "cli/live/room_messages.h"
+#include "cli/live/thread.h"
 #include "cli/manage/api.h"
 #include "client/events.h"
 
@@ -34,7 +35,7 @@ struct http_session {
     uint64_t failing_ms; // when the current series of attempts began
     unsigned pause_ms;
     // Posting.
-    struct buf body;
+    struct buf body, reply_fields;
     char key[MESSAGE_KEY_MAX + sizeof "Idempotency-Key: "];
     uint64_t number; // counts the messages, from 1
     bool in_doubt;   // An attempt may have posted the message.
@@ -140,6 +141,7 @@ int http_session_publish(struct http_session *session, struct str activity, stru
     ask_fini(&session->ask);
     api_fill(&session->api, &session->ask, "POST", "", STR(""));
     write_path(session, NULL);
+    api_add_parameter(&session->ask, "thread", thread_option(session->api.args));
     session->ask.body = buf_str(&session->body);
     session->ask.type = "Content-Type: application/json";
     session->ask.key = session->key;
@@ -150,6 +152,10 @@ int http_session_publish(struct http_session *session, struct str activity, stru
     session->failing_ms = clock_monotonic_ms();
     start(session, 0);
     return 0;
+}
+
+struct str http_session_reply_fields(const struct http_session *session) {
+    return buf_str(&session->reply_fields);
 }
 
 size_t http_session_unsent(const struct http_session *session) {
@@ -257,7 +263,7 @@ enum exits http_session_explain(const struct http_session *session) {
         return EXIT_REFUSED;
     }
     enum exits outcome = refusal_say(&session->api, ask);
-    if (outcome == EXIT_UNREACHABLE && !session->accepted)
+    if (outcome == EXIT_UNREACHABLE && !session->accepted && session->api.args->with_token)
         say("with an access token, --server must name the HTTP API (port 3781 by default), not the TCP port");
     return outcome;
 }
@@ -277,20 +283,23 @@ struct http_session *http_session_open(struct args *args, const char *since, boo
     struct http_session *session = calloc(1, sizeof *session);
     *outcome = EXIT_REFUSED;
     if (session == NULL) say("out of memory");
-    if (session == NULL || !api_open(&session->api, args, outcome)) {
+    if (session == NULL ||
+        !(args->with_token ? api_open : message_api_open_for_post)(&session->api, args, outcome)) {
         free(session);
         return NULL;
     }
     session->once = once;
     session->wake = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (session->wake < 0) say("cannot create an event descriptor: %s", strerror(errno));
-    if (session->wake < 0 || !identify(&session->api)) {
-        *outcome = session->wake < 0 ? EXIT_REFUSED : EXIT_USAGE;
+    *outcome = session->wake < 0 ? EXIT_REFUSED
+               : args->with_token && !identify(&session->api)
+                   ? EXIT_USAGE
+                   : thread_prepare_reply(&session->api, &session->reply_fields);
+    if (*outcome != EXIT_DONE) {
         http_session_close(session);
         return NULL;
     }
     if (since != NULL) subscribe(session, since);
-    *outcome = EXIT_DONE;
     return session;
 }
 
@@ -309,6 +318,7 @@ void http_session_close(struct http_session *session) {
     events_fini(&session->events);
     event_stream_reset(&session->stream);
     buf_free(&session->body);
+    buf_free(&session->reply_fields);
     if (session->wake >= 0) close(session->wake);
     free(session);
 }

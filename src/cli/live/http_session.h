@@ -1,5 +1,5 @@
-// Posts or follows over HTTP, because the TCP protocol does not accept access tokens. It reports libherald's
-// events, so that `post` and `follow` work the same with either transport (call.h).
+// Posts or follows over HTTP, because the TCP protocol does not accept access tokens and libherald has no threads.
+// It reports libherald's events, so that `post` and `follow` work the same with either transport (call.h).
 //
 //   http_session_publish ──► POST /v1/activities, with a key ──► HERALD_STORED or HERALD_LEFT_OUT
 //   HERALD_ACTIVITY, ... ◄── Server-Sent Events ◄── GET /v1/activities, from the last cursor
@@ -27,7 +27,8 @@ int http_session_poll(struct http_session *session, struct pollfd *waits, size_t
 
 // Copies the message. Returns -1 and sets `err` if it is invalid, and -2 while the previous message is unanswered.
 int http_session_publish(struct http_session *session, struct str activity, struct err *err);
-size_t http_session_unsent(const struct http_session *session); // in bytes
+struct str http_session_reply_fields(const struct http_session *session); // from thread_prepare_reply
+size_t http_session_unsent(const struct http_session *session);           // in bytes
 // HERALD_ENDED follows, after the outcome of an unanswered message.
 void http_session_leave(struct http_session *session);
 // Prints the cause and the remedy after HERALD_ENDED with HERALD_REFUSED or HERALD_UNREACHABLE.

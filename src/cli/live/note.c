@@ -10,7 +10,11 @@
 #include <string.h>
 
 const char *note_actor(const struct args *args) {
-    return args->user || args->with_token ? args->user : LOGIN_ANONYMOUS;
+    return args->user || args_uses_http(args) ? args->user : LOGIN_ANONYMOUS;
+}
+
+bool note_is_posted(const struct args *args) {
+    return args->file == NULL && !args->raw;
 }
 
 int note_write(struct buf *out, struct str text, const char *user, int64_t now_ms) {
@@ -48,6 +52,12 @@ int note_write_words(struct buf *out, const struct args *args, size_t first, con
     if (!status) status = note_write_mended(out, buf_str(&text), user, now_ms);
     buf_free(&text);
     return status ? -1 : 0;
+}
+
+int note_add_fields(struct buf *out, struct str fields) {
+    if (fields.len == 0) return 0;
+    buf_truncate(out, out->len - strlen("}}"));
+    return buf_printf(out, ",%.*s}}", (int)fields.len, fields.ptr);
 }
 
 int note_add_attachments(struct buf *out, struct str objects) {
@@ -114,7 +124,8 @@ int note_publish(struct live_call *call, struct str line, bool notes, struct buf
     line = decode_unmarked(line);
     if (notes && !meant_begins(line)) {
         scratch->len = 0;
-        if (note_write(scratch, line, note_actor(call->args), clock_wall_ms()))
+        if (note_write(scratch, line, note_actor(call->args), clock_wall_ms()) ||
+            note_add_fields(scratch, call_reply_fields(call)))
             return err_set(&call->refusal, ERR_MEMORY, "out of memory");
         line = buf_str(scratch);
     }

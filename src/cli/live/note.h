@@ -11,6 +11,9 @@
 // Returns the actor of the command's notes. It is NULL with an access token, whose user only the server knows.
 const char *note_actor(const struct args *args);
 
+// Returns whether the single message of `herald post` is a note, and not JSON that the user has supplied.
+bool note_is_posted(const struct args *args);
+
 // Appends an Activity Streams 2.0 Create of a Note, plain text, by `user` (NULL for no actor). With `now_ms` 0 it has no `published`
 // field, so that a repeated command produces the same content. -1: memory is out.
 int note_write(struct buf *out, struct str text, const char *user, int64_t now_ms);
@@ -21,6 +24,8 @@ int note_write_mended(struct buf *out, struct str text, const char *user, int64_
 int note_write_words(struct buf *out, const struct args *args, size_t first, const char *user,
                      int64_t now_ms);
 
+// Adds JSON fields, which may be empty text, to the note at the end of `out`. Returns -1 if out of memory.
+int note_add_fields(struct buf *out, struct str fields);
 // Adds `attachment` to the note at the end of `out`. `objects` are JSON objects, separated by commas. Returns -1 if
 // out of memory.
 int note_add_attachments(struct buf *out, struct str objects);

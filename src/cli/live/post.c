@@ -10,7 +10,9 @@
 #include "cli/live/feed.h"
 #include "cli/live/room.h"
 #include "cli/live/room_messages.h"
+#include "cli/live/thread.h"
 #include "cli/local/place.h"
+#include "cli/output.h"
 #include "cli/signals.h"
 
 #include <stdlib.h>
@@ -72,6 +74,9 @@ static bool compose(const struct args *args, const char *user, struct buf *out) 
 
 static enum exits publish_one(struct post *post) {
     const char *path = post->args->file;
+    if (note_is_posted(post->args) &&
+        note_add_fields(&post->feed.scratch, call_reply_fields(&post->call)) != 0)
+        return output_out_of_memory();
     if (note_publish(&post->call, buf_str(&post->feed.scratch), false, NULL) == 0) return EXIT_DONE;
     say("%s%s%s", path ? path : "", path ? ": " : "", post->call.refusal.text);
     if (path) say("the file must contain one JSON message; to post each line: herald post - < %s", path);
@@ -85,9 +90,8 @@ static enum exits post_for_user(struct args *args, const char *user) {
         say("--as: needs --to GROUP and an admin token, and takes no user or password");
         return EXIT_USAGE;
     }
-    enum exits outcome = compose(args, user, &activity)
-                             ? message_post_as(args, user, decode_unmarked(buf_str(&activity)))
-                             : EXIT_REFUSED;
+    enum exits outcome =
+        compose(args, user, &activity) ? message_post_as(args, user, &activity) : EXIT_REFUSED;
     buf_free(&activity);
     return outcome;
 }
@@ -202,7 +206,7 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     else if (outcome == EXIT_UNKNOWN)
         say("check with herald follow --since 5m which messages arrived, and post the others again");
     if (outcome == EXIT_UNKNOWN && post->by_lines) say("%llu lines were read", lines);
-    if (post->args->with_token && post->by_lines && outcome != EXIT_DONE && post->feed.given > 0)
+    if (post->call.http != NULL && post->by_lines && outcome != EXIT_DONE && post->feed.given > 0)
         say("posting stopped at line %llu; later lines were not posted",
             (unsigned long long)post->feed.numbers[post->feed.given % FEED_KEPT]);
     else if (outcome == EXIT_UNREACHABLE && post->by_lines && post->call.logged_in)
@@ -242,6 +246,7 @@ static enum exits post_all(struct post *post) {
 }
 
 static enum exits post_run(struct args *args) {
+    if (!thread_check_option(args)) return EXIT_USAGE;
     if (args_listed(args, CLI_OPTION_attach) != NULL) return attach_post(args);
     bool from_input = args->word_count == 1 && strcmp(args->words[0], "-") == 0;
     bool whole = args_listed(args, CLI_OPTION_whole) != NULL, by_lines = from_input && !whole;
@@ -299,6 +304,7 @@ const struct cli_row post_command = {
         "The exit status is 0 only if the server accepted everything and closed the connection.\n"
         "Without -u, an access token in HERALD_TOKEN or --token-file posts as its user, over HTTP.\n"
         "--attach uploads files over HTTP, and resumes after interruptions. TEXT is then optional.\n"
+        "--thread replies to a message, whose ID herald history or --key prints. It uses HTTP.\n"
         "To delete a message, type /undo in herald chat --since 1h, or use herald message for a room.",
     .manual = "An object can span several lines. Input that cannot be posted, such as malformed JSON, is "
               "reported with its line numbers and skipped; the rest is posted, and the exit status is 1. "

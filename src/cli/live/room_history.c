@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/live/display.h"
 #include "cli/live/room_messages.h"
+#include "cli/live/thread.h"
 #include "cli/manage/exchange.h"
 #include "render/plain.h"
 
@@ -17,6 +18,7 @@
 #define DEFAULT_LIMIT 100
 #define PAGE_MAX      1000
 #define SEARCH_MAX    256 // bytes; more would not fit in the URL beside the room's name
+#define REPLIES_MAX   100 // The server stops counting here.
 #define NONE          UINT64_MAX
 
 struct history_reader {
@@ -54,6 +56,7 @@ static enum exits fetch_page(struct api *api, const char *direction, uint64_t *p
     fill_room(api, &ask, "GET", "/v1/messages");
     add_number(&ask, direction, *position);
     add_number(&ask, "limit", limit < PAGE_MAX ? limit : PAGE_MAX);
+    api_add_parameter(&ask, "thread", thread_option(api->args));
     api_add_parameter(&ask, "q", args_listed(api->args, CLI_OPTION_search));
     api_add_parameter(&ask, "by", args_listed(api->args, CLI_OPTION_by));
     enum exits outcome = exchange_send(api, &ask, page);
@@ -119,6 +122,16 @@ static int add_reactions(struct buf *out, const struct value *message) {
     return status;
 }
 
+// Appends " (reply in thread ID)" to a reply, and " (3 replies)" to a root.
+static int add_thread(struct buf *out, const struct value *message) {
+    uint64_t root = number_of(message, "thread"),
+             count = number_of(value_member(message, "replies"), "count");
+    if (root != NONE) return buf_printf(out, " (reply in thread %" PRIu64 ")", root);
+    if (count == NONE) return 0;
+    return buf_printf(out, " (%" PRIu64 "%s %s)", count, count >= REPLIES_MAX ? "+" : "",
+                      count == 1 ? "reply" : "replies");
+}
+
 static int add_files(struct history_reader *reader, const struct value *message) {
     const struct value *files = value_member(message, "files");
     struct buf listed = {0};
@@ -148,7 +161,7 @@ static int add_text(struct history_reader *reader, const struct value *message) 
                             value_member_text(activity, "authenticated_user"), at, &shown) ||
            display_line(&shown, at, clock_wall_ms(), 0, false, out) || add_files(reader, message) ||
            (value_member(message, "edited_at") != NULL && buf_append_text(out, " (edited)")) ||
-           (reader->on_terminal && add_reactions(out, message));
+           add_thread(out, message) || (reader->on_terminal && add_reactions(out, message));
 }
 
 // Prints the messages of a page that are within the bounds, and sets *done at the first other message.
@@ -178,7 +191,8 @@ static enum exits print_page(struct history_reader *reader, const struct value *
 
 static enum exits print_history(struct history_reader *reader) {
     const struct args *args = reader->api.args;
-    enum exits outcome = EXIT_DONE;
+    enum exits outcome = thread_require(&reader->api);
+    if (outcome != EXIT_DONE) return outcome;
     if (args_listed(args, CLI_OPTION_unread) != NULL)
         outcome = find_marker(reader);
     else if (reader->after == NONE && reader->limit != NONE)
@@ -207,12 +221,14 @@ static bool read_number(const struct args *args, enum cli_option option, uint64_
 
 static bool read_options(const struct args *args, struct history_reader *reader) {
     bool unread = args_listed(args, CLI_OPTION_unread) != NULL;
-    if (!read_number(args, CLI_OPTION_after, 0, &reader->after) ||
+    if (!thread_check_option(args) || !read_number(args, CLI_OPTION_after, 0, &reader->after) ||
         !read_number(args, CLI_OPTION_before, 1, &reader->before) ||
         !read_number(args, CLI_OPTION_limit, 1, &reader->limit))
         return false;
     if ((unread || args_listed(args, CLI_OPTION_mark_read) != NULL) && args->to == NULL && args->with == NULL)
         say("--unread and --mark-read need a room; add --to GROUP or --with LOGIN");
+    else if (thread_option(args) != NULL && args_listed(args, CLI_OPTION_mark_read) != NULL)
+        say("--mark-read: cannot be combined with --thread, because the whole room has one read marker");
     else if (unread && reader->after != NONE)
         say("--unread: cannot be combined with --after; use only one of them");
     else if (str_of(args_listed(args, CLI_OPTION_search)).len > SEARCH_MAX)
@@ -249,7 +265,9 @@ const struct cli_row history_command = {
     .does = "print, search or export stored room messages",
     .section = CLI_MESSAGING,
     .run = room_history_run,
-    .more = "Each line starts with the message's ID, oldest first. Without --to or --with, all of your rooms "
-            "are read. The default is the latest 100 messages, and with --json all of them. It needs --user.",
+    .more =
+        "Each line starts with the message's ID, oldest first. Without --to or --with, all of your rooms "
+        "are read. The default is the latest 100 messages, and with --json all of them. It needs --user.\n"
+        "A reply ends with the ID of its thread, and a thread's first message with its number of replies.",
     .manual = "On a terminal, each line ends with the message's pin and reactions.",
 };

@@ -5,9 +5,11 @@
 #include "cli/confirm.h"
 #include "cli/live/locate.h"
 #include "cli/live/note.h"
+#include "cli/live/thread.h"
 #include "cli/local/saved.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
+#include "lists/decode.h"
 #include "render/plain.h"
 
 #include <inttypes.h>
@@ -52,6 +54,18 @@ bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
     return false;
 }
 
+bool message_api_open_for_post(struct api *api, struct args *args, enum exits *outcome) {
+    if (!args->has_secret) {
+        args->password.ask = args->ask_secret;
+        args->password.line = args->secret_on_stdin;
+        args->password.file = args->secret_file;
+    } else if (args_set_password(&args->password, str_of(args->secret.data)) != 0) {
+        *outcome = output_out_of_memory();
+        return false;
+    }
+    return message_api_open(api, args, outcome);
+}
+
 enum exits message_api_run(struct args *args, enum exits (*action)(struct api *api)) {
     struct api api;
     enum exits outcome;
@@ -75,7 +89,16 @@ enum exits message_print_id(uint64_t id) {
     return id == 0 ? EXIT_DONE : output_line(&line, buf_append_u64(&line, id));
 }
 
-enum exits message_post_as(struct args *args, const char *user, struct str activity) {
+static enum exits add_reply_fields(struct api *api, struct buf *activity) {
+    struct buf fields = {0};
+    enum exits outcome = thread_prepare_reply(api, &fields);
+    if (outcome == EXIT_DONE && note_is_posted(api->args) && note_add_fields(activity, buf_str(&fields)) != 0)
+        outcome = output_out_of_memory();
+    buf_free(&fields);
+    return outcome;
+}
+
+enum exits message_post_as(struct args *args, const char *user, struct buf *activity) {
     const char *key = args_listed(args, CLI_OPTION_key);
     char generated[SECRET_TOKEN_SIZE], header[MESSAGE_KEY_MAX + sizeof "Idempotency-Key: "];
     struct api api;
@@ -83,15 +106,17 @@ enum exits message_post_as(struct args *args, const char *user, struct str activ
     enum exits outcome;
     uint64_t id = 0;
     if (!api_open(&api, args, &outcome)) return outcome;
-    if (!api_identify(&api, NULL, false)) {
+    outcome = api_identify(&api, NULL, false) ? add_reply_fields(&api, activity) : EXIT_USAGE;
+    if (outcome != EXIT_DONE) {
         api_close(&api);
-        return EXIT_USAGE;
+        return outcome;
     }
     secret_token(generated); // With a key, failing over to another node cannot post the message twice.
     (void)snprintf(header, sizeof header, "Idempotency-Key: %s", key != NULL ? key : generated);
     api_fill(&api, &ask, "POST", "/v1/activities?to=", str_of(args->to));
     api_add_parameter(&ask, "as", user);
-    ask.body = activity;
+    api_add_parameter(&ask, "thread", thread_option(args));
+    ask.body = decode_unmarked(buf_str(activity));
     ask.type = JSON_TYPE;
     ask.key = header;
     ask.changes = true;

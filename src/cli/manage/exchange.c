@@ -36,12 +36,16 @@ enum exits exchange_get(struct api *api, const char *path, const char *tail, con
 enum exits exchange_try(struct api *api, const char *path, const char *tail, const struct value **response) {
     struct ask ask;
     api_fill(api, &ask, "GET", path, str_of(tail));
+    return exchange_try_send(api, &ask, response);
+}
+
+enum exits exchange_try_send(struct api *api, struct ask *ask, const struct value **response) {
     // api_wait reports a failed sign-in, which is a POST, in place of the request.
-    bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED && str_equal_text(STR("GET"), ask.method);
-    if (!answered || (ask.status != 400 && ask.status != 403 && ask.status != 404))
-        return exchange_finish(api, &ask, response);
+    bool answered = api_wait(api, ask) && ask->end == ASK_ANSWERED && str_equal_text(STR("GET"), ask->method);
+    if (!answered || (ask->status != 400 && ask->status != 403 && ask->status != 404))
+        return exchange_finish(api, ask, response);
     *response = NULL;
-    ask_fini(&ask);
+    ask_fini(ask);
     return EXIT_DONE;
 }
 

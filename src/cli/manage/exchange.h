@@ -25,6 +25,8 @@ enum exits exchange_get(struct api *api, const char *path, const char *tail, con
 // Like exchange_get, but silently returns EXIT_DONE and a NULL response if the object does not exist, the client may
 // not read it, or an older server does not know the route or a parameter.
 enum exits exchange_try(struct api *api, const char *path, const char *tail, const struct value **response);
+// Like exchange_try, for a GET that api_fill has prepared. It releases the request.
+enum exits exchange_try_send(struct api *api, struct ask *ask, const struct value **response);
 // Sends a change without an idempotency key. `body` is JSON, or NULL.
 enum exits exchange_write(struct api *api, const char *method, const char *path, const char *tail,
                           const char *body, const struct value **response);

@@ -47,7 +47,7 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
                detail = for_people(value_member_text(problem, "detail")),
                field = value_member_text(problem, "field");
     // For an invalid field, its name says more than the title.
-    if (ask->status == 422 && field.len > 0 && detail.len > 0) title = field;
+    if (ask->status == 422 && for_people(field).len > 0 && detail.len > 0) title = field;
     int status;
     if (title.len == 0)
         status = buf_printf(room, "unexpected HTTP status %u; this may not be a Herald server", ask->status);
