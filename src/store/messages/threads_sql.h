@@ -1,15 +1,18 @@
-// The column, the index and the statements behind threads.h. statements.h includes this file.
+// The column, the indexes and the statements behind threads.h. statements.h includes this file.
 #pragma once
 
-// A reply's tombstone and notices keep the column. The index has only existing replies, with every column that
-// decides who can read them.
+// A reply's tombstone and notices keep the column. The first index has only existing replies, with every column that
+// decides who can read them. With the second, folding skips replies without reading their scattered rows.
 #define THREADS_MIGRATION                                                                                    \
     "ALTER TABLE messages ADD COLUMN thread INTEGER;"                                                        \
     "CREATE INDEX messages_thread ON messages (room, thread, id, clock, author) "                            \
-    "WHERE thread IS NOT NULL AND kind = 1;"
+    "WHERE thread IS NOT NULL AND kind = 1;"                                                                 \
+    "CREATE INDEX messages_fold ON messages (room, id, thread) WHERE thread IS NOT NULL;"
 
-#define ROOM_REPLIES     "FROM messages m INDEXED BY messages_thread WHERE kind = 1 AND room = ?1 "
-#define ROOM_ROW_THREADS "SELECT id, thread FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 "
+#define ROOM_REPLIES "FROM messages m INDEXED BY messages_thread WHERE kind = 1 AND room = ?1 "
+#define ROOM_ROW_THREADS                                                                                     \
+    "SELECT m.id, t.thread FROM messages m LEFT JOIN messages t INDEXED BY messages_fold "                   \
+    "ON t.room = ?1 AND t.id = m.id AND t.thread IS NOT NULL WHERE m.room = ?1 AND m.id > ?2 AND m.id < ?3 "
 
 // ?2 and ?3 are `floor` and `since` of a room_view. SQLite evaluates the first EXISTS only once for all rows.
 #define VIEW_ALLOWS                                                                                          \
@@ -29,5 +32,5 @@
       "SELECT id " ROOM_REPLIES "AND thread = ?4 AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")               \
     X(REPLY_BEFORE, true,                                                                                    \
       "SELECT id " ROOM_REPLIES "AND thread = ?4 AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")          \
-    X(FOLD_AFTER, true, ROOM_ROW_THREADS "ORDER BY id")                                                      \
-    X(FOLD_BEFORE, true, ROOM_ROW_THREADS "ORDER BY id DESC")
+    X(FOLD_AFTER, true, ROOM_ROW_THREADS "ORDER BY m.id")                                                    \
+    X(FOLD_BEFORE, true, ROOM_ROW_THREADS "ORDER BY m.id DESC")

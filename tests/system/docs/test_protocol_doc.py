@@ -202,11 +202,10 @@ def test_there_are_captures_and_every_block_of_exchanges_is_one():
 
 
 COMMANDS = dict(re.findall(r"X\((\w+), (\w+)\)", MESSAGE_H))  # command: the side that may send it
-TYPES = {"MESSAGE_ID": "whole number",
-         "TEXT": "string", "PORT": "port", "LOAD": "load", "VERSION": "whole number", "OBJECT": "object",
+TYPES = {"TEXT": "string", "PORT": "port", "LOAD": "load", "VERSION": "whole number", "OBJECT": "object",
          "OBJECT_OR_TEXT": "object or a string that holds one", "ORIGIN": "string", "SEQUENCE": "whole number",
          "GREETING": "object", "HINTS": "array", "RUNS": "array", "FLAG": "boolean", "NAME": "array", "MISSED": "array",
-         "STORED": "whole number or false", "FILES": "array", "ATTACHED": "array"}
+         "STORED": "whole number or false", "FILES": "array", "ATTACHED": "array", "MESSAGE_ID": "whole number"}
 
 
 def section(title, text):

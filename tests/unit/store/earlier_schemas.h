@@ -14,7 +14,8 @@
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_25(struct store *store) {
-    const char *of_threads = "DROP INDEX messages_thread; ALTER TABLE messages DROP COLUMN thread";
+    const char *of_threads =
+        "DROP INDEX messages_thread; DROP INDEX messages_fold; ALTER TABLE messages DROP COLUMN thread";
     assert_int_equal(store_exec(store, of_threads, NULL), 0);
 }
 
