@@ -21,8 +21,13 @@ def add_backlog(server: Server, count: int, days: int) -> None:
         INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, number, body)
         SELECT copy, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, number, body FROM ids, oldest;
         UPDATE usage SET bytes = bytes + {count} * size FROM oldest WHERE usage.author = oldest.author;
-        UPDATE history SET row_count = row_count + {count}, bytes = bytes + {count} * size FROM oldest;
-        UPDATE meta SET elapsed_ms = elapsed_ms + {days * DAY_MS};""")
+        UPDATE history SET row_count = row_count + {count}, bytes = bytes + {count} * size FROM oldest;""")
+    pass_days(server, days)
+
+
+def pass_days(server: Server, days: int) -> None:
+    """Makes all messages this much older."""
+    _run(server, f"UPDATE meta SET elapsed_ms = elapsed_ms + {days * DAY_MS}")
 
 
 def stall_removal(server: Server, after_id: int) -> None:
