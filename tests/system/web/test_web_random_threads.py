@@ -55,7 +55,7 @@ def open_threads(chat, story, room, entries):
     """Opens every thread that the timeline offers, and returns the IDs of all messages whose text was displayed."""
     reached = {id for id, text, _ in chat.run(SHOWN) if text}
     roots = {id: f".message[data-key$='/{id}'] .replies" for id, one in entries.items() if "replies" in one}
-    lines = {root: f".thread-line[data-thread='{root}'] :is(a, button)"
+    lines = {root: f".thread-line[data-thread='{root}']"
              for root in (entries[id]["thread"] for id in entries.keys() - reached)}
     for root, opener in sorted((lines | roots).items()):
         chat.click(opener)
