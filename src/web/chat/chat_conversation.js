@@ -61,10 +61,10 @@ export class Conversation {
       ...this.#host,
       seen: () => this.roomTimeline.advanceMarker(),
       redirect: (thread, id) => {
-        const hadFocus = this.#host.body.contains(document.activeElement);
         this.#replaceAddress(thread, id);
         this.show(thread, id);
-        if (hadFocus) this.focus();
+        // A list of search results keeps the focus.
+        if (document.activeElement === document.body) this.focus();
       },
     });
   }

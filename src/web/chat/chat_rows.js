@@ -175,8 +175,10 @@ export class Rows {
 
   /** @param {ChatMessage[]} replies @param {ChatMessage} target */
   #putLine(replies, target) {
-    const root = this.#original(target.thread),
-      inputs = [replies.length, replies.at(-1), target, root, this.#context.state.people.version],
+    const { people } = this.#context.state,
+      root = this.#original(target.thread),
+      authors = JSON.stringify(replies.concat(root ?? []).map((message) => people.authorOf(message))),
+      inputs = [replies.length, replies.at(-1), target, root, authors, /[@＠]/.test(root?.text ?? "") && people.version],
       row = this.#put(`line ${replies[0].key}`, inputs, () => threadLine(replies, target, root, this.#context));
     for (const { key } of replies) this.#lines.set(key, /** @type {HTMLElement} */ (row.firstChild));
   }

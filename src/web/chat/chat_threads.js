@@ -67,8 +67,8 @@ export const repliesButton = ({ id }, count, hasDraft, { actions }) =>
 export const threadLink = ({ thread, id }, root, { state, actions }) =>
   make(
     "button",
-    { className: "thread-link", onclick: () => actions.openThread(thread, id) },
-    make("span", "thread-label", icon("stream"), t("View thread")),
+    { className: "thread-link", title: t("View thread"), onclick: () => actions.openThread(thread, id) },
+    make("span", "thread-label", icon("stream"), t("Thread")),
     make("span", "cut-short", ...summary(root, state.people)),
   );
 
@@ -100,6 +100,7 @@ export function threadLine(replies, target, root, { state: { people }, actions }
       },
       avatarOf(users[0]),
       make("span", "cut-short", ...heading),
+      make("span", "unseen", t("Thread")),
       make("span", "message-quote cut-short", ...summary(root, people)),
     ),
   );

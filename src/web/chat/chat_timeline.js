@@ -81,6 +81,8 @@ export class Timeline {
   #suspended = null;
   // Whether open() has scrolled to its target.
   #hasPosition = false;
+  // Whether a link is being followed. The rows that are on the screen for that moment do not count as seen.
+  #isSeeking = false;
   /** @type {ChatMessage[]} */
   #unannounced = [];
   // Loads run one after another, so that each starts from the window that the previous one left.
@@ -181,7 +183,7 @@ export class Timeline {
     if (unread > 0) this.#newAfter = read;
     this.#rows.fold ??= read;
     this.#target = id;
-    this.#keepsUnread = id > 0;
+    this.#isSeeking = this.#keepsUnread = id > 0;
     this.#passed = unread > 0 ? read : this.#room.last;
     return this.#load(async () => {
       const mayBeReply = id && !this.#thread && hasThreads(this.#state, this.#room),
@@ -298,7 +300,7 @@ export class Timeline {
         (why) => why.message,
       )
       .then((error) => {
-        this.#loading--;
+        if (--this.#loading === 0) this.#isSeeking = false;
         this.#error = error;
         this.#draw();
         this.#scrolled();
@@ -580,7 +582,7 @@ export class Timeline {
     }
     // A busy browser can lay the list out several times before it paints it, and only the painted rows count.
     cancelAnimationFrame(this.#frame);
-    this.#frame = requestAnimationFrame(() => this.#ready && isWatched(this.element) && this.#markRead());
+    this.#frame = requestAnimationFrame(() => this.#ready && !this.#isSeeking && isWatched(this.element) && this.#markRead());
   }
 
   // Notes which messages are on the screen.

@@ -248,7 +248,7 @@ def test_threads(page, chat, team):
     team.post("bob", "lunch", "Pizza", "@ann Pizza", thread=root)
     page.check("thread", selector=".mentioned")
     page.press("Back")
-    page.check("room-with-threads", "View thread")
+    page.check("room-with-threads", selector=".thread-link")
 
 
 @pytest.mark.long

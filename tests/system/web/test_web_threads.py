@@ -104,7 +104,8 @@ def test_back_restores_the_position_and_the_focus(team, chat):
     post(team, "mara", "Pizza", thread=root)
     read_all(team)
     visit_link(chat, f"message={root}").find(".highlighted")
-    top = chat.wait(f"(document.querySelector('.timeline-scroller').scrollTop -= 90, {ROW}.getBoundingClientRect().top)", "Lunch?")
+    chat.run("document.querySelector('.timeline-scroller').scrollTop -= 90")
+    top = chat.wait(f"{ROW}.getBoundingClientRect().top", "Lunch?")
     for leave in lambda: chat.keys("Escape"), lambda: chat.ask("POST", "/back"), lambda: leave_thread(chat):
         chat.click(".replies")
         chat.shows("Lunch?", "Pizza")
@@ -202,8 +203,9 @@ def test_an_unsent_reply_survives_a_reload_a_refusal_and_the_deletion_of_its_roo
     chat.send("Soup")
     eventually(lambda: team.proxy.count("POST /v1/activities"), "the first attempt")
     delete(team, root)
-    team.proxy.rule = lambda request: "pass"
     chat.reload()
+    chat.find(".pending")
+    team.proxy.rule = lambda request: "pass"
     chat.reads("Not sent: the message that you replied to was deleted")
     leave_thread(chat)
     chat.find(".pending .thread-link")
@@ -242,6 +244,7 @@ def test_search_results_pins_mentions_quotes_and_notifications_open_the_thread(t
     chat.click("a.message-quote")
     is_in_thread(chat, root, "Pizza, @Ann Lee")
     chat.act("Pizza", "Pin")
+    eventually(lambda: team.request("ann", "GET", "/v1/messages?to=7b&pinned=true")["messages"], "the pin")
     for title, show_list in {"Search results": lambda: chat.type(".chat-header [type=search]", "Pizza\n"),
                              "Pinned messages": lambda: chat.choose("Pinned messages"),
                              "Mentions and replies": lambda: chat.click(".sidebar-mentions")}.items():
@@ -393,3 +396,36 @@ def test_the_page_continues_after_empty_folded_pages(team, chat):
     chat.enter("7b")
     has_replies(chat, 9)
     assert chat.run("return emptyPages") >= 4
+
+
+@pytest.mark.long
+def test_a_link_from_one_thread_to_another_leaves_the_room_unread(team, chat):
+    root = post(team, "bob", "Lunch?")
+    reply = post(team, "mara", "Pizza", thread=root)
+    post(team, "bob", "Tea?")
+    read_all(team)
+    chat.visit("ann", "10a").find("[title='Attach files']")
+    chat.enter("7b")
+    chat.act("Tea?", "'Reply in thread'")
+    chat.shows("Tea?")
+    post(team, "bob", "unseen")
+    chat.counts(_7b=1)
+    chat.run(HOLD_HISTORY + "location.hash = arguments[0]", f"stream?{team.key('7b')}&message={reply}")
+    chat.receives("unseen")
+    chat.run("""document.querySelector('.timeline-scroller').onscroll();
+        requestAnimationFrame(() => requestAnimationFrame(release));""")
+    is_in_thread(chat, root, "Pizza")
+    post(team, "bob", "also unseen")
+    chat.counts(_7b=2)
+
+
+@pytest.mark.long
+def test_a_phone_opens_its_keyboard_only_for_replying(team, chat):
+    post(team, "mara", "Pizza", thread=post(team, "bob", "Lunch?"))
+    chat.look(360, 640)
+    chat.tell("Emulation.setTouchEmulationEnabled", enabled=True)
+    chat.visit("ann", "7b").click(".thread-line")
+    chat.find(".thread-back:focus")
+    leave_thread(chat)
+    chat.act("Lunch?", "'Reply in thread'")
+    chat.find(f"{FIELD}:focus")
