@@ -142,9 +142,7 @@
     X(MESSAGE_NOTICE, false,                                                                                 \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
       "target, origin, number, body, thread) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "                \
-      "iif(?3 = 4, edited_ms, 0), id, origin, number, "                                                      \
-      "?6, thread "                                                                                          \
-      "FROM messages WHERE id = ?1")                                                                         \
+      "iif(?3 = 4, edited_ms, 0), id, origin, number, ?6, thread FROM messages WHERE id = ?1")               \
     X(MESSAGES_RESTAMP, false,                                                                               \
       "UPDATE messages SET elapsed_ms = ?2 WHERE id > coalesce("                                             \
       "(SELECT id FROM messages WHERE elapsed_ms < ?1 ORDER BY id DESC LIMIT 1), 0)")                        \
