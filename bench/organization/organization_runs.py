@@ -118,8 +118,8 @@ def parse(words: list[str]) -> argparse.Namespace:
     parser.add_argument("--earlier", type=program, metavar="HERALDD",
                         help=f"measure this build of {organization_page.RELEASE} with 5000 users, and rewrite {EARLIER.name}")
     parser.add_argument("--baseline", type=program, metavar="HERALDD",
-                        help=f"also measure the idle minute of this build of {organization_page.BASELINE} with the same 5000 users, "
-                             f"and rewrite {BASELINE.name}")
+                        help=f"also measure the idle minute of this build of {organization_page.BASELINE} with the same "
+                             f"5000 users, and rewrite {BASELINE.name}")
     parser.add_argument("--report", action="store_true", help="regenerate the page from the saved results")
     parser.add_argument("--urgent", action="store_true", help="run at the highest priority (nice -20); needs root")
     arguments = parser.parse_args(words)

@@ -9,13 +9,15 @@ ALWAYS, DEFAULT = "js-always", "js-default"     # JetStream with sync_interval=a
 SYSTEMS = (HERALD, EARLIER, ALWAYS, DEFAULT)
 SMALL, LARGE = "small", "large"                 # the variants of the history case
 FLOODED = "flooded"                             # the second variant of the account cases
+NO_THREADS, TYPICAL, LONG = "none", "typical", "long"   # the variants of the case with threads
+THREAD_MESSAGES = 400_000
 SUBSCRIBERS = 10                                # in each room
 
 
 @dataclasses.dataclass(frozen=True)
 class Case:
     name: str
-    kind: str                           # stored, history or accounts
+    kind: str                           # stored, history, threads or accounts
     title: str
     target: float                       # the highest acceptable ratio
     systems: tuple[str, ...] = (HERALD,)
@@ -40,6 +42,7 @@ CASES = [
     Case("stored-3-wide", "stored", "Three nodes, 1,000 publishers in 1,000 rooms", 0.5, SYSTEMS, nodes=3, rooms=1000,
          publishers=1000, quick=False, usual=False),
     Case("history", "history", "History", 1.5, variants=(SMALL, LARGE)),
+    Case("threads", "threads", "Threads", 2, variants=(NO_THREADS, TYPICAL, LONG)),
     Case("accounts-1", "accounts", "One node", 3, variants=(PLAIN, FLOODED), window=16),
     Case("accounts-3", "accounts", "Three nodes", 3, variants=(PLAIN, FLOODED), nodes=3, window=16, quick=False),
 ]

@@ -5,14 +5,17 @@ from collections.abc import Iterator
 from typing import Any
 
 from identity.identity_page import P99, RATE, RSS, disk
-from rooms.room_cases import ALWAYS, CASES, DEFAULT, FLOODED, LARGE, SMALL, Case
+from rooms.room_cases import ALWAYS, CASES, DEFAULT, FLOODED, LARGE, LONG, NO_THREADS, SMALL, THREAD_MESSAGES, TYPICAL, Case
 from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
-from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts
+from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts, with_range
 
 CPU, MESSAGES = ("message_cpu_us",), ("published_per_second",)
 PAGE, UNREAD = ("page_ms",), ("unread_ms",)
 STORING = {HERALD: "Herald", ALWAYS: "JetStream, sync always", DEFAULT: "JetStream, default sync"}
+THREAD_PAGES = {NO_THREADS: "50 messages without replies", TYPICAL: "50 threads of 1 to 14 replies",
+                LONG: "50 threads of 100 or more replies"}
+POSITIONS = {"newest": ("newest_us",), "random": ("random_us",)}
 MEMORY_TARGET = 1.1
 EARLIER_TARGET = 1.1
 
@@ -35,6 +38,12 @@ messages that are not yet on disk, which Herald never does."""
 HISTORY = """\
 The messages of 100 rooms are interleaved, and the database file is in the page cache. One HTTP client requests pages from random
 positions, and unread counts that all reach the limit of 100. The times are medians and include the Python client's overhead."""
+
+THREADS = f"""\
+Twelve rooms, four for each row, hold {THREAD_MESSAGES:,} interleaved messages. In the second row, 78% are replies.
+A client requests pages with `fold`, as the web UI does, and checks every count of replies. The newest page stays in SQLite's
+cache. The rows alternate, and show the server's CPU time. `--cases threads` runs only this part.
+Long threads cost more, because the server steps over every folded reply."""
 
 ACCOUNTS = """\
 100 connections create accounts without passwords. In the flood, 100 publishers each keep 16 stored messages in flight. The
@@ -85,6 +94,17 @@ def history_table(figures: Figures) -> list[str]:
           times(growth(figures, case, path))] for case in measured(figures, "history") for title, path in rows])
 
 
+def threads_table(figures: Figures) -> list[str]:
+    def cells(variant: str) -> Iterator[str]:
+        for path in POSITIONS.values():
+            yield cell(figures, "threads", HERALD, path, variant=variant)
+            ratios = figures.pairs("threads", path, (variant, HERALD), (NO_THREADS, HERALD))
+            yield with_range([] if variant == NO_THREADS else ratios)
+
+    return optional_table(["", "newest page, µs", "ratio", "random page, µs", "ratio"],
+                          [[title, *cells(variant)] for variant, title in THREAD_PAGES.items() if figures.has("threads")])
+
+
 def accounts_table(figures: Figures) -> list[str]:
     return optional_table(
         ["", "accounts/s", "p99, ms", "p99 ratio", "messages/s of the flood"],
@@ -102,6 +122,10 @@ def target_rows(figures: Figures) -> Iterator[list[str]]:
         yield judged("Page of 50, × a tenth of the history", growth(figures, case, PAGE), case.target)
         yield judged("Unread counts, × a tenth of the history", growth(figures, case, UNREAD), case.target)
         yield judged("Memory, × a tenth of the history", growth(figures, case, RSS), MEMORY_TARGET)
+    for case in measured(figures, "threads"):
+        for position, path in POSITIONS.items():
+            yield judged(f"50 threads, {position} page: CPU, × 50 messages without replies",
+                         paired_ratio(figures, case, path, (TYPICAL, HERALD), (NO_THREADS, HERALD)), case.target)
     for case in measured(figures, "accounts"):
         yield judged(f"{case.title}: p99 of account changes in a flood, × alone", flood_ratio(figures, case), case.target)
 
@@ -116,5 +140,6 @@ def page(results: dict[str, Any]) -> str:
         OPENING.format(rounds=results["rounds"]),
         *section("Stored messages", stored_table(figures), STORED.format(seconds=results["seconds"])),
         *section("History and unread counts", history_table(figures), HISTORY),
+        *section("Threads", threads_table(figures), THREADS),
         *section("Account changes during a flood of messages", accounts_table(figures), ACCOUNTS),
         *section("Hardware and configuration", setting(figures, disk(results)))])

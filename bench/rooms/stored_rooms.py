@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from identity.identity import disk_of, inquire
-from rooms import deployments, history_reads, rooms_page
+from rooms import deployments, history_reads, rooms_page, thread_reads
 from rooms.deployments import Deployment
-from rooms.room_cases import ALWAYS, CASES, FLOODED, LARGE, SUBSCRIBERS, SYSTEMS, Case
+from rooms.room_cases import ALWAYS, CASES, FLOODED, LARGE, SUBSCRIBERS, SYSTEMS, THREAD_MESSAGES, Case
 from shared import earlier, peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
 from shared.case_servers import CaseServers
@@ -98,6 +98,10 @@ def deploy(system: str, case: Case, variant: str, folder: pathlib.Path,
 
 def measure(system: str, case: Case, variant: str, arguments: Any) -> dict[str, Any]:
     key, seconds = (system, variant if case.kind == "history" else PLAIN), arguments.seconds or SECONDS
+    if case.kind == "threads":
+        server = arguments.servers.get(
+            case, key, lambda folder: thread_reads.server_with_threads(HERALDD, folder, THREAD_MESSAGES, processor(0)))
+        return thread_reads.measure_pages(server, variant, seconds)
     deployment = arguments.servers.get(case, key, lambda folder: deploy(system, case, variant, folder, arguments))
     if case.kind == "stored":
         return publish(deployment, case, "jetstream" if system in peers.JETSTREAM else "stored", seconds)
@@ -115,6 +119,8 @@ def run_once(system: str, case: Case, variant: str, arguments: Any) -> dict[str,
 
 
 def brief(result: dict[str, Any]) -> str:
+    if "newest_us" in result:
+        return "{newest_us:.0f} us CPU for the newest page, {random_us:.0f} us for a random page".format(**result)
     if "page_ms" in result:
         return "page {page_ms:.3f} ms, unread counts {unread_ms:.3f} ms, {server_rss:,} bytes of memory".format(**result)
     if "per_second" in result:
