@@ -122,7 +122,9 @@ def update(campaign, results, folder):
     path, names = folder / "results.json", {one["case"] for one in results["runs"]}
     if path.exists():
         saved = json.loads(path.read_text())
-        note = f"{results['facts']['versions'].partition(',')[0]}; {results['begun']}"
+        machine, before = (one["facts"].get("machine", "") for one in (results, saved))
+        hardware = f"{machine}; " if machine.partition(";")[0] != before.partition(";")[0] else ""
+        note = f"{results['facts']['versions'].partition(',')[0]}; {hardware}{results['begun']}"
         results = saved | {"runs": [one for one in saved["runs"] if one["case"] not in names] + results["runs"],
                            "packages": saved["packages"] | results["packages"],
                            "updates": saved.get("updates", {}) | dict.fromkeys(sorted(names), note)}

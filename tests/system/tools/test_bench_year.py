@@ -88,6 +88,9 @@ def test_an_update_replaces_only_its_own_cases(tmp_path):
     assert {(run["case"], run["result"]["cpu"]) for run in merged["runs"] if run["system"] == HERALD} == {
         ("store", 1), ("search", 1), ("idle", 2), ("erase", 2), ("expiry", 2)}
     assert "| case `idle` | heraldd at 2; today |" in year_page.page(merged)
+    elsewhere = results(["idle"], 3)
+    elsewhere["facts"]["machine"] = "ARM"
+    assert campaign.update(year_runs.CAMPAIGN, elsewhere, tmp_path)[0]["updates"]["idle"] == "heraldd at 3; ARM; today"
 
 
 @pytest.mark.parametrize("words", [["--update"], ["--update", "--cases", "idle", "--quick"], ["--earlier", "absent"],
