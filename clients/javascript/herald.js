@@ -386,13 +386,13 @@ async function readJson(response) {
 // --- Threads ---
 
 /**
- * Returns the features that every node has. An older server lacks the route.
+ * Returns the features that every node has. An older server lacks the route. With `isStrict`, a proxy's 404 is an error.
  * @param {Promise<any>} request The JSON of GET /v1/features. @returns {Promise<string[]>}
  */
-const featuresOf = (request) =>
+const featuresOf = (request, isStrict = false) =>
   request.then(
     ({ features }) => features,
-    (why) => (why instanceof Refused && why.status === 404 ? [] : Promise.reject(why)),
+    (why) => (why instanceof Refused && why.status === 404 && (why.code || !isStrict) ? [] : Promise.reject(why)),
   );
 
 /** @type {WeakSet<Herald>} The clients whose server is known to have threads. */
@@ -401,7 +401,7 @@ const haveThreads = new WeakSet();
 /** @param {Herald} herald @param {AbortSignal} [signal] */
 async function requireThreads(herald, signal) {
   if (haveThreads.has(herald)) return;
-  if (!(await featuresOf(herald.request("GET", "/v1/features", undefined, {}, signal))).includes("threads")) {
+  if (!(await featuresOf(herald.request("GET", "/v1/features", undefined, {}, signal), true)).includes("threads")) {
     const detail = "This server does not support threads. An admin must upgrade every node.";
     throw new Refused(501, { code: "threads_unsupported", detail }, 0);
   }

@@ -43,27 +43,26 @@ bool message_key_is_set(const struct message_key *key) {
     return memcmp(key->digest, none, sizeof none) != 0;
 }
 
-// Returns the length of the plain Mention at the start of minimal JSON, with the comma after it, or 0.
-static size_t mention_length(struct str json) {
-    const struct str start = STR("{\"type\":\"Mention\",\"name\":\"");
-    if (!str_starts_with(json, start.ptr)) return 0;
-    size_t end = start.len;
-    while (end < json.len && json.ptr[end] != '"') end += json.ptr[end] == '\\' ? 2 : 1;
-    if (end + 2 >= json.len || json.ptr[end + 1] != '}') return 0;
-    return json.ptr[end + 2] == ',' ? end + 3 : end + 2;
+// Returns the position of the first closing bracket that is outside a string, or the length.
+static size_t find_bracket(struct str json, size_t from) {
+    bool quoted = false;
+    for (size_t i = from; i < json.len; i += json.ptr[i] == '\\' ? 2 : 1) {
+        if (json.ptr[i] == '"') quoted = !quoted;
+        if (json.ptr[i] == ']' && !quoted) return i;
+    }
+    return json.len;
 }
 
 // A client mentions a thread's latest authors, who can change before it repeats a reply. The hash of a reply
-// therefore omits the mentions that start its `tag`. The pattern cannot match inside a string, where quotes are escaped.
+// therefore omits the contents of its first array `tag`. The activity is JSON without whitespace.
 static uint64_t hash_content(const struct secret_table_key *room, const struct change *change) {
     const struct str json = change->value, field = STR("\"tag\":[");
     const char *found =
         change->extension.in_thread && json.len > 0 ? memmem(json.ptr, json.len, field.ptr, field.len) : NULL;
     if (found == NULL) return secret_table_hash(room, json);
     const struct str before = {json.ptr, (size_t)(found - json.ptr) + field.len};
-    struct str after = {json.ptr + before.len, json.len - before.len};
-    for (size_t len; (len = mention_length(after)) > 0;)
-        after = (struct str){after.ptr + len, after.len - len};
+    size_t end = find_bracket(json, before.len);
+    const struct str after = {json.ptr + end, json.len - end};
     return secret_table_hash(room, before) + secret_table_hash(room, after);
 }
 

@@ -22,10 +22,10 @@ class OlderServer:
                 elif path == "/v1/features" and features is not None:
                     self.respond("application/json", json.dumps({"features": features}))
                 else:
-                    self.send_error(404)
+                    self.respond("application/problem+json", json.dumps({"code": "no_such_resource"}), 404)
 
-            def respond(self, media_type: str, body: str) -> None:
-                self.send_response(200)
+            def respond(self, media_type: str, body: str, status: int = 200) -> None:
+                self.send_response(status)
                 self.send_header("Content-Type", media_type)
                 self.end_headers()
                 self.wfile.write(body.encode())

@@ -390,12 +390,12 @@ class _Exchange:
         client._doubts_clock = clock < min(self.known, client.clock)
 
 
-def _features(get: Callable[[str], _Steps[Any]]) -> _Steps[list[str]]:
-    """Returns the features that every node has. An older server lacks the route."""
+def _features(get: Callable[[str], _Steps[Any]], strict: bool = False) -> _Steps[list[str]]:
+    """Returns the features that every node has. An older server lacks the route. With `strict`, a proxy's 404 is an error."""
     try:
         return list((yield from get("/v1/features"))["features"])
     except Refused as refused:
-        if refused.status != 404:
+        if refused.status != 404 or (strict and not refused.code):
             raise
         return []
 
@@ -405,7 +405,7 @@ def _get(path: str) -> _Steps[Any]:
 
 
 def _require_threads(client: _Client, get: Callable[[str], _Steps[Any]]) -> _Steps[None]:
-    if not client._has_threads and "threads" not in (yield from _features(get)):
+    if not client._has_threads and "threads" not in (yield from _features(get, strict=True)):
         raise _refused(501, "threads_unsupported", "this server does not support threads; an admin must upgrade every node")
     client._has_threads = True
 
@@ -890,6 +890,9 @@ class _Requests(_Client):
         page: Page = yield from _get("/v1/messages" + _query(to=to, **query))
         return page
 
+    def _features(self) -> _Steps[list[str]]:
+        return _features(_get)
+
     def _prepare_reply(self, message: _Publication) -> _Steps[None]:
         return message.prepare_reply()
 
@@ -1303,14 +1306,6 @@ class Herald(_Client):
                         return
                     yield feed.parse(line)
 
-    def _features(self) -> list[str]:
-        try:
-            return list(self.request("GET", "/v1/features")["features"])
-        except Refused as refused:
-            if refused.status != 404:
-                raise
-            return []
-
     def messages(self, to: str | None = None, **query: Any) -> Iterator[Message]:
         """Yields the messages of all pages of history()."""
         direction = "before" if query.get("after") is None else "after"
@@ -1361,6 +1356,7 @@ class Herald(_Client):
 
     identify = _blocking(_Requests.identify)
     history = _blocking(_Requests.history)
+    _features = _blocking(_Requests._features)
     _prepare_reply = _blocking(_Requests._prepare_reply)
     edit = _blocking(_Requests.edit)
     react = _blocking(_Requests.react)

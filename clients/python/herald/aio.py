@@ -332,14 +332,6 @@ class AsyncHerald(_Client):
                     for line in lines:
                         yield line + b"\n"
 
-    async def _features(self) -> list[str]:
-        try:
-            return list((await self.request("GET", "/v1/features"))["features"])
-        except Refused as refused:
-            if refused.status != 404:
-                raise
-            return []
-
     async def messages(self, to: str | None = None, **query: Any) -> AsyncIterator[Message]:
         direction = "before" if query.get("after") is None else "after"
         while True:
@@ -386,6 +378,7 @@ class AsyncHerald(_Client):
 
     identify = _awaitable(_Requests.identify)
     history = _awaitable(_Requests.history)
+    _features = _awaitable(_Requests._features)
     _prepare_reply = _awaitable(_Requests._prepare_reply)
     edit = _awaitable(_Requests.edit)
     react = _awaitable(_Requests.react)

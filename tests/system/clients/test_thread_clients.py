@@ -54,15 +54,17 @@ def site(start, home):
     return Discussion(start, home)
 
 
-def test_a_key_ignores_only_the_mentions_of_a_reply(site):
+def test_a_key_ignores_only_the_tags_of_a_reply(site):
     def note(*names, **more):
         return {"object": {"tag": [{"type": "Mention", "name": name} for name in names], **more}}
 
     with Herald(site.direct, *site["ann"].user) as ann:
         assert len({ann.publish(note(*names), "7b", thread=site.root, key="reply")["id"] for names in ([], TAGGED)}) == 1
+        other_form = note(tag=[{"name": '@a]"]\\', "href": "b", "type": "Mention"}])
+        assert ann.publish(other_form, "7b", thread=site.root, key="reply")["id"] == site.messages()[-1]["id"]
         ann.publish(note(), "7b", key="plain")
         for activity, thread, key in ((note("@bob"), None, "plain"), (note(content="other"), site.root, "reply"),
-                                      (note(tag=[{"type": "Mention", "name": "@bob", "href": "b"}]), site.root, "reply")):
+                                      (note("@bob]", to=["@bob"]), site.root, "reply")):
             with pytest.raises(Refused, match="another message"):
                 ann.publish(activity, "7b", thread=thread, key=key)
 
@@ -194,6 +196,19 @@ def test_the_command_shows_threads_and_explains_mistakes(site):
     assert "not in this room" in site.run(*post, "text", status=REFUSED)
     assert "stopped at line 1" in site.run(*post, "-", input="one\ntwo\n", status=REFUSED)
     assert len(site.messages()) == 12
+
+
+def test_a_reply_outlasts_the_404_of_a_proxy_that_has_lost_the_server(site):
+    with Herald(site.address, *site["ann"].user) as ann:
+        ann.publish("connected", "7b")
+        site.proxy.fail_once("GET /v1/features", "404")
+        ann.publish("Python", "7b", thread=site.root)
+    site.node("""
+        const ann = await signedIn("ann");
+        await ann.publish("connected", "7b");
+        await act("fail_once", "GET /v1/features", "404");
+        await ann.publish("JavaScript", "7b", { thread });""", thread=site.root)
+    assert [one.get("thread") for one in site.messages()[-4:]] == [None, site.root] * 2
 
 
 @pytest.mark.parametrize("features", [None, ["rooms"]])
