@@ -48,10 +48,14 @@ def page(school, query="", login="x", room="to=7b"):
     return send(school, login, "GET", f"/v1/messages?{room}&{query}".rstrip("&")).json
 
 
-def texts(*arguments, **more):
-    """Returns the texts of a page, each followed by its number of replies."""
-    return [message["activity"]["content"] + (f"+{message['replies']['count']}" if "replies" in message else "")
-            for message in page(*arguments, **more)["messages"]]
+def texts(school, query="", *arguments, **more):
+    """Returns the texts, each followed by its number of replies. A search on a busy machine can take several pages."""
+    found = page(school, query, *arguments, **more)
+    messages = found["messages"]
+    while found["next"] is not None:
+        found = page(school, f"{query}&before={found['next']}", *arguments, **more)
+        messages += found["messages"]
+    return [one["activity"]["content"] + (f"+{one['replies']['count']}" if "replies" in one else "") for one in messages]
 
 
 @pytest.mark.quick

@@ -113,7 +113,7 @@ static void a_database_failure_is_reported(void **state) {
         }
 }
 
-static void the_migration_keeps_the_digest_and_the_digest_covers_threads(void **state) {
+static void a_migrated_database_equals_a_new_one_and_the_digest_covers_threads(void **state) {
     struct place *place = *state;
     struct secret_digest before, after;
     uint64_t root = done(place->store, replying(ANN, 0, "root"));
@@ -139,7 +139,7 @@ int main(void) {
         CHAT_TEST(replies_appear_when_their_root_expires_and_stay_after_its_removal),
         CHAT_TEST(a_series_of_counts_skips_the_messages_between_roots),
         CHAT_TEST(a_database_failure_is_reported),
-        CHAT_TEST(the_migration_keeps_the_digest_and_the_digest_covers_threads),
+        CHAT_TEST(a_migrated_database_equals_a_new_one_and_the_digest_covers_threads),
     };
     return cmocka_run_group_tests_name("threads", tests, NULL, NULL);
 }
