@@ -3916,7 +3916,7 @@ paths:
         - name: mentions
           in: query
           schema: {type: boolean, default: false}
-          description: "Return only mentions of the user, which include replies and `@all`, but not those by blocked users."
+          description: "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."
         - name: thread
           in: query
           schema: {type: integer, format: int64, minimum: 1}

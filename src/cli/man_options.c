@@ -188,11 +188,12 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "This works for one room message. Repeating the command with the same key and content prints the "
         "same ID and posts nothing. A key has 1 to 255 printable ASCII characters, without spaces or quotes.",
     [CLI_OPTION_as] = "This works for one message with --to, through the HTTP API.",
-    [CLI_OPTION_thread] = "It needs --to or --with. ID is the thread's first message or any reply. `post` "
-                          "then uses the HTTP API. "
-                          "A text notifies the authors of the first message and of the last ten replies at "
-                          "the command's start. "
-                          "JSON is posted as it is.",
+    [CLI_OPTION_thread] =
+        "It needs --to or --with. ID is the thread's first message or any reply. `post` "
+        "then uses the HTTP API, where a saved password applies to HERALD_SERVERS but not to --server. "
+        "A text notifies the authors of the first message and of the last ten replies at "
+        "the command's start. "
+        "JSON is posted as it is.",
     [CLI_OPTION_attach] =
         "It needs --to or --with. PATH must be a regular file, and is uploaded through the HTTP API. The "
         "text is optional, and must be given as arguments. An argument that names an existing file is "

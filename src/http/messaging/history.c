@@ -20,7 +20,7 @@ static bool read_id(struct call *call, const char *parameter, bool *found, uint6
     if (!call_parameter(call, parameter, found, &value)) return false;
     if (!*found || (text_parse_u64(value, id) && *id <= MESSAGE_ID_MAX)) return true;
     call_problem(call, PROBLEM_PARAMETER,
-                 "the value must be a message ID, such as \"next\" of the previous page", parameter);
+                 "the value must be a message ID, such as \"next\" of a page or a read marker", parameter);
     return false;
 }
 
@@ -164,7 +164,7 @@ static const struct openapi_parameter parameters[] = {
     {"pinned", "query", "{type: boolean, default: false}",
      "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
     {"mentions", "query", "{type: boolean, default: false}",
-     "Return only mentions of the user, which include replies and `@all`, but not those by blocked users."},
+     "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
      "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."},
     {"fold", "query", "{type: integer, format: int64, minimum: 0}",

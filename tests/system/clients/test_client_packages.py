@@ -38,7 +38,7 @@ def repository(tmp_path):
     shutil.copytree(ROOT / "examples", folder / "examples", symlinks=True)
     for name in ("package.json", "LICENSE", "README.md", ".gitignore"):
         shutil.copy(ROOT / name, folder)
-    for words in ("init", "add --all", "-c user.name=test -c user.email=test@example.org commit --message=test"):
+    for words in ("init -b main", "add --all", "-c user.name=test -c user.email=test@example.org commit --message=test"):
         run("git", *words.split(), cwd=folder)
     return folder
 
@@ -84,7 +84,8 @@ def test_the_packages_have_the_version_of_the_server():
 @SOURCES
 def test_the_npm_package_installs_and_runs_the_bot(setup, repository, project, source):
     npm = ["node", f"{tool('npm-tool', 'npm')}/bin/npm-cli.js", "--offline", f"--cache={project.parent / 'cache'}"]
-    wanted = re.search(r"(?m)^npm install (.*)$", MANUAL)[1].replace("REPOSITORY", repository.as_uri())
+    wanted = re.search(r"(?m)^npm install (.*)$", MANUAL)[1].replace("COMMIT", "main")
+    wanted = wanted.replace("REPOSITORY", repository.as_uri())
     (project / "package.json").write_text('{"type": "module"}')
     run(*npm, "install", repository / run(*npm, "pack", cwd=repository) if source == "archive" else wanted, cwd=project)
     installed = project / "node_modules" / "herald-client"
@@ -132,7 +133,8 @@ def check_typescript(setup, project):
 
 @SOURCES
 def test_the_python_package_installs_and_runs_the_bot(setup, repository, project, source):
-    wanted = re.search(r'(?m)^pip install "(.*)"$', MANUAL)[1].replace("REPOSITORY", repository.as_uri())
+    wanted = re.search(r'(?m)^pip install "(.*)"$', MANUAL)[1].replace("COMMIT", "main")
+    wanted = wanted.replace("REPOSITORY", repository.as_uri())
     if source == "archive":
         run(sys.executable, "-m", "build", "--no-isolation", "--outdir", project, "clients/python", cwd=repository)
         wanted = next(project.glob("*.whl"))
