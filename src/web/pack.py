@@ -141,9 +141,9 @@ class Joiner:
         if other := re.search(r"(?m)^(import|export) .*", code):
             sys.exit(f"pack.py: cannot join {module}; "
                      f"use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
-        aliases = ", ".join(f"{name}: {self.alias(module, name)}" for name in names)
+        aliases = ", ".join(self.alias(module, name) for name in names)
         start = "await (async " if module in WAITING_MODULES else "("
-        return f"export const {{ {aliases} }} = {start}() => {{\n{code}return {{ {', '.join(names)} }};\n}})();\n"
+        return f"export const [{aliases}] = {start}() => {{\n{code}return [{', '.join(names)}];\n}})();\n"
 
     def redirect(self, module: str) -> bytes:
         """Returns a module that stays a file of its own. It imports the joined modules from the files that hold them."""
