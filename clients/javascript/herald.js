@@ -1093,7 +1093,7 @@ class Pending {
       throw new TypeError("A message is a string or an object.");
     }
     if (thread !== undefined && (this.isPublic || !Number.isSafeInteger(thread) || thread < 1)) {
-      throw new TypeError("`thread` needs a room, and the ID of a message in that room.");
+      throw new TypeError("`thread` needs a room, and must be a number: the ID of a message in that room.");
     }
     this.thread = thread;
     this.replied = replied;

@@ -439,7 +439,7 @@ class _Publication:
         self.client = client
         self.is_public = room.get("to") is None and room.get("with_") is None
         if thread is not None and (self.is_public or type(thread) is not int or thread < 1):
-            raise ValueError("`thread` needs a room, and the ID of a message in that room")
+            raise ValueError("`thread` needs a room, and must be a number: the ID of a message in that room")
         self.room, self.thread, self.replied = room, thread, replied or {}
         if isinstance(files, (str, Mapping)):
             raise TypeError("`files` is a list of files or of their IDs")

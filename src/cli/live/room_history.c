@@ -198,6 +198,7 @@ static enum exits print_history(struct history_reader *reader) {
     else if (reader->after == NONE && reader->limit != NONE)
         outcome = find_latest(reader);
     uint64_t position = reader->after != NONE ? reader->after : 0;
+    bool is_from_start = position == 0;
     for (bool done = false; outcome == EXIT_DONE && !done && position < reader->before;) {
         const struct value *page;
         outcome = fetch_page(&reader->api, "after", &position,
@@ -205,6 +206,8 @@ static enum exits print_history(struct history_reader *reader) {
         if (outcome == EXIT_DONE) outcome = print_page(reader, page, &done);
     }
     if (outcome != EXIT_DONE || reader->pipe_closed) return outcome;
+    if (reader->last == 0 && is_from_start && thread_option(args) != NULL)
+        say("no message found in thread %s; check the ID and the room", thread_option(args));
     if (reader->has_older) say("for older messages, add --before %" PRIu64, reader->after + 1);
     if (reader->has_newer) say("for newer messages, use --after %" PRIu64, reader->last);
     return args_listed(args, CLI_OPTION_mark_read) != NULL && reader->last > 0 ? move_marker(reader)

@@ -283,7 +283,10 @@ void activities_post(struct call *call) {
         !history_read_thread(call, &request.thread) || !edit_key(call, &request.key))
         return;
     if (request.to.ptr != NULL || request.with.ptr != NULL) request.command = COMMAND_ROOM_MESSAGE;
-    if (take_files(call, files, &request)) submit(publication, &request);
+    if (request.thread != 0 && request.command != COMMAND_ROOM_MESSAGE)
+        call_problem(call, PROBLEM_FIELD, "threads belong to a room; add to=ROOM or with=USER", "thread");
+    else if (take_files(call, files, &request))
+        submit(publication, &request);
 }
 
 // Edits or deletes the message that the path names.

@@ -185,6 +185,9 @@ def test_the_command_shows_threads_and_explains_mistakes(site):
     lines = site.run("history", "--with", "bob", "--thread", reply, "--json").splitlines()
     assert [json.loads(line)["id"] for line in lines] == [root, reply]
     assert "bob: root (11 replies)\n" in site.run("history", "--to", "7b", "--thread", site.root)
+    elsewhere = herald_run(site.home, "history", "--to", "7b", "--thread", root, "--server", site.address,
+                           HERALD_TOKEN=site.access_token("ann"))
+    assert (elsewhere.returncode, elsewhere.stdout) == (DONE, "") and "check the ID and the room" in elsewhere.stderr
 
     for command in ("post", "text"), ("history",):
         assert "needs a room" in site.run(*command, "--thread", root, status=USAGE)

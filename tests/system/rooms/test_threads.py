@@ -151,6 +151,7 @@ def test_a_thread_that_cannot_be_honoured_is_refused(start):
     school.change_group("7b", history=False)
     for answer in *refused, attempt(school, "live", root):
         assert (answer.status, answer.json["field"]) == (422, "thread")
+    assert "add to=ROOM" in send(school, "x", "POST", f"/v1/activities?thread={root}", {}).json["detail"]
 
 
 def test_server_sent_events_name_the_thread(start, school):
