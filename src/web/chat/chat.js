@@ -482,8 +482,8 @@ class ChatView {
     } else if (key !== "Escape") return;
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);
     else if (this.#showsLinks || (this.#panel && !wide.matches)) this.#closePanel();
-    else if (event.target === this.#searchField) return;
     else if (open.thread) event.repeat || open.leaveThread();
+    else if (event.target === this.#searchField) return;
     // A key that was held to close something else must not also mark the room as read.
     else if (open.available && !event.repeat) {
       open.timeline.markAllRead();
@@ -507,6 +507,7 @@ class ChatView {
 
   /** @param {ChatMessage} message */
   quote(message) {
+    if (message.thread && !this.#open?.thread) this.openThread(message.thread, message.id);
     this.#open?.composer?.quote(message);
   }
 

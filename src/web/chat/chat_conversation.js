@@ -25,7 +25,8 @@ export class Conversation {
   composer = null;
   #isLeaving = false;
   #back = make("button", { className: "bare thread-back", onclick: () => this.leaveThread() }, icon("down"), t("Back"));
-  #bar = make("div", "thread-bar", this.#back, make("h2", {}, t("Thread")));
+  /** @type {Set<number>} The threads that the user has opened. */
+  #visited = new Set();
   #state;
   #host;
 
@@ -92,7 +93,8 @@ export class Conversation {
     const hasPosition = returns && roomTimeline.resume();
     if (!this.available || room.loading) return false;
     if (hasPosition && !id) return roomTimeline.element.contains(document.activeElement);
-    this.timeline.open(id);
+    this.timeline.open(id, thread && !this.#visited.has(thread) ? roomTimeline.firstNewReply(thread) : undefined);
+    this.#visited.add(thread);
     if (thread && !roomTimeline.isReady) roomTimeline.open();
     return false;
   }
@@ -143,7 +145,7 @@ export class Conversation {
       });
     fill(
       body,
-      this.thread > 0 && this.#bar,
+      this.thread > 0 && make("div", "thread-bar", this.#back, make("h2", {}, t("Thread")), timeline.subject),
       notice ?? timeline.element,
       timeline.receipt.element,
       this.composer?.element,

@@ -5,7 +5,7 @@ import { box, destructive, focusedCloser, form, make, name } from "../dom.js";
 import { t } from "../language.js";
 
 /** @param {ChatState} state @param {ChatMessage} message */
-export function confirmDeletion({ herald, people }, message) {
+export function confirmDeletion({ herald, people, replies }, message) {
   const dialog = box(
     t("Delete message?"),
     make(
@@ -16,6 +16,7 @@ export function confirmDeletion({ herald, people }, message) {
       name(messageExcerpt(message, people)),
     ),
     make("p", "soft", t("The message is deleted for everyone. This cannot be undone.")),
+    replies.of(message.id) > 0 && make("p", "soft", t("Its replies remain, and appear in the conversation.")),
     destructive(
       form(
         [],

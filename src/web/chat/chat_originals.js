@@ -22,6 +22,13 @@ export class Originals {
     return this.#found.get(id);
   }
 
+  // Works like get(), but leaves the time of the request to `schedule`.
+  /** @param {number} id @param {(load: () => void) => void} schedule */
+  getLater(id, schedule) {
+    if (!this.#requests.has(id)) schedule(() => this.load(id));
+    return this.#found.get(id);
+  }
+
   /** @param {number} id */
   load(id) {
     /** @type {Promise<unknown>} */

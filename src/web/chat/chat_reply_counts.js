@@ -1,5 +1,6 @@
 // The number of replies in each thread. A page of history reports the count up to its newest reply, and the replies that arrive
-// live after that reply are added. Nothing shows whether a page includes a deletion, so a deletion makes the page ask again.
+// live after that reply are added. Nothing shows whether that count reflects a deletion, so the root is requested again if the
+// server may have counted the deleted reply.
 
 // The server stops counting here.
 export const REPLIES_MAX = 100;
@@ -44,6 +45,13 @@ export class ReplyCounts {
     return total(entry);
   }
 
+  // Returns the time of a thread's latest reply. An ID is a time in microseconds.
+  /** @param {number} root */
+  latestAt(root) {
+    const { last, live } = this.#use(root);
+    return Math.max(last, ...live) / 1000;
+  }
+
   /** @param {WireMessage} message A message of the history. @param {number} counted The version when it was requested. */
   learn({ id = 0, replies }, counted) {
     const entry = (replies || this.#entries.has(id)) && this.#use(id);
@@ -56,11 +64,13 @@ export class ReplyCounts {
     entry.live = [...new Set(entry.live).add(id)].slice(-REPLIES_MAX);
   }
 
-  /** @param {number} root @param {number} id */
-  delete(root, id) {
+  /** @param {number} root @param {number} id @param {boolean} isLoading Whether a request for history is under way. */
+  delete(root, id, isLoading) {
     const entry = this.#use(root);
+    if (isLoading || id <= entry.last || entry.live.length === REPLIES_MAX) entry.outdated = ++this.version;
+    // The last reply stays counted until the response, because its button may be the only way into the thread.
+    if (id <= entry.last && entry.count > 1 && entry.count < REPLIES_MAX) entry.count--;
     entry.live = entry.live.filter((other) => other !== id);
-    entry.outdated = ++this.version;
   }
 
   // Lets the next page of history replace the live replies too, because their deletion may have been missed.

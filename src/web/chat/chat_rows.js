@@ -11,8 +11,8 @@ import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
 import { REPLIES_MAX } from "./chat_reply_counts.js";
 import { threadKey, threadOf } from "./chat_room.js";
-import { hasThreads, repliesButton, repliesLabel, threadLine, threadLink } from "./chat_threads.js";
-import { make } from "../dom.js";
+import { draftLine, draftsIn, hasThreads, repliesButton, repliesLabel, summary, threadLine, threadLink } from "./chat_threads.js";
+import { fill, make } from "../dom.js";
 import { t } from "../language.js";
 
 // Consecutive messages from one user within this time share a heading.
@@ -44,6 +44,8 @@ export class Rows {
   #context;
   #changed;
   element = make("ol");
+  // The start of a thread's root, which stays visible above a long thread.
+  subject = make("span", "soft small cut-short");
 
   /** @param {import("./chat_message.js").MessageContext} context @param {() => void} changed */
   constructor(context, changed) {
@@ -68,12 +70,22 @@ export class Rows {
     return !thread && hasThreads(state, room);
   }
 
-  // Resolves once the messages can be drawn with their final height.
+  // Resolves once the messages can be drawn. A line does not wait for its root, but an older reply has no row without the response.
   /** @param {ChatMessage[]} messages */
   async prepare(messages) {
-    const roots = new Set(this.#foldsReplies ? messages.flatMap(({ thread }) => thread || []) : []);
-    for (const { id } of messages) roots.delete(id);
-    await Promise.all([this.#context.state.waitForAttachments(messages), ...Array.from(roots, (id) => this.originals.load(id))]);
+    const ids = new Set(messages.map(({ id }) => id)),
+      waits = [this.#context.state.waitForAttachments(messages)];
+    for (const { id, thread } of this.#foldsReplies ? messages : []) {
+      const root = thread && !ids.has(thread) ? this.originals.load(thread) : null;
+      if (id <= (this.fold ?? 0)) waits.push(root);
+    }
+    await Promise.all(waits);
+  }
+
+  // Returns a reply's root. If prepare() has not requested it, the reply has arrived live, and so on every page at once.
+  /** @param {number} id */
+  #root(id) {
+    return this.#window.get(id) ?? this.originals.getLater(id, (load) => this.#context.state.soon(`root ${id}`, load));
   }
 
   // Returns a quoted message or a root. The window's messages are not remembered, because a reload drops the purged ones.
@@ -93,7 +105,7 @@ export class Rows {
     this.#window = new Map(messages.map((message) => [message.id, message]));
     for (const message of messages) {
       const { id, thread, login, actor, kind, text } = message,
-        isFolded = thread > 0 && this.#foldsReplies && this.#original(thread) !== null;
+        isFolded = thread > 0 && this.#foldsReplies && this.#root(thread) !== null;
       if (isFolded && id <= (this.fold ?? 0)) continue;
       if (this.filter && !fold(`${login} ${state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.filter))
         continue;
@@ -128,12 +140,10 @@ export class Rows {
    * @param {import("./chat_joins.js").Joins | null} [joins]
    */
   draw(messages, { hasOlder, hasNewer, newAfter }, joins) {
-    const { state, thread } = this.#context,
+    const { state, room, thread } = this.#context,
       { people } = state,
       put = this.#put,
-      drafts = Object.keys(sessionStorage)
-        .filter((key) => key.startsWith(`${state.herald.me?.uuid} draft `))
-        .map(threadOf);
+      drafts = draftsIn(state, room);
     [this.#previous, this.#rows, this.#lines] = [this.#rows, new Map(), new Map()];
     /** @type {ChatMessage | undefined} The previous message, if the next one can continue its run. */
     let before;
@@ -166,6 +176,10 @@ export class Rows {
     if (this.filter && !date) put("none", [], () => separator(t("No recent message matches your search."), "day"));
     if (!hasNewer)
       this.#putPending(!putJoins?.(Infinity) && before !== undefined && state.isOwn(before) && Date.now() - before.at < RUN_MS);
+    for (const id of hasNewer || thread ? [] : drafts)
+      if (id && !this.#window.has(id)) put(`draft ${id}`, [], () => draftLine(id, this.#context));
+    const root = thread ? (hasOlder ? this.#original(thread) : this.#window.get(thread)) : null;
+    fill(this.subject, ...(root ? summary(root, people) : []));
     this.#previous.clear();
     arrange(
       this.element,
@@ -176,7 +190,7 @@ export class Rows {
   /** @param {ChatMessage[]} replies @param {ChatMessage} target */
   #putLine(replies, target) {
     const { people } = this.#context.state,
-      root = this.#original(target.thread),
+      root = this.#root(target.thread),
       authors = JSON.stringify(replies.concat(root ?? []).map((message) => people.authorOf(message))),
       inputs = [replies.length, replies.at(-1), target, root, authors, /[@＠]/.test(root?.text ?? "") && people.version],
       row = this.#put(`line ${replies[0].key}`, inputs, () => threadLine(replies, target, root, this.#context));
@@ -192,15 +206,18 @@ export class Rows {
       folds = this.#foldsReplies;
     const user = people.authorOf(message),
       original = this.#original(quotedId(message)),
-      root = this.#original(folds ? message.thread : 0),
+      root = folds && message.thread ? this.#root(message.thread) : undefined,
       fileCount = marks.files(id).length,
-      count = state.replies.of(id, () => state.persist(() => state.pages.find(room, id)).then(this.#changed));
+      recount = () => state.persist(() => state.pages.find(room, id)).then(this.#changed),
+      count = state.replies.of(id, () => state.soon(`replies ${id}`, recount)),
+      day = folds && count ? dayLabel(state.replies.latestAt(id)) : "";
     const inputs = [
       message,
       first,
       original,
       root,
       folds && count,
+      day,
       folds && hasDraft,
       offersThreads(context),
       earlier.length,
@@ -222,7 +239,7 @@ export class Rows {
         body = row.querySelector(".message-body"),
         old = this.#previous.get(key)?.element;
       if (folds && message.thread) body?.prepend(threadLink(message, root, context));
-      if (folds && (count || hasDraft)) body?.append(repliesButton(message, count, hasDraft, context));
+      if (folds && (count || hasDraft)) body?.append(repliesButton(message, count, day, hasDraft, context));
       for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
       if (old?.classList.contains("highlighted")) row.classList.add("highlighted");
       return state.attachments?.keepPlayers(row, old) ?? row;

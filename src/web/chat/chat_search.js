@@ -299,6 +299,7 @@ export class Search {
           "soft small",
           ...withNodes(room.isDirect ? t("With {name}") : t("In {name}"), { name: name(room.title) }),
           ` · ${dayLabel(message.at)}, ${hour(message.at)}`,
+          message.thread > 0 && ` · ${t("Thread")}`,
         ),
         make("b", {}, name(displayName(this.#state.people.authorOf(message))), badge),
         this.#excerpt(message),

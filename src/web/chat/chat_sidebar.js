@@ -1,6 +1,5 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
 import { avatarOf } from "../avatar.js";
-import { draftOf } from "./chat_composer.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { fold, matchesUser } from "./chat_people.js";
@@ -8,6 +7,7 @@ import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
 import { Suggestions, userChoice } from "./chat_suggestions.js";
+import { draftsIn } from "./chat_threads.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 import { locale, t, tn } from "../language.js";
 
@@ -151,7 +151,7 @@ export class Sidebar {
     const { rooms, herald, outbox, features, direct: policy } = this.#state;
     /** @param {Room} room */
     const hasUnsent = (room) =>
-      draftOf(herald, room).get() !== null || outbox.within(room.key).some(({ state }) => state !== "sent");
+      draftsIn(this.#state, room).length > 0 || outbox.within(room.key).some(({ state }) => state !== "sent");
     // A room that the user has left stays listed while it holds unsent text. An archived room is reached through the dialogs.
     const listed = [...rooms.values()].filter(
       (room) =>
@@ -190,11 +190,14 @@ export class Sidebar {
   #entry(room, current, unsent) {
     let entry = this.#entries.get(room);
     if (!entry) {
-      const link = make("a", { href: room.href });
+      const link = make("a");
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
     const { title, unread, unreadMentions: mentions, hasActivity, level } = room,
+      // A room that the user has left shows no messages, so nothing else leads to the draft of a thread.
+      href = room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
       look = JSON.stringify([
+        href,
         title,
         room.info?.user_room,
         room.info?.private,
@@ -211,6 +214,7 @@ export class Sidebar {
       ]);
     if (look === entry.look) return entry.item;
     entry.look = look;
+    entry.link.setAttribute("href", href);
     entry.link.ariaCurrent = current ? "page" : null;
     entry.link.className = level === "none" ? "silent" : unread || hasActivity ? "unread" : "";
     fill(

@@ -51,7 +51,7 @@ const ASSUMED_USERS = 5000;
  */
 
 // Adds a key to a set, and drops the oldest key if the set is full. Returns whether the key is new.
-/** @param {Set<string>} keys @param {string} key */
+/** @param {Set<unknown>} keys @param {unknown} key */
 function remember(keys, key) {
   if (keys.has(key)) return false;
   keys.add(key);
@@ -116,7 +116,7 @@ export class ChatState {
   #losses = 0;
   // Whether a room list may count messages that the subscription will not deliver, such as imported ones.
   #expectsUndelivered = false;
-  /** @type {Set<string>} The kinds of tasks that wait for their random delay. */
+  /** @type {Set<unknown>} The kinds of tasks that wait for their random delay. */
   #delayed = new Set();
   #closed = new AbortController();
   #observer;
@@ -561,7 +561,7 @@ export class ChatState {
         return event.details.missed ? this.#catchUp(event.details.missed, true) : this.#applyDetails(event.details);
       case "changed":
         this.#blockedIsKnown = false;
-        this.#spread("changed", SOON, () => this.#reloadSettings());
+        this.soon("changed", () => this.#reloadSettings());
     }
     this.#observer.changed();
   }
@@ -581,7 +581,7 @@ export class ChatState {
       known = this.#losses;
       await pause(LOSS_PERIOD_MS);
     }
-    this.#spread("loss", SOON, () => {
+    this.soon("loss", () => {
       this.#losses = 0;
       // A room without an unread mention cannot have lost one.
       this.#searched = new Set([...this.#searched].filter((room) => room.unreadMentions === 0));
@@ -654,8 +654,14 @@ export class ChatState {
     });
   }
 
+  // Runs a request that an event has made necessary on many pages at once.
+  /** @param {unknown} kind @param {() => void} task */
+  soon(kind, task) {
+    this.#spread(kind, SOON, task);
+  }
+
   // Runs a task after a random delay, unless a task of the same kind is waiting.
-  /** @param {string} kind @param {number} share The part of the usual period. @param {() => void} task */
+  /** @param {unknown} kind @param {number} share The part of the usual period. @param {() => void} task */
   async #spread(kind, share, task) {
     const users = this.directory?.info?.members ?? ASSUMED_USERS;
     if (!remember(this.#delayed, kind)) return;
@@ -741,7 +747,7 @@ export class ChatState {
   /** @param {string} key */
   #delete(key, thread = 0) {
     const id = storedId(key);
-    if (thread) this.replies.delete(thread, id);
+    if (thread) this.replies.delete(thread, id, this.#requests.size > 0);
     remember(this.#deleted, key);
     this.pages.forgetPrefetched();
     for (const room of this.rooms.values()) {
@@ -749,8 +755,7 @@ export class ChatState {
       room.mentions.delete(id);
       // The event does not name the room, so any count of the server may have included the message, even one that is still loading.
       const mayCount = room.info?.unread && (!id || (id > room.read && id <= room.info.last));
-      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount))
-        this.#spread("unread", SOON, () => this.refresh());
+      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount)) this.soon("unread", () => this.refresh());
     }
     this.#observer.deleted(key, thread > 0);
   }

@@ -17,6 +17,14 @@ const NOTIFIED_REPLIES = 10;
 export const hasThreads = ({ features }, { isPublic, info }) =>
   !isPublic && info?.history !== false && (features.size === 0 || features.has("threads"));
 
+// Returns the IDs of the roots whose threads have a draft. The room's own draft has the ID 0.
+/** @param {ChatState} state @param {Room} room */
+export const draftsIn = ({ herald }, room) =>
+  Object.keys(sessionStorage)
+    .filter((key) => key.split("&")[0] === `${herald.me?.uuid} draft ${room.key}`)
+    .map(threadOf)
+    .sort();
+
 /**
  * Completes a reply before its first attempt, which can be long after it was written. The reply mentions the thread's participants,
  * and names the oldest message that the user can read, because the root may be gone.
@@ -31,10 +39,13 @@ export async function addressReply(state, pending) {
     ),
   );
   const names = new Set(object.tag?.map((/** @type {{name: string}} */ tag) => tag.name));
+  const answered = [root, latest.find((message) => !state.isOwn(message))?.id];
   for (const message of oldest?.id === root ? [oldest, ...latest] : latest) {
+    const { login, bot } = state.people.authorOf(message);
     // Another tab may have sent this reply already.
     if (state.isOwn(message)) state.outbox.delivered(message);
-    else names.add(`@${state.people.authorOf(message).login}`);
+    // A bot that answers mentions would otherwise interrupt the users for as long as the thread lasts.
+    else if (!bot || answered.includes(message.id)) names.add(`@${login}`);
   }
   if (names.size > 0) object.tag = Array.from(names, (one) => ({ type: "Mention", name: one }));
   object.inReplyTo ??= `log.rooms/${root}`;
@@ -53,13 +64,30 @@ export const summary = (message, people) =>
     : [message === null ? t("The original message is not available.") : "…"];
 
 // Returns the button below a root.
-/** @param {ChatMessage} root @param {number} count @param {boolean} hasDraft @param {MessageContext} context */
-export const repliesButton = ({ id }, count, hasDraft, { actions }) =>
+/**
+ * @param {ChatMessage} root @param {number} count @param {string} day The day of the latest reply.
+ * @param {boolean} hasDraft @param {MessageContext} context
+ */
+export const repliesButton = ({ id }, count, day, hasDraft, { actions }) =>
   make(
     "button",
     { className: count ? "replies" : "thread-draft", "data-count": count, onclick: () => actions.openThread(id) },
     icon("stream"),
-    [count && repliesLabel(count), hasDraft && t("Draft")].filter(Boolean).join(" · "),
+    [count && repliesLabel(count), day, hasDraft && t("Draft")].filter(Boolean).join(" · "),
+  );
+
+// Returns the row that leads to a draft whose root is deleted or not loaded.
+/** @param {number} root @param {MessageContext} context */
+export const draftLine = (root, { actions }) =>
+  make(
+    "li",
+    "draft-line",
+    make(
+      "button",
+      { className: "thread-draft", onclick: () => actions.openThread(root) },
+      icon("stream"),
+      `${t("Thread")} · ${t("Draft")}`,
+    ),
   );
 
 // Returns the button above a reply that its room shows in full.
@@ -100,8 +128,9 @@ export function threadLine(replies, target, root, { state: { people }, actions }
       },
       avatarOf(users[0]),
       make("span", "cut-short", ...heading),
-      make("span", "unseen", t("Thread")),
-      make("span", "message-quote cut-short", ...summary(root, people)),
+      // Seeing the line marks the replies as read, so it shows the latest of them, which may correct what the room shows.
+      make("span", "thread-latest cut-short", ...summary(replies.at(-1), people).slice(users.length > 1 ? 0 : -1)),
+      make("span", "message-quote cut-short", t("In reply to:"), " ", ...summary(root, people)),
     ),
   );
 }

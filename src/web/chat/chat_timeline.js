@@ -1,6 +1,6 @@
 // The scrolling list of a room's or a thread's messages. It holds a window of the history, which moves as the user scrolls:
 //
-//   older pages ◄── #hasOlder ──[ #messages: at most WINDOW ]── #hasNewer ──► newer pages, then live messages
+//   older pages ◄── #hasOlder ──[ #messages: about WINDOW rows ]── #hasNewer ──► newer pages, then live messages
 //
 // Rendering keeps the first visible message at the same place on the screen.
 //
@@ -16,6 +16,8 @@ import { fill, icon, loadFailure, make, name, toast } from "../dom.js";
 import { t, tn } from "../language.js";
 
 const WINDOW = 400;
+// One row can stand for 100 replies. This many messages still fill more than a screen.
+const MESSAGES_MAX = 5000;
 const PAGE = 50;
 // The server's limit for one request.
 const PAGE_MAX = 1000;
@@ -71,6 +73,9 @@ export class Timeline {
   #gaps = 0;
   #gapsAtLoad = 0;
   #reloadIsQueued = false;
+  // Whether a message before the window was deleted, which may have been the root of replies that the window omits.
+  #mayLackReplies = false;
+  #isClosed = false;
   // The ID of the message at which the room was opened, or 0.
   #target = 0;
   // Whether the user has opened or answered a single message. Being at the end then does not mean that they want to skip the rest.
@@ -134,6 +139,7 @@ export class Timeline {
   }
 
   close() {
+    this.#isClosed = true;
     this.#resizes.disconnect();
   }
 
@@ -148,6 +154,16 @@ export class Timeline {
   /** @param {number} id */
   find(id) {
     return this.#messages.find((message) => id && message.id === id);
+  }
+
+  get subject() {
+    return this.#rows.subject;
+  }
+
+  // Returns the ID of a thread's first reply that was unread when the room was opened, or that has arrived since.
+  /** @param {number} thread */
+  firstNewReply(thread) {
+    return this.#messages.find((one) => one.thread === thread && one.id > this.#fold && !this.#state.isOwn(one))?.id;
   }
 
   // Notes the position and the focus before the element leaves the document.
@@ -177,9 +193,10 @@ export class Timeline {
   // --- loading ---
 
   // Opens the room at a message, or else at the first unread message or the end.
-  /** @param {number} [id] */
-  open(id = 0) {
-    const { read, unread } = this.#room;
+  /** @param {number} [id] @param {number} [firstNew] A reply that counts as unread, because the room has shown only its line. */
+  open(id = 0, firstNew = Infinity) {
+    const read = Math.min(this.#room.read, firstNew - 1),
+      unread = this.#room.unread || Number(firstNew < Infinity);
     if (unread > 0) this.#newAfter = read;
     this.#rows.fold ??= read;
     this.#target = id;
@@ -337,7 +354,12 @@ export class Timeline {
     this.#load(async () => {
       const older = end === "older",
         edge = this.#messages.at(older ? 0 : -1)?.order ?? (older ? Infinity : 0);
-      const { messages, more } = await this.#page(older ? "before" : "after", edge);
+      // The user is on the way to the place of the deleted message, so the same request reads the window again.
+      const again = older && this.#mayLackReplies ? this.#messages.filter(({ id }) => id <= this.#fold) : [],
+        from = again.length > 0 ? again[again.length - 1].order + 1 : edge;
+      const { messages, more } = await this.#page(older ? "before" : "after", from, Math.min(PAGE_MAX, PAGE + again.length));
+      if (older) this.#mayLackReplies = false;
+      if (older && more && messages[0]?.order > edge) return this.#unfold();
       this.#messages = merge(messages, this.#messages);
       if (older) this.#hasOlder = more;
       else this.#hasNewer = more;
@@ -348,7 +370,8 @@ export class Timeline {
   // Drops the messages beyond the window's size from one end.
   /** @param {"older" | "newer"} end */
   #trim(end) {
-    const excess = this.#messages.length > WINDOW ? this.#rows.weigh(this.#messages) - WINDOW : 0;
+    const { length } = this.#messages,
+      excess = length > WINDOW ? Math.max(this.#rows.weigh(this.#messages) - WINDOW, length - MESSAGES_MAX) : 0;
     if (excess <= 0) return;
     this.#messages = end === "older" ? this.#messages.slice(excess) : this.#messages.slice(0, -excess);
     if (end === "older") this.#hasOlder = true;
@@ -372,7 +395,8 @@ export class Timeline {
     if (!this.#ready || this.#hasNewer || (this.#hasOlder && message.order < (this.#messages[0]?.order ?? 0))) return;
     if (message.order > (this.#messages.at(-1)?.order ?? 0)) this.#messages.push(message);
     else this.#messages = merge([message], this.#messages);
-    this.#trim(this.#following ? "older" : "newer");
+    // Counting the rows takes a pass over the window, which is too slow for each reply of a flood.
+    if (!message.thread || this.#messages.length % PAGE === 0) this.#trim(this.#following ? "older" : "newer");
   }
 
   /** @param {ChatMessage} edit */
@@ -392,12 +416,24 @@ export class Timeline {
     this.#unannounced = this.#unannounced.filter((message) => message.key !== key);
     this.#rows.originals.delete(id, wasShown);
     this.#messages = this.#messages.filter((message) => message.key !== key);
-    // The folded replies of a deleted root appear at their own places. Nothing tells whether a message outside the window had any.
-    const mayBeRoot = wasShown ? this.#state.replies.of(id) > 0 : this.#loading > 0 || (this.#hasOlder && id < start);
-    if (isReply || !id || id >= this.#fold || !mayBeRoot) return;
-    this.#hasOlder ||= id === start;
+    if (isReply || !id || id >= this.#fold) return;
+    // The event names no room, so only a known root of this room causes a request. A running load may still reveal such a root.
+    const wasLoading = this.#loading > 0,
+      wasAbove = this.#hasOlder && id < start;
+    this.#loads.then(() => {
+      const isAbove = this.#hasOlder && id < (this.#messages[0]?.order ?? 0),
+        isRoot = wasShown || wasLoading ? this.#state.replies.of(id) > 0 : this.#messages.some(({ thread }) => thread === id);
+      if (isRoot || (wasAbove && !isAbove)) this.#state.soon(this, () => this.#isClosed || this.#load(() => this.#unfold()));
+      else this.#mayLackReplies ||= isAbove;
+    });
+  }
+
+  // Reads the messages around the user's position again, because the replies to a deleted root appear at their own places.
+  #unfold() {
+    const [anchor] = (this.#suspended ?? this.#position()).anchors,
+      { unread, read } = this.#room;
     this.#gaps++;
-    this.#reload();
+    return this.#loadAround(storedId(anchor?.key) || (unread > 0 ? read : Infinity));
   }
 
   pause() {
@@ -432,6 +468,8 @@ export class Timeline {
         .then(this.#host.changed, () => {});
     }
     if (this.element.offsetParent === null || this.#state.waitForAttachments(this.#messages)) return;
+    // open() is about to scroll, which would take the rows away from a user who has begun to read them.
+    if (this.#ready && this.#loading && !this.#hasPosition) return;
     this.#draw();
     this.#scrolled();
     const news = this.#unannounced.splice(0),
@@ -546,8 +584,10 @@ export class Timeline {
     if (following) this.receipt.track();
     this.receipt.render(following ? [] : this.#rows.pending);
     if (!this.#loading && !this.#error && !this.#rows.filter) {
-      if (this.#hasOlder && scrollTop < LOAD_MARGIN) this.#extend("older");
-      else if (this.#hasNewer && !this.#paused && below < LOAD_MARGIN) this.#extend("newer");
+      // A window that is full of replies has few rows. If both ends were near, it would move back and forth.
+      const margin = this.#messages.length < MESSAGES_MAX ? LOAD_MARGIN : BOTTOM_MARGIN;
+      if (this.#hasOlder && scrollTop < margin) this.#extend("older");
+      else if (this.#hasNewer && !this.#paused && below < margin) this.#extend("newer");
     }
     const unseen = this.#firstUnseen(),
       skipped = !this.#thread && room.unread > 0 && (!this.#reachesMarker() || (unseen !== undefined && this.#isAbove(unseen)));

@@ -34,7 +34,7 @@ def scroll_through(chat):
     chat.ask("POST", "/execute/async", {"script": SCROLL_DOWN, "args": []})
 
 
-def shows(chat, entries, in_thread=False):
+def shows(chat, story, entries, in_thread=False):
     """Waits until the page shows exactly these entries, with their current texts and numbers of replies."""
     def agrees():
         if seen and len(seen[-1]) < len(entries):  # Further pages load only near an end.
@@ -44,10 +44,11 @@ def shows(chat, entries, in_thread=False):
 
     def is_right(id, text, count):
         one = entries[id]
-        if text is None:
-            return "thread" in one and not in_thread
+        mentions_ann = one["text"].endswith(" @ann") and id not in own
+        if not in_thread and one.get("thread") in entries and not mentions_ann:
+            return text is None
         return text == one["text"].removesuffix(" @ann") and (in_thread or count == one.get("replies", {"count": 0})["count"])
-    seen = []
+    seen, own = [], {one.id for one in story.messages if one.author == "ann"}
     eventually(agrees, lambda: f"the page shows\n{entries}\ninstead of\n{seen[-1]}")
 
 
@@ -58,12 +59,14 @@ def open_threads(chat, story, room, entries):
     lines = {root: f".thread-line[data-thread='{root}']"
              for root in (entries[id]["thread"] for id in entries.keys() - reached)}
     for root, opener in sorted((lines | roots).items()):
+        # "Jump to latest" floats above the lower edge.
+        chat.wait("[document.querySelector(a[0]).scrollIntoView({ block: 'center' })]", opener)
         chat.click(opener)
         thread = story.expected("ann", room, thread=root)
-        shows(chat, thread, in_thread=True)
+        shows(chat, story, thread, in_thread=True)
         reached |= thread.keys()
         chat.click(".thread-back")
-        shows(chat, entries)
+        shows(chat, story, entries)
     return reached
 
 
@@ -82,7 +85,7 @@ def test_an_open_page_agrees_with_history_reaches_every_message_and_clears_its_c
             for step in story.round():
                 if step == "expire" or story.dice.random() < 0.3:
                     fresh = story.fetch("ann", room, f"fold={fold}")
-                    shows(chat, fresh)
+                    shows(chat, story, fresh)
             eventually(lambda: scroll_through(chat) or story.marker("ann", room)["unread"] == 0, "scrolling reads everything")
             chat.wait("!document.querySelector('.sidebar [aria-current] .count')")
             assert open_threads(chat, story, room, fresh) == story.expected("ann", room).keys()

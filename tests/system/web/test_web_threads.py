@@ -3,11 +3,19 @@
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_page import FIELD, HOLD_HISTORY, RECORD_NOTIFICATIONS, ROW
+from herald_harness.http import Http
 from herald_harness.user_room_page import chat, driver, team
 
 __all__ = ["chat", "driver", "team"]
 
 LINES = "Array.from(document.querySelectorAll('.thread-line'), (one) => one.dataset.ids.split(' ').map(Number))"
+# Records the requests for history, and holds each random delay until endDelays() is called.
+RECORD_HISTORY = """const real = fetch, later = setTimeout, delayed = [];
+    window.asked = [];
+    window.fetch = (address, how) => (address.includes("/v1/messages") && asked.push(address), real(address, how));
+    Math.random = () => NaN;
+    window.setTimeout = (task, ms, ...rest) => (Number.isNaN(ms) ? void delayed.push(task) : later(task, ms, ...rest));
+    window.endDelays = () => delayed.splice(0).forEach((task) => task());"""
 
 
 def post(team, login, *texts, thread=0, room="7b"):
@@ -135,7 +143,6 @@ def test_the_keyboard_reaches_a_line_and_screen_readers_hear_of_a_reply(team, ch
     chat.find(".thread-line:focus")
 
 
-@pytest.mark.long
 def test_a_thread_moves_the_marker_only_up_to_the_first_unseen_message(team, chat):
     root = post(team, "bob", "Lunch?")
     first = post(team, "mara", "Pizza", thread=root)
@@ -429,3 +436,193 @@ def test_a_phone_opens_its_keyboard_only_for_replying(team, chat):
     leave_thread(chat)
     chat.act("Lunch?", "'Reply in thread'")
     chat.find(f"{FIELD}:focus")
+
+
+def requests_until(chat, text):
+    """Returns the number of further requests for history, once the page has handled all events so far."""
+    post(chat.team, "bob", text)
+    chat.receives(text)
+    return len(chat.run("return asked.splice(0)"))
+
+
+def open_at_end(chat):
+    read_all(chat.team)
+    chat.visit("ann", "10a").find("[title='Attach files']")
+    chat.enter("7b")
+    post(chat.team, "bob", "subscribed")
+    chat.receives("subscribed")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("replies", [1, 70])
+def test_a_deletion_before_the_window_costs_no_request_and_scrolling_finds_its_replies(team, chat, replies):
+    old = [post(team, "bob", "old", room=room) for room in ("10a", "7b", "7b")]
+    post(team, "bob", *numbered("line", 70))
+    post(team, "mara", *numbered("reply", replies), thread=old[-1])
+    post(team, "bob", "last")
+    open_at_end(chat)
+    chat.run(RECORD_HISTORY)
+    for message in old:
+        delete(team, message)
+    assert requests_until(chat, "deleted") == 0
+    chat.run("endDelays()")
+    assert requests_until(chat, "waited") == 0
+    chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
+    chat.receives("line 0")
+    chat.receives("reply 0")
+    assert chat.run("return asked.filter((one) => one.includes('&fold=')).length") == (1 if replies == 1 else 3)
+
+
+@pytest.mark.long
+def test_the_events_of_threads_cause_requests_only_after_a_random_delay(team, chat):
+    far = post(team, "bob", "Tea?")
+    root = post(team, "bob", *numbered("line", 70))
+    counted = [post(team, "mara", text, thread=root) for text in "abc"]
+    open_at_end(chat)
+    chat.run(RECORD_HISTORY)
+    delete(team, post(team, "mara", "live", thread=root))
+    assert requests_until(chat, "deleted a live reply") == 0
+    chat.run("endDelays()")
+    for reply in counted[1:]:
+        delete(team, reply)
+    post(team, "mara", "Gladly", thread=far)
+    has_replies(chat, 1)
+    assert requests_until(chat, "deleted counted replies") == 0
+    chat.run("endDelays()")
+    chat.reads("Tea?")
+    assert requests_until(chat, "waited") == 2
+    delete(team, root)
+    assert requests_until(chat, "deleted the root") == 0
+    chat.run("endDelays()")
+    chat.receives("a")
+
+
+@pytest.mark.long
+def test_a_room_opens_without_waiting_for_the_roots_of_its_lines(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "bob", *numbered("line", 70))
+    read_all(team)
+    post(team, "mara", "Pizza", thread=root)
+    post(team, "bob", *numbered("new", 40))
+    chat.visit("ann", "10a").find("[title='Attach files']")
+    chat.run(HOLD_HISTORY.replace('includes("/v1/messages")', 'endsWith("&limit=1")'))
+    chat.click(f".sidebar a[href$='{team.key('7b')}']")
+    chat.wait("window.holding")
+    chat.receives("new 39")
+    chat.run("document.querySelector('.timeline-scroller').scrollTop += 300")
+    top = chat.wait(f"{ROW}.getBoundingClientRect().top", "new 20")
+    chat.run("release()")
+    chat.reads("Lunch?")
+    assert abs(chat.wait(f"{ROW}.getBoundingClientRect().top", "new 20") - top) < 2
+
+
+@pytest.mark.long
+def test_the_draft_of_a_thread_stays_reachable_without_its_root_and_its_room(team, chat):
+    root = post(team, "bob", "Lunch?")
+    chat.visit("ann", "7b").act("Lunch?", "'Reply in thread'")
+    chat.reads("No replies yet")
+    chat.write("Soup")
+    chat.enter("10a")
+    chat.find(".sidebar [title=Draft]")
+    delete(team, root)
+    chat.enter("7b")
+    chat.find(".draft-line")
+    chat.check_screen("draft-without-root")
+    chat.look(1440, 900)
+    chat.click(".draft-line button")
+    is_in_thread(chat, root)
+    chat.enter("10a")
+    team.take_out("ann", "7b")
+    chat.click(f".sidebar a[href$='thread={root}']")
+    is_in_thread(chat, root)
+    assert chat.draft() == "Soup"
+
+
+@pytest.mark.long
+def test_a_reader_stays_at_the_end_when_a_large_thread_unfolds(team, chat):
+    root = post(team, "bob", "first", "Lunch?")
+    post(team, "mara", *numbered("reply", 600), thread=root)
+    open_at_end(chat)
+    delete(team, root)
+    chat.receives("reply 599")
+    post(team, "bob", "last")
+    chat.receives("last")
+    awaits_unread(team, 0)
+
+
+@pytest.mark.long
+def test_a_flood_of_replies_does_not_grow_the_window_without_limit(team, chat):
+    root = post(team, "bob", "Log")
+    open_at_end(chat)
+    for _ in range(17):
+        last = post(team, "ann", *numbered("entry", 300), thread=root)
+        chat.wait(f"{LINES}.flat().includes(a[0])", last)
+    assert chat.run(f"return {LINES}.flat().length") < 5050
+
+
+@pytest.mark.long
+def test_a_reply_mentions_a_bot_only_if_it_answers_that_bot(team, chat):
+    def tags_after(text):
+        chat.send(text)
+        eventually(lambda: newest(team)["activity"]["object"]["content"] == text, "the reply")
+        return [tag["name"] for tag in newest(team)["activity"]["object"]["tag"]]
+    team.ask("POST", "/v1/identities", {"login": "robot", "bot": True})
+    secret = team.ask("POST", "/v1/webhooks", {"name": "in", "to": "7b", "as": "robot"})["url"].rpartition("/")[2]
+    root = post(team, "bob", "Lunch?")
+    with Http(team.server) as http:
+        assert http.request("POST", f"/hooks/{secret}?thread={root}", {"text": "Which day?"}, check=False).status == 200
+    visit_link(chat, f"thread={root}").shows("Lunch?", "Which day?")
+    assert tags_after("Monday") == ["@bob", "@robot"]
+    post(team, "mara", "Pizza", thread=root)
+    assert tags_after("Soup") == ["@bob", "@mara"]
+
+
+@pytest.mark.long
+def test_a_line_shows_the_latest_reply_and_a_root_its_day(team, chat):
+    post(team, "bob", "Wait", "No, Monday", thread=post(team, "bob", "Friday works", room="ann"), room="ann")
+    chat.visit("ann", "bob").reads("No, Monday")
+    chat.reads("In reply to: Bob Stone Friday works")
+    chat.wait("/2 replies · (Today|Yesterday)/.test(document.querySelector('.replies').innerText)")
+
+
+@pytest.mark.long
+def test_the_first_visit_to_a_thread_starts_at_the_replies_that_were_only_a_line(team, chat):
+    root = post(team, "bob", "Lunch?")
+    open_at_end(chat)
+    last = post(team, "mara", *numbered("reply", 60), thread=root)
+    chat.wait(f"{LINES}.flat().includes(a[0])", last)
+    awaits_unread(team, 0)
+    chat.click(".replies")
+    chat.wait("document.querySelector('.timeline .new + .message .message-text')?.innerText === 'reply 0'")
+
+
+@pytest.mark.long
+def test_a_search_result_names_its_thread_and_escape_leaves_it(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", *numbered("reply", 110), "Pizza", thread=root)
+    open_at_end(chat)
+    chat.type(".chat-header [type=search]", "Pizza\n")
+    chat.reads(" · Thread")
+    chat.click(".search-results a")
+    chat.wait("document.querySelector('.thread-bar')?.innerText.includes('Lunch?')")
+    chat.keys("Escape")
+    chat.find("[type=search]:focus")
+    chat.keys("Escape")
+    chat.wait("!document.querySelector('.thread-back')")
+
+
+@pytest.mark.long
+def test_a_quote_of_a_reply_stays_in_its_thread(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", "Pizza, @ann?", thread=root)
+    chat.visit("ann", "7b").act("Pizza", "Quote")
+    chat.send("Yes")
+    chat.receives("Yes")
+    assert newest(team)["thread"] == root
+
+
+@pytest.mark.long
+def test_the_dialog_that_deletes_a_root_says_that_its_replies_remain(team, chat):
+    post(team, "mara", "Pizza", thread=post(team, "ann", "Lunch?"))
+    chat.visit("ann", "7b").act("Lunch?", "Delete")
+    chat.reads("Its replies remain")
