@@ -3,7 +3,7 @@
 // A room shows a reply in one of three ways:
 //
 //   in full     if its root is unavailable, or if it is above `fold` and mentions the user
-//   in a line   if it is above `fold`, together with the adjacent replies of its thread
+//   in a line   if it is above `fold`, together with its thread's nearby replies since the last full message
 //   not at all  otherwise. The button below its root leads to it.
 import { dayLabel, messageRow, offersThreads, pendingRow, quotedId, separator } from "./chat_message.js";
 import { Originals } from "./chat_originals.js";
@@ -17,6 +17,9 @@ import { t } from "../language.js";
 
 // Consecutive messages from one user within this time share a heading.
 const RUN_MS = 5 * 60_000;
+// A reply can join one of this many latest lines, so that simultaneous discussions do not get a line for each reply. An earlier
+// line may have left the screen, where the reply would stay unread.
+const OPEN_LINES = 4;
 // The quick reactions are no tab stops, because the picker starts with the same emoji. "Copy link" stands in for the time.
 const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
 
@@ -25,6 +28,18 @@ const sameSender = (a, b) => a.login === b.login && a.actor === b.actor;
 
 /** @param {ChatMessage} message */
 const dateOf = ({ at }) => new Date(at).toDateString();
+
+/** @typedef {{members: ChatMessage[], isLine: boolean}} Group The messages of one row. */
+
+// Returns the replies of the line that a further reply joins, if there is one.
+/** @param {ChatMessage} reply @param {Group[]} groups */
+function lineFor(reply, groups) {
+  const line = groups
+    .slice(-OPEN_LINES)
+    .reverse()
+    .find(({ members, isLine }) => !isLine || members[0].thread === reply.thread);
+  return line?.isLine && line.members.length < REPLIES_MAX && dateOf(line.members[0]) === dateOf(reply) ? line.members : null;
+}
 
 /** @typedef {Map<string, {element: HTMLElement, inputs: unknown[]}>} Drawn Each row, with the values that it was rendered from. */
 
@@ -100,7 +115,7 @@ export class Rows {
   /** @param {ChatMessage[]} messages */
   #groups(messages) {
     const { state, room } = this.#context;
-    /** @type {{members: ChatMessage[], isLine: boolean}[]} */
+    /** @type {Group[]} */
     const groups = [];
     this.#window = new Map(messages.map((message) => [message.id, message]));
     for (const message of messages) {
@@ -111,10 +126,9 @@ export class Rows {
         continue;
       const isLine = isFolded && !state.mentionsMe(message),
         members = groups.at(-1)?.members ?? [],
-        followsLine = groups.at(-1)?.isLine,
+        line = isLine && lineFor(message, groups),
         [head] = members;
-      if (isLine && followsLine && head.thread === thread && members.length < REPLIES_MAX && dateOf(head) === dateOf(message))
-        members.push(message);
+      if (line) line.push(message);
       else if (kind && room.isPublic && head?.kind === kind && sameSender(head, message)) members.unshift(message);
       else groups.push({ members: [message], isLine });
     }

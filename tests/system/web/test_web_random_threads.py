@@ -1,6 +1,7 @@
 """Threads amid random edits, deletions, expiry, blocking, late joiners and reconnects, on a page that stays open in Chromium."""
 
 from contextlib import closing
+from itertools import groupby
 
 import pytest
 from herald_harness import eventually
@@ -40,7 +41,10 @@ def shows(chat, story, entries, in_thread=False):
         if seen and len(seen[-1]) < len(entries):  # Further pages load only near an end.
             chat.run(f"{SCROLLER}?.scrollTo(0, arguments[0])", len(seen) % 2 * 10**6)
         seen.append(chat.run(SHOWN))
-        return [id for id, _, _ in seen[-1]] == sorted(entries) and all(is_right(*row) for row in seen[-1])
+        # The lines between two full messages can interleave.
+        runs = [(is_line, [row[0] for row in rows]) for is_line, rows in groupby(seen[-1], lambda row: row[1] is None)]
+        order = [id for is_line, ids in runs for id in (sorted(ids) if is_line else ids)]
+        return order == sorted(entries) and all(is_right(*row) for row in seen[-1])
 
     def is_right(id, text, count):
         one = entries[id]

@@ -90,6 +90,21 @@ def test_a_room_folds_old_replies_announces_new_ones_and_opens_their_thread(team
 
 
 @pytest.mark.long
+def test_simultaneous_discussions_get_one_line_each_between_two_messages_of_the_room(team, chat):
+    roots = [post(team, "bob", text) for text in numbered("topic", 5)]
+    morning = [[post(team, "mara", "reply", thread=root) for root in roots[:3]] for _ in range(20)]
+    post(team, "bob", "Lunch?")
+    noon = [post(team, "mara", "reply", thread=root) for root in roots]
+    chat.visit("ann", "7b")
+    has_lines(chat, *zip(*morning), *zip(noon))
+    # The first line after lunch may have left the screen, so its thread gets a new line.
+    near, far = (post(team, "mara", "reply", thread=root) for root in (roots[1], roots[0]))
+    has_lines(chat, *zip(*morning), [noon[0]], [noon[1], near], *zip(noon[2:]), [far])
+    chat.look(1440, 1600)
+    awaits_unread(team, 0)
+
+
+@pytest.mark.long
 def test_the_screens_of_threads_fit_and_pass_axe(team, chat):
     root = post(team, "ann", "Which day suits everybody for the trip to the science museum? We need to book by Friday.")
     post(team, "bob", "Tuesday works", thread=root)
