@@ -207,7 +207,7 @@ static enum exits print_history(struct history_reader *reader) {
     }
     if (outcome != EXIT_DONE || reader->pipe_closed) return outcome;
     if (reader->last == 0 && is_from_start && thread_option(args) != NULL)
-        say("no message found in thread %s; check the ID and the room", thread_option(args));
+        say("no message of thread %s matches; check the ID, the room and any filters", thread_option(args));
     if (reader->has_older) say("for older messages, add --before %" PRIu64, reader->after + 1);
     if (reader->has_newer) say("for newer messages, use --after %" PRIu64, reader->last);
     return args_listed(args, CLI_OPTION_mark_read) != NULL && reader->last > 0 ? move_marker(reader)
