@@ -85,15 +85,13 @@ export class Rows {
     return !thread && hasThreads(state, room);
   }
 
-  // Resolves once the messages can be drawn. A line does not wait for its root, but an older reply has no row without the response.
+  // Resolves once the messages can be drawn. Until its root is known, a reply might be read as a line instead of in full.
   /** @param {ChatMessage[]} messages */
   async prepare(messages) {
     const ids = new Set(messages.map(({ id }) => id)),
       waits = [this.#context.state.waitForAttachments(messages)];
-    for (const { id, thread } of this.#foldsReplies ? messages : []) {
-      const root = thread && !ids.has(thread) ? this.originals.load(thread) : null;
-      if (id <= (this.fold ?? 0)) waits.push(root);
-    }
+    for (const { thread } of this.#foldsReplies ? messages : [])
+      if (thread && !ids.has(thread)) waits.push(this.originals.load(thread));
     await Promise.all(waits);
   }
 

@@ -355,9 +355,10 @@ export class Timeline {
       const older = end === "older",
         edge = this.#messages.at(older ? 0 : -1)?.order ?? (older ? Infinity : 0);
       // The user is on the way to the place of the deleted message, so the same request reads the window again.
-      const again = older && this.#mayLackReplies ? this.#messages.filter(({ id }) => id <= this.#fold) : [],
-        from = again.length > 0 ? again[again.length - 1].order + 1 : edge;
-      const { messages, more } = await this.#page(older ? "before" : "after", from, Math.min(PAGE_MAX, PAGE + again.length));
+      const newest = Math.min(this.#fold, this.#hasNewer ? (this.#messages.at(-1)?.order ?? 0) : Infinity),
+        from = older && this.#mayLackReplies ? Math.max(edge, newest + 1) : edge,
+        again = older ? this.#messages.filter(({ order }) => order < from).length : 0;
+      const { messages, more } = await this.#page(older ? "before" : "after", from, Math.min(PAGE_MAX, PAGE + again));
       if (older) this.#mayLackReplies = false;
       if (older && more && messages[0]?.order > edge) return this.#unfold();
       this.#messages = merge(messages, this.#messages);
@@ -433,7 +434,7 @@ export class Timeline {
     const [anchor] = (this.#suspended ?? this.#position()).anchors,
       { unread, read } = this.#room;
     this.#gaps++;
-    return this.#loadAround(storedId(anchor?.key) || (unread > 0 ? read : Infinity));
+    return this.#loadAround(storedId(anchor?.key) || (unread > 0 && this.#reachesMarker() ? read : Infinity));
   }
 
   pause() {

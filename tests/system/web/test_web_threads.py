@@ -489,6 +489,37 @@ def test_a_deletion_before_the_window_costs_no_request_and_scrolling_finds_its_r
 
 
 @pytest.mark.long
+def test_scrolling_finds_the_reply_to_a_deleted_root_also_at_the_end_of_the_room(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "bob", *numbered("line", 70))
+    post(team, "mara", "Pizza", thread=root)
+    open_at_end(chat)
+    delete(team, root)
+    post(team, "bob", "deleted")
+    chat.receives("deleted")
+    chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
+    chat.receives("Pizza")
+
+
+@pytest.mark.long
+def test_a_reader_who_skipped_unread_messages_stays_at_the_end_when_a_thread_unfolds(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", "Soup", thread=root)
+    read_all(team)
+    post(team, "bob", *numbered("line", 300))
+    post(team, "mara", "Pizza", thread=root)
+    chat.visit("ann", "7b").click(".jump")
+    chat.find(".thread-line")
+    chat.run(RECORD_HISTORY)
+    delete(team, root)
+    chat.receives("Pizza")
+    chat.wait("endDelays() || asked.some((one) => one.includes('&fold='))")
+    assert not chat.run("return asked.filter((one) => one.includes('&fold=') && one.includes('&after='))")
+    post(team, "bob", "last")
+    chat.receives("last")
+
+
+@pytest.mark.long
 def test_the_events_of_threads_cause_requests_only_after_a_random_delay(team, chat):
     far = post(team, "bob", "Tea?")
     root = post(team, "bob", *numbered("line", 70))
@@ -513,22 +544,24 @@ def test_the_events_of_threads_cause_requests_only_after_a_random_delay(team, ch
 
 
 @pytest.mark.long
-def test_a_room_opens_without_waiting_for_the_roots_of_its_lines(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "bob", *numbered("line", 70))
+def test_a_slow_lookup_of_a_deleted_root_does_not_mark_its_replies_as_read(team, chat):
+    root = post(team, "bob", "first", "Lunch?")
     read_all(team)
-    post(team, "mara", "Pizza", thread=root)
-    post(team, "bob", *numbered("new", 40))
+    post(team, "mara", *numbered("reply", 45), thread=root)
+    delete(team, root)
+    chat.look(1440, 600)
     chat.visit("ann", "10a").find("[title='Attach files']")
     chat.run(HOLD_HISTORY.replace('includes("/v1/messages")', 'endsWith("&limit=1")'))
     chat.click(f".sidebar a[href$='{team.key('7b')}']")
     chat.wait("window.holding")
-    chat.receives("new 39")
-    chat.run("document.querySelector('.timeline-scroller').scrollTop += 300")
-    top = chat.wait(f"{ROW}.getBoundingClientRect().top", "new 20")
+    for count in 1, 2:  # Each event draws the page.
+        post(team, "bob", "elsewhere", room="10a")
+        chat.counts(_7b=45, _10a=count)
+    has_lines(chat)
     chat.run("release()")
-    chat.reads("Lunch?")
-    assert abs(chat.wait(f"{ROW}.getBoundingClientRect().top", "new 20") - top) < 2
+    chat.receives("reply 44")
+    eventually(lambda: 0 < team.unread("ann")["7b"] < 45, "only the visible replies are read")
+    assert chat.in_view("reply 0")
 
 
 @pytest.mark.long
