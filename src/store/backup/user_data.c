@@ -11,6 +11,7 @@
 #define HISTORY_SCHEMA 23 // `account_history` and `last_active`
 #define LEAVERS_SCHEMA 24 // `logouts` and `accounts.expires_ms`
 #define MISSED_SCHEMA  25 // `missed_mail`
+#define THREADS_SCHEMA 26 // `messages.thread`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -149,6 +150,9 @@ static int open_database(struct reading *reading, uint64_t size, struct err *err
                        "the server is newer than this herald; use the herald of its release");
     rc = store_exec(
         store, "PRAGMA temp_store = MEMORY; CREATE TEMP TABLE contents (id PRIMARY KEY, size, start)", err);
+    if (rc == 0 && schema < THREADS_SCHEMA)
+        rc = store_exec(store, "CREATE TEMP VIEW messages AS SELECT *, NULL AS thread FROM main.messages",
+                        err);
     if (rc == 0 && schema < UNIX_SCHEMA)
         rc = store_exec(
             store,
