@@ -88,7 +88,7 @@ def administer(shell, site):
             user list; user show bob; lookup bob; reverse-lookup {user.uuid}; list users; create dora
             group add staff ann bob; group add ops; group list; group list staff; group mute staff bob; group unmute staff bob
             group promote staff ann; group demote staff ann; group speakers staff ops; group speakers staff ''
-            group options staff --past all --notify all; group remove staff bob; group rename ops night; group delete night
+            group options staff --past all; group remove staff bob; group rename ops night; group delete night
             user import /mnt/users.csv --columns admin=admin; user import /mnt/users.csv --update
             user export /mnt/all.jsonl --with-secrets --settings
             user modify cleo --name Cleopatra --avatar /mnt/logo.png; user modify dora --disabled yes; user link cleo
@@ -117,6 +117,7 @@ def test_every_administrative_command_runs_without_credentials_and_leaves_no_tok
     mail = start.keep(MailServer(tmp_path))
     site = Site(shell.start(log_level="debug", **DEFAULT, **CLOSED, **mail.options()))
     administer(shell, site)
+    shell("group options staff --notify all")  # A cluster with a node of 0.3.0 refuses this option.
     for line in "mail test ann@example.org", "mail status", "group add new", "mail invite new", "mail invitations":
         shell(line)
     history = [json.loads(line) for line in shell("user history cleo --json").stdout.splitlines()]

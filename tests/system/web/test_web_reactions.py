@@ -458,7 +458,7 @@ def test_reactions_and_pins_work_by_keyboard(team, chat):
     chat.find(".message:focus")
     chat.keys("Tab", "Tab", "Enter")
     chips(chat, "Keys")
-    chat.keys(*["Tab"] * 6, "Enter")
+    chat.keys(*["Tab"] * 7, "Enter")
     chat.find(".message:focus .pin-mark")
     chat.run("document.querySelector('[title=\"Pinned messages\"]').focus()")
     chat.keys("Enter")
