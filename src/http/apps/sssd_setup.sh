@@ -243,6 +243,8 @@ AuthorizedKeysCommandUser nobody
 EOF
     [[ $(sshd -T) == *sss_ssh_authorizedkeys* ]] ||
         die 'sshd ignores its new settings; add "Include sshd_config.d/*.conf" to /etc/ssh/sshd_config, and run this script again'
+    # After several quick runs, systemd's limit of starts would leave sshd stopped. The reset fails if the unit is not loaded.
+    systemctl reset-failed ssh 2>/dev/null || true
     systemctl try-restart ssh
 }
 
