@@ -198,7 +198,7 @@ class Window:
         return found
 
     def text(self):
-        return self.run("return document.body.innerText")
+        return self.run("return document.body?.innerText ?? ''")  # A page that is reloading may have no body yet.
 
     def reads(self, text):
         """Waits until the page says this."""
