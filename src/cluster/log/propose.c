@@ -211,7 +211,8 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
 static void checkpoint(struct proposer *proposer) {
     struct err err = {0};
     bool failed = store_checkpoint(proposer->replica.store, WAL_MAX, &err) != 0;
-    note_health(proposer, failed ? err.text : replica_trouble(&proposer->replica));
+    const char *trouble = proposer_lasting_trouble(proposer, now_us() / 1000);
+    note_health(proposer, failed ? err.text : trouble);
 }
 
 // One step in a turn, so that nobody waits for more than that.

@@ -25,6 +25,7 @@ struct proposer {
     uint64_t space_warning_us;              // earliest next warning about a shortage of space
     uint64_t upload_warning_us;             // the same for uploads
     uint64_t together, pause_us, gather_us; // how long to wait for a larger batch; see gather
+    uint64_t outage_ms, outage_end_ms;      // start and end of the replicated log's latest series of errors
     bool warming;                           // some accounts may not have been offered to the cache yet
     bool failing;                           // `trouble` is not empty
     bool refusing;                          // a failure of the local disk has been logged
@@ -50,3 +51,8 @@ struct proposer {
     _Atomic uint64_t log_measured_at; // `replica.bytes` at the time of that measurement
     _Atomic uint64_t busy_since_ms;   // monotonic time at which the current turn began, or 0 between turns
 };
+
+// Returns the replica's problem, but an error of the replicated log only once it has outlasted an election. etcd
+// refuses requests whenever its leadership moves, and the retries then succeed. The storage thread calls this after
+// every step.
+const char *proposer_lasting_trouble(struct proposer *proposer, uint64_t now_ms);

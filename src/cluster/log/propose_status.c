@@ -7,6 +7,9 @@
 
 #include <stdio.h>
 
+#define ELECTION_MS 1000u // etcd normally has a leader again within this time
+#define RETRY_MS    250u  // a retry clears the error, so errors with a shorter pause belong to one outage
+
 // --- reading ----------------------------------------------------------------------------------------------
 
 bool proposer_may(struct proposer *proposer, enum change_kind kind) {
@@ -90,6 +93,17 @@ uint64_t proposer_epoch(struct proposer *proposer) {
 
 uint64_t proposer_log_size(struct proposer *proposer) {
     return atomic_load(&proposer->log_bytes);
+}
+
+const char *proposer_lasting_trouble(struct proposer *proposer, uint64_t now_ms) {
+    const char *refusal = proposer->replica.order->why, *trouble = replica_trouble(&proposer->replica);
+    if (refusal[0] != '\0') {
+        if (now_ms > proposer->outage_end_ms) proposer->outage_ms = now_ms;
+        proposer->outage_end_ms = UINT64_MAX;
+    } else if (proposer->outage_end_ms == UINT64_MAX) {
+        proposer->outage_end_ms = now_ms + RETRY_MS;
+    }
+    return trouble == refusal && now_ms - proposer->outage_ms < ELECTION_MS ? "" : trouble;
 }
 
 void proposer_trouble(struct proposer *proposer, char *text, size_t capacity) {

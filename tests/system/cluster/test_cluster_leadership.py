@@ -1,16 +1,20 @@
-"""etcd drops all writes while it transfers its leadership, so no transfer starts while a voter may be restarting."""
+"""etcd drops all writes while it transfers its leadership. These tests cover when a transfer starts, and what users see."""
 
 import re
 import signal
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import eventually
 from herald_harness.cluster import needs_etcd
 from herald_harness.faults import OnDisks
 from herald_harness.freezer import send_signal
+from herald_harness.openid import Provider
 
 pytestmark = needs_etcd
 
+ISSUER = "https://id.example.org"
 TRANSFER = "starts to transfer leadership to"
 
 
@@ -30,7 +34,7 @@ def choose_coordinator(cluster, number):
 @pytest.fixture
 def cluster(start, tmp_path):
     """Three voters whose etcd logs its elections. Node 1 is the coordinator and the etcd leader."""
-    cluster = OnDisks.of_three(start, tmp_path)
+    cluster = OnDisks.of_three(lambda **options: start(address=ISSUER, **options), tmp_path)
     choose_coordinator(cluster, 1)
     eventually(lambda: cluster.members[1].count_log(msg="this node is now the coordinator") and leader(cluster) == 1,
                "the etcd of the coordinator leads")
@@ -57,3 +61,40 @@ def test_the_leadership_follows_the_coordinator_only_after_a_stopped_voter_is_kn
     eventually(lambda: cluster.told(2)["state"] == "away", "the stopped voter is offline")
     assert cluster.members[1].count_log(TRANSFER, after=mark) == 0
     eventually(lambda: leader(cluster) == 0, "the etcd of the new coordinator leads", 30)
+
+
+@pytest.mark.long
+def test_users_sign_in_to_applications_while_the_leadership_moves(cluster):
+    """etcd refuses requests for the moment in which it has no leader. That is no loss of quorum."""
+    cluster.await_ready()
+    first = Provider(cluster.members[0], ISSUER)
+    app, user = first.add_app(), first.add_user()
+    cookie, ended = first.sign_in(user), first.sign_in(user)
+    first.sign_out(ended)  # A node asks etcd whether it has missed a session that it does not know.
+    cluster.await_same()
+    finished = threading.Event()
+
+    def sign_in(node):
+        assert node.accepts(node.tokens(app, cookie))
+
+    def open_login_page(node):
+        assert node.proceed(node.pending(node.authorize(app, ended)), ended)["step"] == "sign_in"
+        assert node.request("GET", "/health/ready").status == 200
+
+    def repeat(action, server):
+        node = first.at(server)
+        while not finished.is_set():
+            action(node)
+
+    for disk in cluster.disks:
+        disk.delay(0.02)  # An election waits for several syncs.
+    with ThreadPoolExecutor(6) as pool:
+        users = [pool.submit(repeat, action, server) for action in (sign_in, open_login_page) for server in cluster.members]
+        try:
+            for number in (0, 2, 1) * 2:
+                choose_coordinator(cluster, number)
+                eventually(lambda number=number: leader(cluster) == number, "the etcd of the new coordinator leads", 30)
+        finally:
+            finished.set()
+    for user in users:
+        user.result()
