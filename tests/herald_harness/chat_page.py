@@ -160,6 +160,12 @@ class Chat:
     def receives(self, text):
         self.wait(f"{TEXTS}.includes(a[0])", text)
 
+    def scroll_up(self, pixels=10**9):
+        """Scrolls like a mouse wheel. For a script, the event would come a frame later, and a render could undo the scrolling."""
+        self.run("""const scroller = document.querySelector('.timeline-scroller');
+            scroller.scrollTop -= arguments[0];
+            scroller.dispatchEvent(new Event('scroll'));""", pixels)
+
     def in_view(self, text):
         """Returns whether the message with exactly this text is within the visible part of the list."""
         return self.run("""const view = document.querySelector('.timeline-scroller').getBoundingClientRect();

@@ -94,12 +94,7 @@ def test_images_far_from_the_view_and_very_large_images_are_not_loaded(team, cha
     chat.visit("ann", "7b").lists_names(CARDS, "huge.png")
     eventually(lambda: files[-1] in requested(team), "the last image")
     assert not {files[0], huge} & requested(team)
-
-    def scroll_up():
-        """A redraw before the scroll event returns the timeline to its end, so this is repeated."""
-        chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
-        return files[0] in requested(team)
-    eventually(scroll_up, "the first image")
+    eventually(lambda: chat.scroll_up() or files[0] in requested(team), "the first image")
 
 
 @pytest.mark.long

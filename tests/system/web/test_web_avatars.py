@@ -127,7 +127,7 @@ def test_an_avatar_is_requested_when_it_comes_on_screen_and_once_in_a_session(te
     chat.visit("ann", "7b").receives("far above")
     chat.wait(LOADED, "[data-control='user ann']")
     assert len(requests) == 1
-    chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
+    chat.scroll_up()
     chat.wait(LOADED, ".message-avatar")
     chat.reload()
     chat.wait(LOADED, "#me")

@@ -165,6 +165,7 @@ LOAD_PAGE = f"""
     const [older, done] = arguments, scroller = {SCROLLER};
     const edge = () => Array.from(document.querySelectorAll(".message")).at(older ? 0 : -1);
     scroller.scrollTop = older ? 0 : scroller.scrollHeight;
+    scroller.dispatchEvent(new Event("scroll"));  // See Chat.scroll_up.
     const {{ key }} = edge().dataset, bottom = edge().getBoundingClientRect().bottom;
     const look = () => edge().dataset.key === key ? setTimeout(look, 20)
         : done(document.querySelector(`[data-key="${{key}}"]`).getBoundingClientRect().bottom - bottom);

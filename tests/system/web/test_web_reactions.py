@@ -382,7 +382,7 @@ def test_the_picker_accepts_a_pasted_flag_and_keycap(team, chat):
 def test_marks_above_the_view_do_not_move_the_messages_and_are_not_unread(team, chat):
     above, read = team.post("bob", "7b", "above"), team.post("bob", "7b", *(f"line {number}" for number in range(45)))
     team.request("ann", "PUT", "/v1/read?to=7b", {"id": read["id"]})
-    visit(chat).run("document.querySelector('.timeline-scroller').scrollTop -= 100")
+    visit(chat).scroll_up(100)
     top = f"Math.round({ROW}.getBoundingClientRect().top)"
     before = chat.wait(top, "line 30")
     react(team, "bob", above, "👍")

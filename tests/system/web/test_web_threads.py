@@ -127,7 +127,7 @@ def test_back_restores_the_position_and_the_focus(team, chat):
     post(team, "mara", "Pizza", thread=root)
     read_all(team)
     visit_link(chat, f"message={root}").find(".highlighted")
-    chat.run("document.querySelector('.timeline-scroller').scrollTop -= 90")
+    chat.scroll_up(90)
     top = chat.wait(f"{ROW}.getBoundingClientRect().top", "Lunch?")
     for leave in lambda: chat.keys("Escape"), lambda: chat.ask("POST", "/back"), lambda: leave_thread(chat):
         chat.click(".replies")
@@ -482,7 +482,7 @@ def test_a_deletion_before_the_window_costs_no_request_and_scrolling_finds_its_r
     assert requests_until(chat, "deleted") == 0
     chat.run("endDelays()")
     assert requests_until(chat, "waited") == 0
-    chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
+    chat.scroll_up()
     chat.receives("line 0")
     chat.receives("reply 0")
     assert chat.run("return asked.filter((one) => one.includes('&fold=')).length") == (1 if replies == 1 else 3)
@@ -497,7 +497,7 @@ def test_scrolling_finds_the_reply_to_a_deleted_root_also_at_the_end_of_the_room
     delete(team, root)
     post(team, "bob", "deleted")
     chat.receives("deleted")
-    chat.run("document.querySelector('.timeline-scroller').scrollTop = 0")
+    chat.scroll_up()
     chat.receives("Pizza")
 
 
