@@ -54,21 +54,26 @@ int note_write_words(struct buf *out, const struct args *args, size_t first, con
     return status ? -1 : 0;
 }
 
+// Removes the closing braces of the note and of its activity, so that a field can be appended.
+static void reopen_note(struct buf *out) {
+    buf_truncate(out, out->len - strlen("}}"));
+}
+
 int note_add_fields(struct buf *out, struct str fields) {
     if (fields.len == 0) return 0;
-    buf_truncate(out, out->len - strlen("}}"));
+    reopen_note(out);
     return buf_printf(out, ",%.*s}}", (int)fields.len, fields.ptr);
 }
 
 int note_add_attachments(struct buf *out, struct str objects) {
-    buf_truncate(out, out->len - strlen("}}"));
+    reopen_note(out);
     return buf_printf(out, ",\"attachment\":[%.*s]}}", (int)objects.len, objects.ptr);
 }
 
 static int copy_field(struct buf *out, struct parser *parser, const struct value *note, const char *name) {
     const struct value *value = value_member(note, name);
     if (value == NULL) return 0;
-    buf_truncate(out, out->len - strlen("}}"));
+    reopen_note(out);
     return buf_printf(out, ",\"%s\":", name) || value_write(parser, value, out) || buf_append_text(out, "}}");
 }
 

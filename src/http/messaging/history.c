@@ -41,8 +41,7 @@ static bool read_thread_or_fold(struct call *call, struct page_request *request)
     if (folds && request->thread != 0)
         call_problem(call, PROBLEM_PARAMETER, "send either `thread` or `fold`, not both", "fold");
     else if ((folds || request->thread != 0) && !request->name.given)
-        call_problem(call, PROBLEM_PARAMETER, "threads belong to a room; add to=ROOM or with=USER",
-                     folds ? "fold" : "thread");
+        call_problem(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, folds ? "fold" : "thread");
     else
         return true;
     return false;

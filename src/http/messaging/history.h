@@ -11,3 +11,4 @@ extern const struct step preference_write_steps[]; // for an idempotent write th
 
 // Reads the parameter `thread`, and sets *id to 0 without it. Returns false after it has sent an error response.
 bool history_read_thread(struct call *call, uint64_t *id);
+#define HISTORY_THREAD_NEEDS_ROOM "threads belong to a room; add to=ROOM or with=USER"

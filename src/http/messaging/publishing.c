@@ -284,7 +284,7 @@ void activities_post(struct call *call) {
         return;
     if (request.to.ptr != NULL || request.with.ptr != NULL) request.command = COMMAND_ROOM_MESSAGE;
     if (request.thread != 0 && request.command != COMMAND_ROOM_MESSAGE)
-        call_problem(call, PROBLEM_FIELD, "threads belong to a room; add to=ROOM or with=USER", "thread");
+        call_problem(call, PROBLEM_FIELD, HISTORY_THREAD_NEEDS_ROOM, "thread");
     else if (take_files(call, files, &request))
         submit(publication, &request);
 }
