@@ -62,5 +62,7 @@ export class Originals {
       if (gap || !this.#found.has(id)) this.#requests.delete(id);
       if (gap && this.#found.get(id)) this.#found.delete(id);
     }
+    // Drawing the rows repeats the requests.
+    this.#changed();
   }
 }

@@ -74,6 +74,14 @@ export class Rows {
     return this.#lines.get(key) ?? this.#rows.get(key)?.element;
   }
 
+  // Returns whether seeing a message's row reads the message. If a line's root turns out to be deleted, the line becomes full
+  // messages. Until the root is known, the line therefore reads only the reply that it quotes.
+  /** @param {ChatMessage} message */
+  isReadWithRow({ key, id, thread }) {
+    const ids = this.#lines.get(key)?.dataset.ids;
+    return !ids || Boolean(this.#root(thread)) || ids.endsWith(`${id}`);
+  }
+
   // The unsent messages that belong to this timeline.
   get pending() {
     const { state, room, thread } = this.#context;

@@ -637,7 +637,8 @@ export class Timeline {
     });
     /** @type {Set<unknown>} */
     const shown = new Set(legible);
-    for (const message of this.#messages) if (shown.has(this.#rows.get(message.key))) this.#state.see(room, message);
+    for (const message of this.#messages)
+      if (shown.has(this.#rows.get(message.key)) && this.#rows.isReadWithRow(message)) this.#state.see(room, message);
     this.#host.seen();
   }
 

@@ -565,6 +565,45 @@ def test_a_slow_lookup_of_a_deleted_root_does_not_mark_its_replies_as_read(team,
 
 
 @pytest.mark.long
+def test_a_line_whose_root_cannot_be_looked_up_does_not_read_the_replies_that_it_hides(team, chat):
+    root = post(team, "bob", "first", "Lunch?")
+    read_all(team)
+    post(team, "bob", "new")
+    post(team, "mara", *numbered("reply", 45), thread=root)
+    delete(team, root)
+    chat.look(1440, 600)
+    chat.visit("ann", "10a").find("[title='Attach files']")
+    chat.run("""const real = fetch;
+        window.fetch = async (address, how) => (address.endsWith("&limit=1") && !window.works
+            ? Response.json({ code: "busy" }, { status: 503 }) : real(address, how));""")
+    chat.enter("7b")
+    chat.find(".thread-line")
+    awaits_unread(team, 45)
+    chat.run("window.works = true")
+    chat.receives("reply 0")
+    chat.receives("reply 44")
+    assert team.unread("ann")["7b"] > 0
+
+
+@pytest.mark.long
+def test_the_late_root_of_a_live_reply_does_not_move_the_view(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "bob", *numbered("line", 70))
+    open_at_end(chat)
+    chat.run(RECORD_HISTORY)
+    post(team, "mara", "Pizza", thread=root)
+    awaits_unread(team, 0)
+    post(team, "bob", *numbered("new", 60))
+    chat.receives("new 59")
+    chat.scroll_up(-10**6)
+    chat.scroll_up(100)
+    top = chat.wait(f"{ROW}.getBoundingClientRect().top", "new 50")
+    chat.run("endDelays()")
+    chat.reads("Lunch?")
+    assert abs(chat.wait(f"{ROW}.getBoundingClientRect().top", "new 50") - top) < 2
+
+
+@pytest.mark.long
 def test_the_draft_of_a_thread_stays_reachable_without_its_root_and_its_room(team, chat):
     root = post(team, "bob", "Lunch?")
     chat.visit("ann", "7b").act("Lunch?", "'Reply in thread'")
