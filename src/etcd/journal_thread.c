@@ -45,7 +45,7 @@ static void fulfil(struct etcd_journal *journal, const struct wishes *wishes) {
         for (int i = 0; i < JOURNAL_SLOTS; i++)
             if (journal->slots[i].asks) slot_give_up(journal, &journal->slots[i], why);
         journal->write_url = journal->follow_url = rpc_next_url(&journal->place, ETCD_URLS_MAX - 1);
-        // A planned move is no failure. JOURNAL_BROKEN would make the node act as if it had lost quorum.
+        // A planned move is no failure, so it causes no JOURNAL_BROKEN.
         if (journal->following.state != FOLLOW_IDLE)
             following_begin(journal, journal->following.number, journal->following.last);
         if (journal->reading.state == READ_ASKS)

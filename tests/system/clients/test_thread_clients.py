@@ -187,7 +187,7 @@ def test_the_command_shows_threads_and_explains_mistakes(site):
     assert "bob: root (11 replies)\n" in site.run("history", "--to", "7b", "--thread", site.root)
     elsewhere = herald_run(site.home, "history", "--to", "7b", "--thread", root, "--server", site.address,
                            HERALD_TOKEN=site.access_token("ann"))
-    assert (elsewhere.returncode, elsewhere.stdout) == (DONE, "") and "no message of thread" in elsewhere.stderr
+    assert (elsewhere.returncode, elsewhere.stdout) == (DONE, "") and "the room and any filters" in elsewhere.stderr
 
     for command in ("post", "text"), ("history",):
         assert "needs a room" in site.run(*command, "--thread", root, status=USAGE)
