@@ -2,7 +2,8 @@
 //
 // A room shows a reply in one of three ways:
 //
-//   in full     if its root is unavailable, or if it is above `fold` and mentions the user
+//   in full     if its root is unavailable, or if it is above `fold` and addresses the user: it is a direct message, mentions the
+//               user, or closely follows such a mention
 //   in a line   if it is above `fold`, together with its thread's nearby replies since the last full message
 //   not at all  otherwise. The button below its root leads to it.
 import { dayLabel, messageRow, offersThreads, pendingRow, quotedId, separator } from "./chat_message.js";
@@ -20,6 +21,8 @@ const RUN_MS = 5 * 60_000;
 // A reply can join one of this many latest lines, so that simultaneous discussions do not get a line for each reply. An earlier
 // line may have left the screen, where the reply would stay unread.
 const OPEN_LINES = 4;
+// This many replies after a mention appear in full too, because they may correct it.
+const REPLIES_AFTER_MENTION = 10;
 // The quick reactions are no tab stops, because the picker starts with the same emoji. "Copy link" stands in for the time.
 const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
 
@@ -123,6 +126,8 @@ export class Rows {
     const { state, room } = this.#context;
     /** @type {Group[]} */
     const groups = [];
+    /** @type {Map<number, number>} For each thread, the number of replies since the latest mention of the user. */
+    const sinceMention = new Map();
     this.#window = new Map(messages.map((message) => [message.id, message]));
     for (const message of messages) {
       const { id, thread, login, actor, kind, text } = message,
@@ -130,7 +135,9 @@ export class Rows {
       if (isFolded && id <= (this.fold ?? 0)) continue;
       if (this.filter && !fold(`${login} ${state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.filter))
         continue;
-      const isLine = isFolded && !state.mentionsMe(message),
+      const distance = isFolded && state.mentionsMe(message) ? 0 : (sinceMention.get(thread) ?? Infinity) + 1;
+      sinceMention.set(thread, distance);
+      const isLine = isFolded && !room.isDirect && distance > REPLIES_AFTER_MENTION,
         members = groups.at(-1)?.members ?? [],
         line = isLine && lineFor(message, groups),
         [head] = members;

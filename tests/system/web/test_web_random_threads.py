@@ -48,11 +48,13 @@ def shows(chat, story, entries, in_thread=False):
 
     def is_right(id, text, count):
         one = entries[id]
-        mentions_ann = one["text"].endswith(" @ann") and id not in own
-        if not in_thread and one.get("thread") in entries and not mentions_ann:
+        latest = [other for other in sorted(entries) if other <= id and entries[other].get("thread") == one.get("thread")][-11:]
+        addresses_ann = id in direct or any(entries[other]["text"].endswith(" @ann") for other in set(latest) - own)
+        if not in_thread and one.get("thread") in entries and not addresses_ann:
             return text is None
         return text == one["text"].removesuffix(" @ann") and (in_thread or count == one.get("replies", {"count": 0})["count"])
     seen, own = [], {one.id for one in story.messages if one.author == "ann"}
+    direct = {one.id for one in story.messages if one.room == DIRECT}
     eventually(agrees, lambda: f"the page shows\n{entries}\ninstead of\n{seen[-1]}")
 
 

@@ -666,10 +666,28 @@ def test_a_reply_mentions_a_bot_only_if_it_answers_that_bot(team, chat):
 
 @pytest.mark.long
 def test_a_line_shows_the_latest_reply_and_a_root_its_day(team, chat):
-    post(team, "bob", "Wait", "No, Monday", thread=post(team, "bob", "Friday works", room="ann"), room="ann")
-    chat.visit("ann", "bob").reads("No, Monday")
+    post(team, "bob", "Wait", "No, Monday", thread=post(team, "bob", "Friday works"))
+    chat.visit("ann", "7b").reads("No, Monday")
     chat.reads("In reply to: Bob Stone Friday works")
     chat.wait("/2 replies · (Today|Yesterday)/.test(document.querySelector('.replies').innerText)")
+
+
+@pytest.mark.long
+def test_the_ten_replies_after_a_mention_appear_in_full_because_they_may_correct_it(team, chat):
+    other, root = post(team, "bob", "Tea?"), post(team, "bob", "Lunch?")
+    texts = ["No, Monday", *numbered("reply", 9)]
+    post(team, "bob", "Friday works, @ann", thread=root)
+    unrelated = post(team, "mara", "Gladly", thread=other)
+    last = post(team, "bob", *texts, "eleventh", thread=root)
+    has_lines(chat.visit("ann", "7b"), [unrelated], [last])
+    assert chat.texts()[3:] == texts
+
+
+@pytest.mark.long
+def test_a_direct_conversation_shows_new_replies_in_full(team, chat):
+    root = post(team, "bob", "Friday works", room="ann")
+    post(team, "bob", "No, Monday", "See you then", thread=root, room="ann")
+    chat.visit("ann", "bob").shows("Friday works", "No, Monday", "See you then")
 
 
 @pytest.mark.long
