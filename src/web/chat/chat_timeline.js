@@ -131,7 +131,7 @@ export class Timeline {
     this.#top.after(this.#rows.element);
     if (thread) this.#scroller.ariaLabel = t("Thread");
     this.#scroller.onscroll = () => this.#scrolled();
-    this.#scroller.onkeydown = (event) => this.#moveFocus(event);
+    this.element.onkeydown = (event) => this.#moveFocus(event);
     this.#scroller.addEventListener("focusin", ({ target }) =>
       this.#rows.exposeControls(/** @type {Element} */ (target).closest(".message")),
     );
@@ -673,12 +673,16 @@ export class Timeline {
     if (!step || event.altKey) return;
     const rows = /** @type {HTMLElement[]} */ ([...this.#rows.element.querySelectorAll("[data-key]")]),
       { top, bottom } = this.#scroller.getBoundingClientRect();
-    const current = rows.findIndex((row) => row.contains(document.activeElement));
-    const next = current < 0 ? this.#rows.visible(top, bottom).at(-1) : rows[current + step];
+    // The user may have scrolled away from the focused message.
+    const visible = this.#rows.visible(top, bottom),
+      current = visible.find((row) => row.contains(document.activeElement));
+    const next = current ? rows[rows.indexOf(current) + step] : visible.at(-1);
     if (!next) return;
     event.preventDefault();
     next.focus({ preventScroll: true });
     next.scrollIntoView({ block: "nearest" });
+    // A render before the scroll event would return to the end.
+    this.#scrolled();
   }
 }
 

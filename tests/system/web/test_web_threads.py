@@ -691,6 +691,36 @@ def test_a_direct_conversation_shows_new_replies_in_full(team, chat):
 
 
 @pytest.mark.long
+def test_the_arrow_keys_start_at_a_visible_message_of_a_backlog(team, chat):
+    focused = "document.querySelector('.message:focus .message-text').innerText"
+    post(team, "bob", *numbered("line", 49))
+    chat.look(1440, 500)
+    chat.visit("ann", "7b").find(".jump")
+    chat.reach(".jump", "Shift+Tab")
+    chat.keys("Down")
+    first = chat.wait(focused)
+    chat.scroll_up(-10**6)
+    assert not chat.in_view(first)
+    chat.keys("Up")
+    assert chat.wait(focused) == "line 48"
+
+
+@pytest.mark.long
+def test_the_focus_returns_to_the_messages_after_the_dialog_that_deletes_one(team, chat):
+    post(team, "ann", "Lunch?", "Tea?")
+    chat.visit("ann", "7b").reach(".timeline-scroller", "Shift+Tab")
+    chat.keys("Up")
+    for answer, focused in ("[autofocus]", ".message:focus-within"), (":not([autofocus])", ".timeline-scroller:focus"):
+        chat.reach(".message:focus-within [aria-keyshortcuts=Delete]")
+        chat.keys("Enter")
+        chat.find("dialog[open]")
+        chat.reach(f"dialog button{answer}")
+        chat.keys("Enter")
+        chat.find(focused)
+    chat.shows("Lunch?")
+
+
+@pytest.mark.long
 def test_the_first_visit_to_a_thread_starts_at_the_replies_that_were_only_a_line(team, chat):
     root = post(team, "bob", "Lunch?")
     open_at_end(chat)
