@@ -160,7 +160,7 @@ struct watch *proposer_watch(struct proposer *proposer, struct mailbox *mailbox,
 void proposer_unwatch(struct proposer *proposer, struct watch *watch);
 
 // Returns what prevents writes, such as a full disk, or an empty text. An error of etcd appears only after at least a
-// second. An idle node learns of a silent etcd from member_say_trouble instead. Any thread may call this.
+// second. On an idle node, only member_say_trouble reports that etcd does not respond. Any thread may call this.
 void proposer_trouble(struct proposer *proposer, char *text, size_t capacity);
 // Returns how long the storage thread has spent on its current work, or 0 if it is idle. Any thread may call this.
 uint64_t proposer_busy_ms(struct proposer *proposer);

@@ -6,7 +6,7 @@ import { t } from "../language.js";
 
 /** @param {ChatState} state @param {ChatMessage} message */
 export function confirmDeletion({ herald, people, replies }, message) {
-  const places = [".message", ".timeline-scroller"].map((selector) => document.activeElement?.closest(selector));
+  const list = document.activeElement?.closest(".timeline-scroller");
   const dialog = box(
     t("Delete message?"),
     make(
@@ -33,7 +33,7 @@ export function confirmDeletion({ herald, people, replies }, message) {
   );
   // The browser cannot return the focus to the button, which is hidden by now. The message may be gone too.
   dialog.addEventListener("close", () => {
-    const place = /** @type {HTMLElement | undefined} */ (places.find((one) => one?.isConnected));
+    const place = /** @type {HTMLElement | undefined} */ (list?.querySelector(`[data-key="${CSS.escape(message.key)}"]`) ?? list);
     if (document.activeElement === document.body) place?.focus({ preventScroll: true });
   });
 }

@@ -198,11 +198,13 @@ export class Rows {
         quotedId(message) > 0;
       if (isLine) this.#putLine(members, firstNew ?? message);
       else this.#putMessage(message, first, earlier, message.id > 0 && drafts.includes(message.id));
-      before = isLine || message.thread !== thread ? undefined : message;
+      before = isLine ? undefined : message;
     }
     if (this.filter && !date) put("none", [], () => separator(t("No recent message matches your search."), "day"));
     if (!hasNewer)
-      this.#putPending(!putJoins?.(Infinity) && before !== undefined && state.isOwn(before) && Date.now() - before.at < RUN_MS);
+      this.#putPending(
+        !putJoins?.(Infinity) && before?.thread === thread && state.isOwn(before) && Date.now() - before.at < RUN_MS,
+      );
     for (const id of hasNewer || thread ? [] : drafts)
       if (id && !this.#window.has(id)) put(`draft ${id}`, [], () => draftLine(id, this.#context));
     const root = thread ? (hasOlder ? this.#original(thread) : this.#window.get(thread)) : null;
@@ -265,7 +267,7 @@ export class Rows {
       const row = messageRow(message, context, { first, original, earlier }),
         body = row.querySelector(".message-body"),
         old = this.#previous.get(key)?.element;
-      if (folds && message.thread) body?.prepend(threadLink(message, root, context));
+      if (folds && message.thread && first) body?.prepend(threadLink(message, root, context));
       if (folds && (count || hasDraft)) body?.append(repliesButton(message, count, day, hasDraft, context));
       for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
       if (old?.classList.contains("highlighted")) row.classList.add("highlighted");

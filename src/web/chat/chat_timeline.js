@@ -179,10 +179,11 @@ export class Timeline {
     return (this.#ready &&= this.#hasPosition);
   }
 
-  // The user's latest message that can be edited.
+  // The user's latest message that can be edited. A reply counts only if it is shown in full.
   get lastOwn() {
     return this.#messages
-      .filter((message) => message.id && !message.kind && this.#state.isOwn(message) && (this.#thread || !message.thread))
+      .filter((message) => message.id && !message.kind && this.#state.isOwn(message))
+      .filter(({ key, thread }) => thread === this.#thread || this.#rows.get(key)?.matches(".message"))
       .at(-1);
   }
 

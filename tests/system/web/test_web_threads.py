@@ -582,6 +582,7 @@ def test_a_line_whose_root_cannot_be_looked_up_does_not_read_the_replies_that_it
     chat.run("window.works = true")
     chat.receives("reply 0")
     chat.receives("reply 44")
+    chat.wait("document.querySelector('.unread-above:not([hidden]), .jump:not([hidden])').innerText.includes('messages')")
     assert team.unread("ann")["7b"] > 0
 
 
@@ -688,6 +689,15 @@ def test_a_direct_conversation_shows_new_replies_in_full(team, chat):
     root = post(team, "bob", "Friday works", room="ann")
     post(team, "bob", "No, Monday", "See you then", thread=root, room="ann")
     chat.visit("ann", "bob").shows("Friday works", "No, Monday", "See you then")
+    assert chat.run("return document.querySelectorAll('.thread-link').length") == 1
+    chat.check_screen("direct-replies")
+    post(team, "ann", "Fine", thread=root, room="bob")
+    chat.receives("Fine")
+    chat.click(FIELD)
+    chat.keys("Up")
+    chat.wait("document.querySelector(a[0]).value === 'Fine'", FIELD)
+    chat.keys(" by me", "Enter")
+    chat.receives("Fine by me (edited)")
 
 
 @pytest.mark.long
