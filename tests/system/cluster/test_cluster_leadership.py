@@ -86,15 +86,22 @@ def test_users_sign_in_to_applications_while_the_leadership_moves(cluster):
         while not finished.is_set():
             action(node)
 
+    def move_to(number):
+        """On a busy machine, a node can find its writes slow, and then declines the leadership for a minute."""
+        choose_coordinator(cluster, number)
+        eventually(lambda: leader(cluster) == number or cluster.members[number].count_log("writes are slow on this node"),
+                   "the etcd of the new coordinator leads", 30)
+
+    elections = cluster.leaders()
     for disk in cluster.disks:
-        disk.delay(0.02)  # An election waits for several syncs.
+        disk.delay(0.01)  # An election waits for several syncs.
     with ThreadPoolExecutor(6) as pool:
         users = [pool.submit(repeat, action, server) for action in (sign_in, open_login_page) for server in cluster.members]
         try:
             for number in (0, 2, 1) * 2:
-                choose_coordinator(cluster, number)
-                eventually(lambda number=number: leader(cluster) == number, "the etcd of the new coordinator leads", 30)
+                move_to(number)
         finally:
             finished.set()
     for user in users:
         user.result()
+    assert cluster.leaders() > elections
