@@ -318,6 +318,13 @@ class Server:
             self._take()
             return len(self._matches(pattern, msg, after))
 
+    def reconfigure(self, file, text):
+        """Replaces the contents of the configuration file, and waits until the server has reloaded it."""
+        mark = self.log_length()
+        file.write_text(text)
+        self.signal(signal.SIGHUP)
+        self.wait_log(msg="configuration reloaded", after=mark)
+
     def log_text(self):
         with self._changed:
             self._take()

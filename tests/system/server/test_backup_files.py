@@ -224,7 +224,9 @@ def test_scheduled_backups_include_files_unless_they_are_turned_off(start, home,
 @pytest.mark.long
 def test_scheduled_backups_omit_files_when_space_is_short_and_keep_the_last_complete_backup(start, tmp_path):
     disk = Tmpfs(tmp_path / "disk", size="6m")
-    server = start(under=disk.under, backup_dir=disk.directory, backup_keep=1, backup_every="1s")
+    config = tmp_path / "herald.conf"
+    config.write_text("")
+    server = start("-c", config, under=disk.under, backup_dir=disk.directory, backup_keep=1)
     ann = uploader(server)
     share(ann)
 
@@ -232,6 +234,7 @@ def test_scheduled_backups_omit_files_when_space_is_short_and_keep_the_last_comp
         return sorted(path.name.rpartition("-")[2].partition(".")[2] for path in disk.inside(server).glob("herald-*"))
     eventually(lambda: kinds() == ["backup"], "a complete backup is made")
     large = share(ann, contents(6 * MIB))
+    server.reconfigure(config, "backup_every = 1s\n")  # A backup during the upload would fill the disk with a part of the file.
     eventually(lambda: backup_problem(server), "the problem appears")
     assert "omits the uploaded files, because disk space is short" in str(backup_problem(server))
     server.wait_log(msg="backup created", count=server.count_log("backup created") + 2)

@@ -1,7 +1,6 @@
 """Turning a server private and open again, the review that goes with it, and the notice about an open server."""
 
 import json
-import signal
 
 import pytest
 from herald_harness import Http, admin, control, eventually, new_name, new_secret
@@ -23,13 +22,6 @@ def switch(server, value):
 def is_private(server):
     with Http(server) as http:
         return {200: False, 401: True}[http.get("/v1/identities").status]
-
-
-def reload(server, config, text):
-    mark = server.log_length()
-    config.write_text(text)
-    server.signal(signal.SIGHUP)
-    server.wait_log(msg="configuration reloaded", after=mark)
 
 
 def open_notice(server, token):
@@ -72,7 +64,7 @@ def test_anonymous_clients_are_disconnected_and_users_stay(start, tmp_path, dial
         if by == "setting":
             switch(server, "on")
         else:
-            reload(server, config, "private = yes\n")
+            server.reconfigure(config, "private = yes\n")
         while feed.sock.recv(4096):  # This times out unless the server closes the connection.
             pass
     visitor.expect_refusal("AUTHENTICATION_FAIL")
@@ -90,7 +82,7 @@ def test_both_switches_work_without_http(start, tmp_path):
     server = start("-c", config, http="off")
     assert switch(server, "on")["private"] and not server.lets_in("anonymous", "")
     assert not switch(server, "off")["private"] and server.registers(new_name(), "x")
-    reload(server, config, "private = yes\n")
+    server.reconfigure(config, "private = yes\n")
     assert control(server, command="private")["privacy"]["forced"]
     eventually(lambda: not server.lets_in("anonymous", ""), "the worker has the new options")
 
@@ -146,7 +138,7 @@ def test_the_option_refuses_off_until_it_is_removed(start, tmp_path):
         refusal = http.request("PUT", SETTING, b"off", user=chief)
         assert refusal.status == 403 and "remove the option" in refusal.json["detail"]
     assert "remove the option" in control(server, command="private", value="off")["error"]
-    reload(server, config, "")
+    server.reconfigure(config, "")
     eventually(lambda: not is_private(server), "the server is open")
 
 
@@ -230,10 +222,10 @@ def test_an_open_server_tells_its_admins_while_others_can_reach_it(start, tmp_pa
     token = admin(server)
     assert open_notice(server, token) is None
     for text, cause in ("address = https://herald.example.org\n", "herald.example.org"), ("forwarded_from = ::1\n", "proxy"):
-        reload(server, config, text)
+        server.reconfigure(config, text)
         notice = eventually(lambda: open_notice(server, token), "the notice appears")
         assert notice["severity"] == "notice" and cause in notice["cause"] and "private on" in notice["remedy"]
-        reload(server, config, "")
+        server.reconfigure(config, "")
         eventually(lambda: open_notice(server, token) is None, "the notice is gone")
     with Http(server) as http:
         assert http.get("/health/ready", x_forwarded_proto="https").json == {"status": "ready"}
@@ -242,8 +234,8 @@ def test_an_open_server_tells_its_admins_while_others_can_reach_it(start, tmp_pa
     assert open_notice(server, token) is None
     switch(server, "off")
     assert open_notice(server, token) is not None
-    reload(server, config, "registration = admin\nstream_registration = closed\nanonymous = refuse\ndirectory = admin\n"
-                           "addresses = admin\nmetrics = admin\nself_service = password\npassword_min = 8\n")
+    server.reconfigure(config, "registration = admin\nstream_registration = closed\nanonymous = refuse\ndirectory = admin\n"
+                               "addresses = admin\nmetrics = admin\nself_service = password\npassword_min = 8\n")
     eventually(lambda: open_notice(server, token) is None, "the single options count as private")
 
 

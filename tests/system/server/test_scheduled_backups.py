@@ -5,7 +5,6 @@ import getpass
 import os
 import re
 import shutil
-import signal
 import sqlite3
 import subprocess
 from datetime import datetime
@@ -148,13 +147,6 @@ def seconds_of(time):
     return datetime.fromisoformat(time).timestamp()
 
 
-def reload(server, file, text):
-    mark = server.log_length()
-    file.write_text(text)
-    server.signal(signal.SIGHUP)
-    server.wait_log(msg="configuration reloaded", after=mark)
-
-
 def metrics(server):
     with Http(server) as http:
         return dict(line.split() for line in http.get("/metrics").body.decode().splitlines() if line.startswith("herald_backup"))
@@ -170,7 +162,7 @@ def test_a_reload_starts_backups_that_restore_with_their_messages_and_time(start
         publish(server, ann, text)
     assert "backup" not in status(server) and not metrics(server)
     before = datetime.now().timestamp()
-    reload(server, file, f"backup_dir = {folder}\n")
+    server.reconfigure(file, f"backup_dir = {folder}\n")
     state, line = settled(server), server.wait_log(msg=MADE).fields
     (backup,) = folder.iterdir()
     assert NAME.fullmatch(backup.name)["name"] == "main_hall" and backup.stat().st_mode & 0o777 == 0o600
@@ -179,7 +171,7 @@ def test_a_reload_starts_backups_that_restore_with_their_messages_and_time(start
     assert int(metrics(server)["herald_backup_last_time_seconds"]) == seconds_of(state["last"])
     with Http(server) as http:
         assert http.get("/v1/status", token=admin(server)).json["backup"]["last"] == state["last"]
-    reload(server, file, "")
+    server.reconfigure(file, "")
     assert "backup" not in status(server)
 
     done = herald_run(home, "restore", backup, "--data", tmp_path / "restored")
@@ -504,7 +496,7 @@ def test_a_dead_mount_blocks_neither_the_start_nor_a_reload(start, folder, fault
     file.write_text("mount")
     configuration.write_text(f"backup_dir = {folder}\n")
     server = inhabited(start("-c", configuration, env=env))
-    reload(server, configuration, f"backup_dir = {folder}\nbackup_keep = 3\n")
+    server.reconfigure(configuration, f"backup_dir = {folder}\nbackup_keep = 3\n")
     assert status(server)["backup"]["last"] is None
     file.unlink()
     settled(server)

@@ -7,7 +7,7 @@ import struct
 import pytest
 from herald_harness import Http, eventually
 from herald_harness.browser import Driver
-from herald_harness.chat_page import FIELD, RECORD_NOTIFICATIONS, ROW, Chat, Team
+from herald_harness.chat_page import FIELD, HOLD_TIMERS, RECORD_NOTIFICATIONS, ROW, Chat, Team
 from herald_harness.snapshot import Snapshot
 
 # Lets the next published message reach the server, but loses the response.
@@ -419,14 +419,14 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     ann.new_tab("about:blank")
     ann.tell("Emulation.setFocusEmulationEnabled", enabled=True)  # The driver opens tabs without the focus.
     ann.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
-    ann.visit("ann", "7b")
+    ann.visit("ann", "7b").run(HOLD_TIMERS % 400)  # A busy browser can take longer to draw than a notification waits.
     team.post("bob", "7b", "@ann sees this")
     ann.receives("@Ann Lee sees this")
     eventually(lambda: team.unread("ann")["7b"] == 0, "the message counts as seen")
     ann.hide()
     team.post("bob", "7b", "not for her", "`@ann`", "Look, @ANN!")
     team.post("bob", "ann", "**psst**")
-    assert ann.wait("notified.length >= 2 && notified.map(({ title, body }) => [title, body])") == \
+    assert ann.wait("expire() || notified.length >= 2 && notified.map(({ title, body }) => [title, body])") == \
         [["Bob Stone in 7b", "Look, @Ann Lee!"], ["Bob Stone", "psst"]]
     ann.counts(_7b=3, _10a=1, Bob_Stone=1)
     ann.hide(False)
