@@ -481,25 +481,30 @@ def test_follow_that_is_not_read_loses_nothing_that_waits(begin, shared, tmp_pat
 
 def test_follow_that_was_too_slow_says_how_much_it_has_missed(start, begin):
     """What it prints and what it says that it has missed are together all that was posted."""
-    server = start(reel_segments=8, reel_segment_size="64KiB", max_message="32KiB", publish_limit="1GiB")
+    # With a second worker, a burst could overtake the follower's worker before the follower itself is slow.
+    server = start(shards=1, reel_segments=8, reel_segment_size="64KiB", max_message="32KiB", publish_limit="1GiB")
     reader, writer = os.pipe()
     follower = begin("follow", "--json", at=server.address, stdout=writer).ready()
     os.close(writer)
     client, said = server.anonymous(), 0
     while not server.count_log("(?i)lapped"):
-        client.publish(*({"n": n, "x": "y" * 10000} for n in range(said, said + 50)))
-        heard(client, 50)
-        said += 50
+        client.publish(*({"n": n, "x": "y" * 10000} for n in range(said, said + 10)))
+        heard(client, 10)
+        said += 10
     lines = []
-    with os.fdopen(reader, "rb") as stream:
-        reading = threading.Thread(target=lambda: lines.extend(json.loads(line)["n"] for line in stream))
-        reading.start()
-        missed = int(re.search(r"(\d+) messages were missed", follower.wait_err("missed because"))[1])
-        client.publish({"n": said})
-        eventually(lambda: said in lines, "it hears again")
-        follower.signal(signal.SIGINT)
-        follower.expect_exit(DONE)
-        reading.join()
+
+    def read():
+        with os.fdopen(reader, "rb") as stream:  # Another thread could not close it while this thread waits for a line.
+            lines.extend(json.loads(line)["n"] for line in stream)
+
+    reading = threading.Thread(target=read)
+    reading.start()
+    missed = int(re.search(r"(\d+) (message was|messages were) missed", follower.wait_err("missed because"))[1])
+    client.publish({"n": said})
+    eventually(lambda: said in lines, "it hears again")
+    follower.signal(signal.SIGINT)
+    follower.expect_exit(DONE)
+    reading.join()
     gap = next(place for place, n in enumerate(lines) if n != place)
     assert lines == [*range(gap), *range(gap + missed, said + 1)]
 
