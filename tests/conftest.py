@@ -9,8 +9,10 @@
 The binary: $HERALDD, or build/heraldd. Deadlines: 10 s, 30 s with a test build, or $HERALD_DEADLINE."""
 
 import contextlib
+import faulthandler
 import fcntl
 import gc
+import os
 import resource
 import sys
 from pathlib import Path
@@ -23,14 +25,16 @@ pytest.register_assert_rewrite("herald_harness")
 gc.set_threshold(100_000)  # Frequent garbage collection takes a fifth of the time that a worker needs to load the tests.
 
 from herald_harness import Parent, Peer, Server, built, empty_database  # noqa: E402
-from herald_harness.clock import set_patience  # noqa: E402
+from herald_harness.clock import patience, set_patience  # noqa: E402
 from herald_harness.server import MEMBER, ROOT, binary, is_sanitized  # noqa: E402
 
 CHEAP_HASH = binary().parent / "tests" / "cheap_hash.so"
 IS_TEST_BUILD = CHEAP_HASH.exists()  # A release build is tested without shortcuts.
+STDERR = pytest.StashKey()  # a descriptor that pytest does not capture
 
 
 def pytest_configure(config):
+    config.stash[STDERR] = os.dup(2)
     set_patience(30.0 if IS_TEST_BUILD else 10.0)
     if IS_TEST_BUILD:
         Server.cheap_hash = CHEAP_HASH
@@ -67,7 +71,14 @@ def pytest_collection_modifyitems(config, items):
 
 @pytest.hookimpl(tryfirst=True, optionalhook=True)
 def pytest_timeout_set_timer(item, settings):
+    """Also ends the worker if the timeout's signal has no effect, as in a deadlock in C. pytest-xdist then replaces it."""
     item.stash[TIMEOUT] = settings
+    faulthandler.dump_traceback_later(settings.timeout + patience(), file=item.config.stash[STDERR], exit=True)
+
+
+@pytest.hookimpl(tryfirst=True, optionalhook=True)
+def pytest_timeout_cancel_timer():
+    faulthandler.cancel_dump_traceback_later()
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -91,18 +91,43 @@ def test_runs_afterwards():
 """
 
 
-def test_a_hung_pytest_test_fails_with_a_traceback_and_its_server_is_stopped(project):
+def run_sample(project, tests, **environment):
     shutil.copy(ROOT / "setup.cfg", project)
     (project / "conftest.py").symlink_to(ROOT / "tests" / "conftest.py")  # A copy would have its own bytecode cache.
-    (project / "test_sample.py").write_text(HANGING_TESTS)
+    (project / "test_sample.py").write_text(tests)
     (project / "out").symlink_to(binary().parent)
-    outcome = stages.pytest("test_sample.py", "out", PYTHONPATH=str(ROOT / "tests"))
+    return stages.pytest("test_sample.py", "out", PYTHONPATH=str(ROOT / "tests"), **environment)
+
+
+def test_a_hung_pytest_test_fails_with_a_traceback_and_its_server_is_stopped(project):
+    outcome = run_sample(project, HANGING_TESTS)
     assert outcome.passed == 3 and outcome.failed > 0, outcome.output
     assert "FAILED test_sample.py::test_hangs - Failed: Timeout" in outcome.output
     for place in ("in the test", "in the teardown"):
         assert re.search(rf"(?m)^> +threading.Event\(\).wait\(\)  # {place}$", outcome.output), outcome.output
     assert not is_running((project / "pid").read_text()) and "killed a process" not in outcome.output
     assert re.fullmatch(r"4/\d, 2 failed", progress.summary(outcome.output))
+
+
+DEADLOCKED_TESTS = """
+import ctypes, pytest
+
+@pytest.mark.timeout(1, func_only=True)
+def test_deadlocks():
+    mutex = ctypes.create_string_buffer(64)
+    for _ in range(2):
+        ctypes.CDLL(None).pthread_mutex_lock(mutex)
+
+def test_runs_afterwards():
+    pass
+"""
+
+
+def test_a_pytest_test_that_no_signal_interrupts_fails_with_a_traceback(project):
+    outcome = run_sample(project, DEADLOCKED_TESTS, HERALD_DEADLINE="1")
+    assert (outcome.passed, outcome.failed) == (1, 1), outcome.output
+    assert "crashed while running 'test_sample.py::test_deadlocks'" in outcome.output
+    assert 'test_sample.py", line 8 in test_deadlocks' in outcome.output
 
 
 def test_a_hung_meson_test_fails_with_its_name_and_its_daemon_is_killed(project):
