@@ -8,7 +8,7 @@ A PATH runs the tests of one folder or file (selection.py). --coverage reports w
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
-The last line is `N passed, N failed` (and `, N skipped`); the slowest tests and the reasons for skips come before it. Each of
+The last line is `N passed, N failed` (and `, N skipped`); the slowest, skipped and failed tests come before it. Each of
 these counts as one test: a lint rule, a build without warnings, a unit test case, a simulation, a fuzzer run, a pytest case.
 The exit status is 0 if no test failed.
 
@@ -109,10 +109,12 @@ class Outcome:
     times: list = dataclasses.field(default_factory=list)    # (seconds, NAME)
     output: str = ""                                         # shown when something failed
     report: str = ""                                         # always shown
+    failures: list = dataclasses.field(default_factory=list)  # the names of what failed
 
     def add(self, other):
         return Outcome(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped,
-                       self.times + other.times, self.output + other.output, self.report + other.report)
+                       self.times + other.times, self.output + other.output, self.report + other.report,
+                       self.failures + other.failures)
 
 
 def run(command, log, timeout, **environment):
@@ -141,10 +143,12 @@ def junit(path, status, output):
     except (OSError, ElementTree.ParseError):
         cases = []
     for case in cases:
-        outcome.times.append((float(case.get("time") or 0), f"{path.stem} {case.get('classname')}::{case.get('name')}"))
+        full_name = f"{path.stem} {case.get('classname')}::{case.get('name')}"
+        outcome.times.append((float(case.get("time") or 0), full_name))
         skipped = case.find("skipped")
         if case.find("failure") is not None or case.find("error") is not None:
             outcome.failed += 1
+            outcome.failures.append(full_name)
         elif skipped is not None:
             name = f"{case.get('classname')} {case.get('name')}"
             outcome.skipped.append(f"{name}: {skipped.get('message') or 'no reason given'}")
@@ -152,6 +156,7 @@ def junit(path, status, output):
             outcome.passed += 1
     if status != 0 and outcome.failed == 0:
         outcome.failed = 1
+        outcome.failures.append(f"{path.stem}, with exit status {status}")
     return outcome
 
 
@@ -195,6 +200,8 @@ def meson_tests(folder, names=(), **environment):
     tests = [json.loads(line) for line in results.read_text(encoding="utf-8").splitlines()] if results.exists() else []
     for test in tests:
         outcome.times.append((test.get("duration", 0), f"{folder} {test['name']}"))
+        if test["result"] not in ("OK", "SKIP"):
+            outcome.failures.append(f"{folder} {test['name']}")
         said = test.get("stdout", "") + test.get("stderr", "")
         begun = len(re.findall(r"^\[ RUN      \]", said, re.M))
         good = len(re.findall(r"^\[       OK \]", said, re.M))
@@ -495,11 +502,15 @@ def main():
         except Exception as fault:  # a fault of ours is a failure, not silence
             outcome = Outcome(failed=1, output=f"{stage.__name__}: {fault!r}")
         show(stage, outcome, time.monotonic() - started)
+        if outcome.failed and not outcome.failures:
+            outcome.failures.append(f"the stage {stage.__name__}")
         total = total.add(outcome)
     for seconds, name in sorted(total.times, reverse=True)[:SLOWEST]:
         print(f"slow: {seconds:6.1f} s  {name}")
     for reason in total.skipped:
         print(f"skipped: {reason}")
+    for name in total.failures:
+        print(f"failed: {name}")
     skipped = f", {len(total.skipped)} skipped" if total.skipped else ""
     print(f"{total.passed} passed, {total.failed} failed{skipped}")
     return 1 if total.failed else 0

@@ -126,7 +126,7 @@ def test_runs_afterwards():
 def test_a_pytest_test_that_no_signal_interrupts_fails_with_a_traceback(project):
     outcome = run_sample(project, DEADLOCKED_TESTS, HERALD_DEADLINE="1")
     assert (outcome.passed, outcome.failed) == (1, 1), outcome.output
-    assert "crashed while running 'test_sample.py::test_deadlocks'" in outcome.output
+    assert outcome.failures == ["out-test_sample test_sample::test_deadlocks"]
     assert 'test_sample.py", line 8 in test_deadlocks' in outcome.output
 
 
@@ -137,5 +137,22 @@ def test_a_hung_meson_test_fails_with_its_name_and_its_daemon_is_killed(project)
     subprocess.run(["meson", "setup", "out"], cwd=project, check=True, capture_output=True)
     outcome = stages.meson_tests("out")
     assert (outcome.passed, outcome.failed) == (1, 1) and re.search("hangs +TIMEOUT", outcome.output)
+    assert outcome.failures == ["out hangs"]
     assert not is_running((project / "out" / "pid").read_text())
     assert progress.summary((project / "log" / "out-test.log").read_text()) == "2/2, 1 failed"
+
+
+def test_the_last_lines_name_failed_tests_and_commands_without_results(project, monkeypatch, capsys):
+    (project / "ended.xml").write_text("""<testsuite><testcase classname="sample" name="passes"/>
+        <testcase classname="sample" name="fails"><failure/></testcase></testsuite>""")
+
+    def stage():
+        return stages.junit(project / "ended.xml", 1, "").add(stages.junit(project / "hung.xml", supervise.TIMED_OUT, ""))
+
+    def build():
+        return stages.Outcome(failed=1)
+
+    monkeypatch.setattr(stages, "choose_stages", lambda _: [stage, build])
+    assert stages.main() == 1
+    assert capsys.readouterr().out.splitlines()[-4:] == [
+        "failed: ended sample::fails", "failed: hung, with exit status 124", "failed: the stage build", "1 passed, 3 failed"]
