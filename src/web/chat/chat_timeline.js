@@ -59,6 +59,8 @@ export class Timeline {
   #hasNewer = false;
   #ready = false;
   #following = true;
+  // The list was following at the last arrow key, so new messages may have pushed the focused message out of view.
+  #focusMayDrift = false;
   #paused = false;
   #error = "";
   // The "New messages" line stands before the first message of another user above this ID.
@@ -243,7 +245,7 @@ export class Timeline {
   }
 
   jumpToLatest() {
-    this.#paused = false;
+    this.#paused = this.#focusMayDrift = false;
     if (this.#jump === document.activeElement) this.#scroller.focus();
     return this.#load(async () => {
       if (this.#hasNewer || !this.#ready) await this.#loadAround(Infinity);
@@ -582,6 +584,7 @@ export class Timeline {
       room = this.#room;
     const following = below < BOTTOM_MARGIN && !this.#hasNewer && !this.#paused;
     if (following && !this.#following) this.#passed = Math.max(this.#passed, this.#lastDrawn);
+    if (following !== this.#following) this.#focusMayDrift = false;
     this.#following = following;
     if (following) this.receipt.track();
     this.receipt.render(following ? [] : this.#rows.pending);
@@ -676,7 +679,7 @@ export class Timeline {
       { top, bottom } = this.#scroller.getBoundingClientRect();
     // The user may have scrolled away from the focused message.
     const visible = this.#rows.visible(top, bottom),
-      current = visible.find((row) => row.contains(document.activeElement));
+      current = (this.#focusMayDrift ? rows : visible).find((row) => row.contains(document.activeElement));
     const next = current ? rows[rows.indexOf(current) + step] : visible.at(-1);
     if (!next) return;
     event.preventDefault();
@@ -684,6 +687,7 @@ export class Timeline {
     next.scrollIntoView({ block: "nearest" });
     // A render before the scroll event would return to the end.
     this.#scrolled();
+    this.#focusMayDrift = this.#following;
   }
 }
 

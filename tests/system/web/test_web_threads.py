@@ -716,6 +716,36 @@ def test_the_arrow_keys_start_at_a_visible_message_of_a_backlog(team, chat):
 
 
 @pytest.mark.long
+def test_the_arrow_keys_continue_at_a_message_that_new_messages_pushed_out_of_view(team, chat):
+    def step(key):
+        chat.keys(key)
+        return chat.wait("document.querySelector('.message:focus .message-text').innerText")
+
+    def push_away(text, prefix):
+        for line in numbered(prefix, 20):
+            post(team, "ann", line)
+            chat.receives(line)
+        assert not chat.in_view(text)
+
+    post(team, "ann", "Lunch?")
+    chat.look(1440, 500)
+    chat.visit("ann", "7b").receives("Lunch?")
+    chat.reach(".timeline-scroller", "Shift+Tab")
+    push_away(step("Up"), "first")
+    assert step("Down") == "first 0"
+
+    # Scrolling and the End key give up that place.
+    chat.scroll_up(-10**6)
+    push_away(step("Up"), "second")
+    chat.scroll_up()
+    chat.scroll_up(-10**6)
+    assert step("Up") == "second 19"
+    push_away("second 19", "third")
+    chat.keys("End")
+    assert step("Up") == "third 19"
+
+
+@pytest.mark.long
 def test_the_focus_returns_to_the_messages_after_the_dialog_that_deletes_one(team, chat):
     post(team, "ann", "Lunch?", "Tea?")
     chat.visit("ann", "7b").reach(".timeline-scroller", "Shift+Tab")
