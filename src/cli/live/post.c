@@ -193,6 +193,10 @@ static void run(struct post *post, struct herald_event *ended) {
     }
 }
 
+static const char *lines_were(uint64_t count) {
+    return count == 1 ? "line was" : "lines were";
+}
+
 static enum exits conclude(struct post *post, const struct herald_event *ended) {
     unsigned long long lines = (unsigned long long)post->feed.lines.number;
     if (post->refused) return EXIT_REFUSED;
@@ -205,17 +209,18 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
         say("run the same command again; a server that stores messages posts it only once");
     else if (outcome == EXIT_UNKNOWN)
         say("check with herald follow --since 5m which messages arrived, and post the others again");
-    if (outcome == EXIT_UNKNOWN && post->by_lines) say("%llu lines were read", lines);
+    if (outcome == EXIT_UNKNOWN && post->by_lines) say("%llu %s read", lines, lines_were(lines));
     if (post->call.http != NULL && post->by_lines && outcome != EXIT_DONE && post->feed.given > 0)
         say("posting stopped at line %llu; later lines were not posted",
             (unsigned long long)post->feed.numbers[post->feed.given % FEED_KEPT]);
     else if (outcome == EXIT_UNREACHABLE && post->by_lines && post->call.logged_in)
-        say("%llu lines were read; the last of them were not posted", lines);
+        say("%llu %s read; the end of that input was not posted", lines, lines_were(lines));
     if (outcome != EXIT_DONE || !post->by_lines) return outcome; // an interrupt came too late
     if (post->feed.failed)
         say("earlier lines were posted; that line and later lines were not");
     else if (post->interrupted)
-        say("interrupted: %llu lines were posted", (unsigned long long)post->feed.posted);
+        say("interrupted: %llu %s posted", (unsigned long long)post->feed.posted,
+            lines_were(post->feed.posted));
     else if (post->feed.missing > 0)
         say((post->args->to || post->args->with) && post->feed.posted == 0 ? "nothing was posted"
                                                                            : "all other lines were posted");

@@ -380,7 +380,7 @@ def test_an_interrupted_post_says_how_far_it_came(begin, shared):
     heard(listener, 1)
     post.signal(signal.SIGINT)
     post.expect_exit(REFUSED)
-    assert any("1 lines were posted" in line for line in post.err)
+    assert any("1 line was posted" in line for line in post.err)
 
 
 # --- follow -----------------------------------------------------------------------------------------------------
@@ -591,7 +591,7 @@ def test_a_post_whose_server_is_killed_does_not_say_done(start, begin):
     post.end_input()
     server.kill()
     status = post.wait_exit()
-    told = {UNKNOWN: "may or may not", UNREACHABLE: "the last of them were not posted"}
+    told = {UNKNOWN: "may or may not", UNREACHABLE: "the end of that input was not posted"}
     assert any(told[status] in line for line in post.err), (status, post.err)
 
 
