@@ -16,6 +16,7 @@ pytestmark = needs_etcd
 
 ISSUER = "https://id.example.org"
 TRANSFER = "starts to transfer leadership to"
+SLOW = "writes are slow on this node"
 
 
 def leader(cluster):
@@ -89,7 +90,7 @@ def test_users_sign_in_to_applications_while_the_leadership_moves(cluster):
     def move_to(number):
         """On a busy machine, a node can find its writes slow, and then declines the leadership for a minute."""
         choose_coordinator(cluster, number)
-        eventually(lambda: leader(cluster) == number or cluster.members[number].count_log("writes are slow on this node"),
+        eventually(lambda: leader(cluster) == number or cluster.members[number].count_log(SLOW),
                    "the etcd of the new coordinator leads", 30)
 
     elections = cluster.leaders()
@@ -104,4 +105,7 @@ def test_users_sign_in_to_applications_while_the_leadership_moves(cluster):
             finished.set()
     for user in users:
         user.result()
-    assert cluster.leaders() > elections
+    moves = cluster.leaders() - elections
+    if 0 < moves < 6 and any(server.count_log(SLOW) for server in cluster.members):
+        pytest.skip(f"the machine is so busy that nodes declined the leadership, which moved only {moves} of 6 times")
+    assert moves >= 6
