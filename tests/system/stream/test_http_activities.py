@@ -201,7 +201,8 @@ def ended(reader):
 
 # --- beside others ----------------------------------------------------------------------------------------------
 def test_who_reads_too_slowly_is_closed_and_told_what_is_gone(start, hear):
-    server = start(reel_segments=8, reel_segment_size="64KiB", max_message="16KiB")
+    # A second worker could fall behind the ring buffer before it has sent anything to the slow client.
+    server = start(shards=1, reel_segments=8, reel_segment_size="64KiB", max_message="16KiB")
     client = server.anonymous()
     with Http(server) as slow:
         slow.send("GET /v1/activities HTTP/1.1\r\nHost: x\r\n\r\n")
