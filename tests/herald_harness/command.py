@@ -86,6 +86,7 @@ class Command:
             with self._changed:
                 into.append(raw.decode("utf-8", "backslashreplace").rstrip("\n"))
                 self._changed.notify_all()
+        stream.close()  # In another thread, this would block for as long as a child of the command holds the pipe.
         with self._changed:
             self._open -= 1
             self._changed.notify_all()
@@ -148,9 +149,5 @@ class Command:
             self.process.wait()
         for thread in self._threads:
             thread.join(5)
-        for stream in (self.process.stdin, self.process.stdout, self.process.stderr):
-            if stream:
-                try:
-                    stream.close()
-                except BrokenPipeError:
-                    pass
+        with contextlib.suppress(BrokenPipeError):
+            self.process.stdin.close()

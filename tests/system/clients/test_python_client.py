@@ -261,6 +261,9 @@ except KeyboardInterrupt:
     with subprocess.Popen([sys.executable, "-B", "-X", "dev", "-c", program, setup.direct], cwd=ROOT / "clients" / "python",
                           text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as bot:
-        assert bot.stdout.readline() == "event\n"
-        bot.send_signal(signal.SIGINT)
-        assert [line for line in bot.stdout if not line.startswith("Executing <")] == ["interrupted\n"]
+        try:
+            assert bot.stdout.readline() == "event\n"
+            bot.send_signal(signal.SIGINT)
+            assert [line for line in bot.stdout if not line.startswith("Executing <")] == ["interrupted\n"]
+        finally:
+            bot.kill()

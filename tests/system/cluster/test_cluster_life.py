@@ -288,8 +288,10 @@ def test_a_machine_that_dies_while_it_joins_repeats_its_command(cluster):
     cluster.members.append(None)
     command = [str(binary()), *arguments(cluster.options[1] | {"join_file": token})]
     with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
-        eventually(lambda: len(addresses(cluster)) == 2, "it is let in")
-        process.kill()
+        try:
+            eventually(lambda: len(addresses(cluster)) == 2, "it is let in")
+        finally:
+            process.kill()
     joined = cluster.back(1, join_file=token)
     cluster.await_ready()
     create(joined, "alice")
