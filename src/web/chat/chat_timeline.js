@@ -59,7 +59,7 @@ export class Timeline {
   #hasNewer = false;
   #ready = false;
   #following = true;
-  // The list was following at the last arrow key, so new messages may have pushed the focused message out of view.
+  // The list has been following since the last arrow key, so new messages may have pushed the focused message out of view.
   #focusMayDrift = false;
   #paused = false;
   #error = "";
@@ -584,7 +584,7 @@ export class Timeline {
       room = this.#room;
     const following = below < BOTTOM_MARGIN && !this.#hasNewer && !this.#paused;
     if (following && !this.#following) this.#passed = Math.max(this.#passed, this.#lastDrawn);
-    if (following !== this.#following) this.#focusMayDrift = false;
+    this.#focusMayDrift &&= following && this.#following;
     this.#following = following;
     if (following) this.receipt.track();
     this.receipt.render(following ? [] : this.#rows.pending);

@@ -744,6 +744,13 @@ def test_the_arrow_keys_continue_at_a_message_that_new_messages_pushed_out_of_vi
     chat.keys("End")
     assert step("Up") == "third 19"
 
+    # The list stops following at the start of a burst. The user then scrolls, but not to the end.
+    post(team, "bob", *(f"burst {number}" + "\nmore" * 5 for number in range(30)))
+    chat.find(".jump")
+    chat.receives("burst 29" + "\nmore" * 5)
+    chat.scroll_up(-500)
+    assert step("Up").startswith("burst")
+
 
 @pytest.mark.long
 def test_the_focus_returns_to_the_messages_after_the_dialog_that_deletes_one(team, chat):
