@@ -73,7 +73,8 @@ def pytest_collection_modifyitems(config, items):
 def pytest_timeout_set_timer(item, settings):
     """Also ends the worker if the timeout's signal has no effect, as in a deadlock in C. pytest-xdist then replaces it."""
     item.stash[TIMEOUT] = settings
-    faulthandler.dump_traceback_later(settings.timeout + patience(), file=item.config.stash[STDERR], exit=True)
+    if hasattr(item.config, "workerinput"):  # Without workers, this would end the whole run, or a debugging session.
+        faulthandler.dump_traceback_later(settings.timeout + patience(), file=item.config.stash[STDERR], exit=True)
 
 
 @pytest.hookimpl(tryfirst=True, optionalhook=True)

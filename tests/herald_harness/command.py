@@ -86,7 +86,7 @@ class Command:
             with self._changed:
                 into.append(raw.decode("utf-8", "backslashreplace").rstrip("\n"))
                 self._changed.notify_all()
-        stream.close()  # In another thread, this would block for as long as a child of the command holds the pipe.
+        stream.close()  # The reader closes the pipe, because close() in another thread blocks until the read ends.
         with self._changed:
             self._open -= 1
             self._changed.notify_all()
