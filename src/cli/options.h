@@ -1,10 +1,7 @@
 // Every option of `herald`, once. See cli/commands.h.
 #pragma once
 
-#include "cli/app_options.h"
 #include "cli/commands.h"
-#include "cli/history_options.h"
-#include "cli/list_options.h"
 
 // name, long form, short form, word for its value, whether it has one (NONE, ONE, or MAYBE: not when another
 // option or nothing follows), for which commands, help. Two options may have a form in common when no command
@@ -85,7 +82,35 @@
     X(objects, "--json", NULL, NULL, NONE,                                                                   \
       CLI_IN_ROLL & ~(CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN_OFFLINE | CLI_IN(top)),      \
       "print one JSON object per line")                                                                      \
-    CLI_LIST_OPTIONS(X)                                                                                      \
+    X(format, "--format", NULL, "csv|jsonl", ONE, CLI_IN(import) | CLI_IN(export),                           \
+      "file format (import: also ldif, yaml); default: from the file extension")                             \
+    X(encoding, "--encoding", NULL, "NAME", ONE, CLI_IN(import),                                             \
+      "character encoding, such as windows-1252; the default is Unicode")                                    \
+    X(columns, "--columns", NULL, "LIST", ONE, CLI_IN(import),                                               \
+      "map fields to columns, such as login=Email,name='Full name'")                                         \
+    X(table, "--columns", NULL, "LIST", ONE, CLI_IN(export),                                                 \
+      "CSV columns to write, such as login,email,groups")                                                    \
+    X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import),                                                \
+      "show what would change without changing anything")                                                    \
+    X(update, "--update", NULL, NULL, NONE, CLI_IN(import),                                                  \
+      "also update existing users: full name, e-mail, groups and status")                                    \
+    X(replace_groups, "--replace-groups", NULL, NULL, NONE, CLI_IN(import),                                  \
+      "--update, and remove listed users from groups not on their line")                                     \
+    X(enable_listed, "--enable-listed", NULL, NULL, NONE, CLI_IN(import),                                    \
+      "--update, and enable disabled users who are in the file")                                             \
+    X(reassign, "--reassign", NULL, NULL, NONE, CLI_IN(import),                                              \
+      "--update, and a login with a new owner gets a new account")                                           \
+    X(allow_self_registered, "--allow-self-registered", NULL, NULL, NONE, CLI_IN(import),                    \
+      "let self-registered accounts gain access")                                                            \
+    X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \
+      "list users who are not in the file; with --yes, disable them")                                        \
+    X(sure, "--yes", NULL, NULL, NONE, CLI_IN(import), "confirm --disable-missing")                          \
+    X(passwords, "--passwords", NULL, "LIST.csv", ONE, CLI_IN(import),                                       \
+      "generate passwords for new accounts and write them to this file")                                     \
+    X(with_secrets, "--with-secrets", NULL, NULL, NONE, CLI_IN(export),                                      \
+      "include password hashes; only for admins")                                                            \
+    X(with_settings, "--settings", NULL, NULL, NONE, CLI_IN(export),                                         \
+      "also settings, mutes, speakers and empty groups; JSON Lines only")                                    \
     X(file, "--file", NULL, "FILE", ONE, CLI_IN(post), "post the JSON message in FILE")                      \
     X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "read the value from FILE")                 \
     X(expect, "--expect", NULL, "VERSION", ONE, CLI_IN(settings),                                            \
@@ -104,7 +129,43 @@
     X(cursor_file, "--cursor-file", NULL, "FILE", ONE, CLI_IN(follow) | CLI_IN(chat),                        \
       "save the position in FILE and resume from it on the next run")                                        \
     /* args.listed collects the options from `redirect` to `ttl`. */                                         \
-    CLI_APP_OPTIONS(X)                                                                                       \
+    X(redirect, "--redirect", NULL, "URI", ONE, CLI_IN(app), "where sign-in may return to; repeatable")      \
+    X(after_logout, "--after-logout", NULL, "URI", ONE, CLI_IN(app),                                         \
+      "where sign-out may return to; repeatable")                                                            \
+    X(backchannel_logout, "--backchannel-logout", NULL, "URL", ONE, CLI_IN(app),                             \
+      "where Herald reports that a session has ended")                                                       \
+    X(forward, "--forward", NULL, "URL", ONE, CLI_IN(app), "protect this site with forward authentication")  \
+    X(allow_origin, "--allow-origin", NULL, "URL", ONE, CLI_IN(app),                                         \
+      "let this origin post to the protected site; repeatable")                                              \
+    X(app_passwords, "--app-passwords", NULL, NULL, NONE, CLI_IN(app),                                       \
+      "let programs open the protected site with app passwords")                                             \
+    X(proxy, "--proxy", NULL, "PROXY", ONE, CLI_IN(app),                                                     \
+      "print the configuration for nginx, caddy or traefik")                                                 \
+    X(sssd, "--sssd", NULL, NULL, NONE, CLI_IN(app), "print the setup script for a Linux host")              \
+    X(display_name, "--display-name", NULL, "TEXT", ONE, CLI_IN(app), "the name that users see")             \
+    X(app_url, "--url", NULL, "URL", ONE, CLI_IN(app), "where users open the application")                   \
+    X(app_scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(app),                                                 \
+      "always grant profile, email or groups; repeat it, or use commas or spaces")                           \
+    X(claim_from, "--from", NULL, "SOURCE", ONE, CLI_IN(app), "use the user's login, name, email or groups") \
+    X(groups_from_rules, "--groups-from-rules", NULL, NULL, NONE, CLI_IN(app),                               \
+      "send only the groups that claim rules give")                                                          \
+    X(app_group, "--group", NULL, "GROUP", ONE, CLI_IN(app),                                                 \
+      "admit the members of GROUP (repeatable), or limit a claim rule to them")                              \
+    X(everyone, "--everyone", NULL, NULL, NONE, CLI_IN(app), "admit all enabled users")                      \
+    X(app_account, "--account", NULL, "LOGIN", ONE, CLI_IN(app), "act as this user with client_credentials") \
+    X(public_client, "--public", NULL, NULL, NONE, CLI_IN(app),                                              \
+      "a browser or mobile client without a secret")                                                         \
+    X(stream, "--stream", NULL, NULL, NONE, CLI_IN(app), "let its access tokens use the messaging API")      \
+    X(directory, "--directory", NULL, NULL, NONE, CLI_IN(app), "let it bind to the LDAP server")             \
+    X(app_unix, "--unix", NULL, NULL, NONE, CLI_IN(app), "let Linux hosts read the Unix accounts")           \
+    X(require_pkce, "--require-pkce", NULL, NULL, NONE, CLI_IN(app),                                         \
+      "require PKCE although it has a secret")                                                               \
+    X(allow_http, "--allow-http", NULL, NULL, NONE, CLI_IN(app), "allow http URIs beyond loopback")          \
+    X(second_factor, "--second-factor", NULL, NULL, NONE, CLI_IN(app), "refuse password-only sessions")      \
+    X(client_secret_file, "--client-secret-file", NULL, "FILE", ONE, CLI_IN(app),                            \
+      "keep the existing client secret that is in FILE")                                                     \
+    X(unset, "--unset", NULL, "OPTION", ONE, CLI_IN(app), "turn an option off, such as everyone")            \
+    X(now, "--now", NULL, NULL, NONE, CLI_IN(app), "withdraw the old keys at once, after a leak")            \
     X(scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(admin),                                                   \
       "allow only backup, metrics or act-as; repeat it or use commas")                                       \
     X(act_for, "--act-for", NULL, "GROUP", ONE, CLI_IN(admin), "may act for the members of GROUP")           \
@@ -129,7 +190,17 @@
     X(attach, "--attach", NULL, "PATH", ONE, CLI_IN(post), "attach this file; repeat it for up to 20 files") \
     X(force, "--force", NULL, NULL, NONE, CLI_IN(file), "replace PATH if it exists")                         \
     X(avatar, "--avatar", NULL, "PATH", ONE, CLI_IN(modify), "a picture of at most 64 KiB; '' for none")     \
-    CLI_HISTORY_OPTIONS(X)                                                                                   \
+    X(thread, "--thread", NULL, "ID", ONE, CLI_IN(post) | CLI_IN(history), "use the thread of this message") \
+    X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
+      "only messages that contain all of these words")                                                       \
+    X(before, "--before", NULL, "ID", ONE, CLI_IN(history), "only messages older than this one")             \
+    X(after, "--after", NULL, "ID", ONE, CLI_IN(history),                                                    \
+      "read forwards from this message; 0 is the beginning")                                                 \
+    X(limit, "--limit", NULL, "N", ONE, CLI_IN(history), "print at most N messages")                         \
+    X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from your read marker")          \
+    X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
+      "move your read marker to the last printed message")                                                   \
+    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message) | CLI_IN(history), "the author's login or UUID")       \
     X(conversations, "--conversations", NULL, NULL, NONE, CLI_IN(user),                                      \
       "also erase the direct messages that the user received")                                               \
     X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "only members can see the room")            \

@@ -48,6 +48,8 @@ DOORS = {
 DOOR_FOLDERS = {"openssl/": {"net"}, "curl/": {"net"}, "nghttp2/": {"bench"}}
 
 LONGEST_C, LONGEST_H, LONGEST_FUNCTION = 600, 200, 70
+MACRO = re.compile(r"^#define (?:.*\\\n)*.*\n", re.M)
+X_MACRO = re.compile(r"#define \w+\(X\)")
 TEXT = CODE + ("scripts", ".ci", "docs", "packaging", "clients")
 
 RULES = []
@@ -137,11 +139,17 @@ def doors():
                 yield path, number, f"only {', '.join(sorted(allowed))}/ may include <{name}>: use its wrapper"
 
 
+def is_table(path):
+    """Returns whether the file defines an X macro, such as `CLI_OPTIONS(X)`, and macro definitions fill more than half of it."""
+    macros = MACRO.findall(path.read_text(encoding="utf-8"))
+    return any(X_MACRO.match(macro) for macro in macros) and 2 * sum(macro.count("\n") for macro in macros) > len(lines(path))
+
+
 @rule
 def file_length():
-    """Files stay short enough to be read."""
+    """Files stay short enough to be read. A header that is a table has the limit of a .c file, so that the table stays whole."""
     for path in files(CODE, ".c", ".h"):
-        most, count = LONGEST_C if path.suffix == ".c" else LONGEST_H, len(lines(path))
+        most, count = LONGEST_C if path.suffix == ".c" or is_table(path) else LONGEST_H, len(lines(path))
         if count > most:
             yield path, most, f"the file has {count} lines, more than {most}: split it by concern"
 
