@@ -299,8 +299,7 @@ static void answer_version(struct call *call, const struct answer *answer) {
 }
 
 bool call_stores_attributes(const struct call *call) {
-    struct proposer *proposer = call->worker->proposer;
-    return !proposer_knows_level(proposer) || proposer_level(proposer) >= BATCH_INTEGRATIONS;
+    return !proposer_lacks_level(call->worker->proposer, BATCH_INTEGRATIONS);
 }
 
 static void answer_failed(struct call *call) {

@@ -65,9 +65,7 @@ const struct missed_obstacle *missed_find_obstacle(struct missed *missed) {
     char address[ADDRESS_SIZE];
     if (!mailer_is_enabled(missed->mailer)) return &no_mail;
     if (copy_address(missed, address)[0] == '\0') return &no_web;
-    return proposer_knows_level(missed->proposer) && !proposer_may(missed->proposer, CHANGE_MISSED_MAIL)
-               ? &old_node
-               : NULL;
+    return proposer_lacks_level(missed->proposer, change_level(CHANGE_MISSED_MAIL)) ? &old_node : NULL;
 }
 
 // --- the counts in an e-mail ---------------------------------------------------------------------------------

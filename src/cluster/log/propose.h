@@ -61,6 +61,7 @@ uint8_t proposer_level(struct proposer *proposer); // the level of the last prop
 bool proposer_supports(struct proposer *proposer, uint8_t level, char why[PROPOSER_WHY]);
 // Returns false on a cluster node until its first proposer_agree. Until then, it refuses most kinds of change.
 bool proposer_knows_level(struct proposer *proposer);
+bool proposer_lacks_level(struct proposer *proposer, uint8_t level); // A node is known not to support it.
 // How far the journal is applied here, and how many bytes of batches that were since the start; and how far that is on our
 // disk. Any thread.
 uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes);

@@ -24,6 +24,10 @@ bool proposer_knows_level(struct proposer *proposer) {
     return atomic_load(&proposer->knows_level);
 }
 
+bool proposer_lacks_level(struct proposer *proposer, uint8_t level) {
+    return proposer_knows_level(proposer) && proposer_level(proposer) < level;
+}
+
 uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes) {
     if (bytes) *bytes = atomic_load(&proposer->replica.bytes);
     return atomic_load(&proposer->replica.revision);

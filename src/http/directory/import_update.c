@@ -33,8 +33,7 @@ bool import_read_options(struct call *call, struct import_options *options) {
 }
 
 bool import_stores_expiry(const struct call *call) {
-    struct proposer *proposer = call->worker->proposer;
-    return !proposer_knows_level(proposer) || proposer_level(proposer) >= BATCH_LEAVERS;
+    return !proposer_lacks_level(call->worker->proposer, BATCH_LEAVERS);
 }
 
 struct list_source import_source(const char *file, const char *encoding, struct str text) {

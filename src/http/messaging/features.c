@@ -6,29 +6,56 @@
 #include "store/messages/rooms.h"
 #include "wire/json_writer.h"
 
-// A client's next request may reach another node, so all nodes need the batch level (order_batch.h).
+// Each row has a feature's name, its batch level (order_batch.h), and the rest of the sentence that describes it.
+// All nodes need the level, because a client's next request may reach another node. Add new rows at the end.
+#define FEATURES(FIRST, NEXT)                                                                                \
+    FIRST(presence, BATCH_REVISED,                                                                           \
+          "stands for the values `presence` and `members` of the parameter `events`, for `online=here`, "    \
+          "and for a message ID or `start` in `since`.")                                                     \
+    NEXT(rooms, BATCH_COLLABORATION,                                                                         \
+         "stands for user rooms, topics, notification levels, blocks, reactions, pins and typing.")          \
+    NEXT(push, BATCH_COLLABORATION, "is listed while the server has Web Push turned on.")                    \
+    NEXT(webhooks, BATCH_COLLABORATION, "stands for incoming and outgoing webhooks.")                        \
+    NEXT(files, BATCH_FILES, "is listed while users can upload files.")                                      \
+    NEXT(session_lifetimes, BATCH_LIFETIMES,                                                                 \
+         "stands for the settings `herald.session.*` and the extension of sessions.")                        \
+    NEXT(site_passwords, BATCH_SITE_PASSWORDS, "stands for app passwords at protected sites.")               \
+    NEXT(details, BATCH_FEWER_UPDATES,                                                                       \
+         "stands for the event `details`, and for the parameters `details`, `begins` and `users` of member " \
+         "lists.")                                                                                           \
+    NEXT(moderation, BATCH_MODERATION,                                                                       \
+         "stands for the precedence of admins over moderators, the joins and creators of user rooms, the "   \
+         "removal of other users' reactions, and the speakers of General.")                                  \
+    NEXT(erasure, BATCH_MODERATION, "stands for erasing users.")                                             \
+    NEXT(mentions, BATCH_JOINING, "stands for the parameters `mentions` and `by` of the history.")           \
+    NEXT(signups, BATCH_JOINING, "stands for sign-up links.")                                                \
+    NEXT(unix, BATCH_UNIX, "stands for Unix accounts, applications with `unix`, and SSH keys.")              \
+    NEXT(own_avatar, BATCH_JOINING,                                                                          \
+         "is listed while users may change their avatar, even if the server is private.")                    \
+    NEXT(account_history, BATCH_HISTORY,                                                                     \
+         "stands for the history and last activity of accounts, and for the filters and order of their "     \
+         "list.")                                                                                            \
+    NEXT(stable_signins, BATCH_HISTORY,                                                                      \
+         "stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules "    \
+         "for `groups` and `preferred_username`.")                                                           \
+    NEXT(leavers, BATCH_LEAVERS,                                                                             \
+         "stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of "      \
+         "conversations.")                                                                                   \
+    NEXT(notifications, BATCH_NOTIFICATIONS,                                                                 \
+         "stands for the default notification level of a room, and e-mails about missed messages.")          \
+    NEXT(threads, BATCH_THREADS, "stands for the parameters `thread` and `fold`.")
+
+#define FEATURE_ROW(name, level, about)        {#name, level},
+#define FEATURE_SENTENCE(name, level, about)   " `" #name "` " about
+#define FEATURE_FIRST_NAME(name, level, about) #name
+#define FEATURE_NEXT_NAME(name, level, about)  ", " #name
+#define FEATURE_SENTENCES                      FEATURES(FEATURE_SENTENCE, FEATURE_SENTENCE)
+#define FEATURE_NAMES                          FEATURES(FEATURE_FIRST_NAME, FEATURE_NEXT_NAME)
+
 static const struct {
     const char *name;
     uint8_t level;
-} features[] = {{"presence", 7},
-                {"rooms", BATCH_COLLABORATION},
-                {"push", BATCH_COLLABORATION},
-                {"webhooks", BATCH_COLLABORATION},
-                {"files", BATCH_FILES},
-                {"session_lifetimes", BATCH_LIFETIMES},
-                {"site_passwords", BATCH_SITE_PASSWORDS},
-                {"details", BATCH_FEWER_UPDATES},
-                {"moderation", BATCH_MODERATION},
-                {"erasure", BATCH_MODERATION},
-                {"mentions", BATCH_JOINING},
-                {"signups", BATCH_JOINING},
-                {"unix", BATCH_UNIX},
-                {"own_avatar", BATCH_JOINING},
-                {"account_history", BATCH_HISTORY},
-                {"stable_signins", BATCH_HISTORY},
-                {"leavers", BATCH_LEAVERS},
-                {"notifications", BATCH_NOTIFICATIONS},
-                {"threads", BATCH_THREADS}};
+} features[] = {FEATURES(FEATURE_ROW, FEATURE_ROW)};
 
 bool features_has_uploads(struct http_worker *worker) {
     struct room_settings settings;
@@ -78,29 +105,7 @@ static void list_features(struct call *call) {
 static const struct route routes[] = {
     {METHOD_GET, "/v1/features", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = list_features,
      .operation = "listFeatures", .tag = "activities", .summary = "List optional features",
-     .about = "Lists the optional features that every node of the cluster supports. `presence` stands for "
-              "the values `presence` and `members` of the parameter `events`, for `online=here`, and for a "
-              "message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, "
-              "blocks, reactions, pins and typing. `files` is listed while users can upload files. "
-              "`session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. "
-              "`site_passwords` stands for app passwords at protected sites. `details` stands for the event "
-              "`details`, and for the parameters `details`, `begins` and `users` of member lists. "
-              "`moderation` stands for the precedence of admins over moderators, the joins and creators of "
-              "user rooms, the removal of other users' reactions, and the speakers of General. "
-              "`erasure` stands for erasing users. "
-              "`mentions` stands for the parameters `mentions` and `by` of the history. "
-              "`signups` stands for sign-up links. "
-              "`unix` stands for Unix accounts, applications with `unix`, and SSH keys. "
-              "`account_history` stands for the history and last activity of accounts, and for the filters "
-              "and order of their list. "
-              "`stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second "
-              "sign-in, and claim rules for `groups` and `preferred_username`. "
-              "`leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the "
-              "erasure of conversations. "
-              "`notifications` stands for the default notification level of a room, and e-mails about missed "
-              "messages. "
-              "`threads` stands for the parameters `thread` and `fold`. "
-              "`own_avatar` is listed while users may change their avatar, even if the server is private.",
+     .about = "Lists the optional features that every node of the cluster supports." FEATURE_SENTENCES,
      .gives = "200 Features"},
 };
 
@@ -119,9 +124,7 @@ static const char *const schemas[] = {
     "      properties:",
     "        features:",
     "          type: array",
-    ("          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, "
-     "session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, "
-     "own_avatar, account_history, stable_signins, leavers, notifications, threads]}"),
+    ("          items: {type: string, x-extensible-enum: [" FEATURE_NAMES "]}"),
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -61,8 +61,7 @@ enum step_result incoming_step_authenticate(struct call *call) {
     int found =
         store_webhook_incoming(worker_store(call->worker), call->conn->params[0], &post->webhook, &err);
     if (found != 0) return found == 1 ? STEP_DONE : fail(call, &err);
-    struct proposer *proposer = call->worker->proposer;
-    if (proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_COLLABORATION)
+    if (proposer_lacks_level(call->worker->proposer, BATCH_COLLABORATION))
         return refuse(call, PROBLEM_STORAGE, "webhooks" NEED_UPGRADE);
     enum step_result result = steps_confirm_absence(call);
     return result == STEP_DONE ? refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET) : result;
@@ -135,8 +134,7 @@ static enum step_result step_build_change(struct call *call) {
     uint64_t thread;
     if (!edit_key(call, &key) || !history_read_thread(call, &thread) || !edit_new(call, CHANGE_WEBHOOK_POST))
         return STEP_OVER;
-    struct proposer *proposer = call->worker->proposer;
-    if (thread != 0 && proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_THREADS)
+    if (thread != 0 && proposer_lacks_level(call->worker->proposer, BATCH_THREADS))
         return refuse(call, PROBLEM_STORAGE, "threads" NEED_UPGRADE);
     struct change *change = &call->edit->proposal.change;
     message_change_init(change, CHANGE_WEBHOOK_POST, clock_wall_us());

@@ -469,6 +469,8 @@ static void what_a_member_does_not_know_is_refused_with_its_name(void **state) {
     group.proposal.change.login = change_creating("chess", 2).login;
     group.proposal.done = answered;
     proposer_agree(world->proposer, 3, "s2 runs Herald 0.1.0");
+    assert_false(proposer_lacks_level(world->proposer, 3));
+    assert_true(proposer_lacks_level(world->proposer, 4));
     propose(world->proposer, &group.proposal);
     ask(world, &create, "alice", 1);
     wait_for(world, 2);
