@@ -1,10 +1,12 @@
 """Runs Herald's tests in stages (scripts/test).
 
     stages.py [--quick | --all | --coverage] [STAGE | PATH]...
+    stages.py [--quick | --all] --repeat N PATH...
 
 Without arguments it lints and runs the short tests. --all adds the stages that repeat tests with other builds, transports
 and sanitizers, the long scenarios, and packaging. --quick uses a build without sanitizers, and tests each main feature once.
 A PATH runs the tests of one folder or file (selection.py). --coverage reports what the tests execute (coverage_report.py).
+--repeat runs the tests N times beside a CPU load (cpu_load.py), and prints how often each test failed.
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
@@ -17,6 +19,7 @@ and only while a core would otherwise be idle.
 """
 
 import argparse
+import collections
 import concurrent.futures
 import contextlib
 import dataclasses
@@ -34,6 +37,7 @@ import xml.etree.ElementTree as ElementTree
 import arm64
 import closed_pipe
 import coverage_report
+import cpu_load
 import etcd
 import fuzzing
 import progress
@@ -45,6 +49,7 @@ LOGS = ROOT / "build-test" / "log"
 PROGRESS = progress.Progress(sys.stdout)
 WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of their time
 NICE = 19  # the niceness of pytest and its servers
+UNDER_LOAD = [sys.executable, "-B", cpu_load.__file__]  # This precedes a command.
 FUZZ_SECONDS = 4
 PYTEST_FOUND_NOTHING = 5  # an exit status
 NO_TESTS = "No test was selected. Check the name, or add --all if the tests are marked as long.\n"
@@ -110,11 +115,12 @@ class Outcome:
     output: str = ""                                         # shown when something failed
     report: str = ""                                         # always shown
     failures: list = dataclasses.field(default_factory=list)  # the names of what failed
+    successes: list = dataclasses.field(default_factory=list)  # the names of the tests that passed
 
     def add(self, other):
         return Outcome(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped,
                        self.times + other.times, self.output + other.output, self.report + other.report,
-                       self.failures + other.failures)
+                       self.failures + other.failures, self.successes + other.successes)
 
 
 def run(command, log, timeout, **environment):
@@ -154,6 +160,7 @@ def junit(path, status, output):
             outcome.skipped.append(f"{name}: {skipped.get('message') or 'no reason given'}")
         else:
             outcome.passed += 1
+            outcome.successes.append(full_name)
     if status != 0 and outcome.failed == 0:
         outcome.failed = 1
         outcome.failures.append(f"{path.stem}, with exit status {status}")
@@ -190,18 +197,18 @@ def build_programs(folder):
     return configure(folder) or build(folder, selection.black_box_targets(ROOT / folder))
 
 
-def meson_tests(folder, names=(), **environment):
+def meson_tests(folder, names=(), wrapper=(), **environment):
     """meson test, every cmocka case counted by itself; a program of no cases counts as one."""
     results = ROOT / folder / "meson-logs" / "testlog.json"
     results.unlink(missing_ok=True)
-    status, output = run(["meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs", *names],
+    status, output = run([*wrapper, "meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs", *names],
                          f"{folder}-test", PATIENCE, **(SANITIZERS | environment))
     outcome = Outcome(output=output)
     tests = [json.loads(line) for line in results.read_text(encoding="utf-8").splitlines()] if results.exists() else []
     for test in tests:
         outcome.times.append((test.get("duration", 0), f"{folder} {test['name']}"))
-        if test["result"] not in ("OK", "SKIP"):
-            outcome.failures.append(f"{folder} {test['name']}")
+        if test["result"] != "SKIP":
+            (outcome.successes if test["result"] == "OK" else outcome.failures).append(f"{folder} {test['name']}")
         said = test.get("stdout", "") + test.get("stderr", "")
         begun = len(re.findall(r"^\[ RUN      \]", said, re.M))
         good = len(re.findall(r"^\[       OK \]", said, re.M))
@@ -281,17 +288,18 @@ def fuzz():
     return run_fuzzers("build-fuzz", FUZZ_SECONDS)
 
 
-def pytest(what, binary, name=None, spread="worksteal", marks="", **environment):
+def pytest(what, binary, name=None, spread="worksteal", marks="", wrapper=(), workers=None, **environment):
     """pytest of a folder or files against the heraldd of that build; the harness sets the sanitizers' options that it
-    can bear. name: of the log. spread: how the workers share the tests. marks: selects tests by their markers."""
+    can bear. name: of the log. spread: how the workers share the tests. marks: selects tests by their markers.
+    wrapper: a command that runs pytest."""
     whats = [what] if isinstance(what, str) else what
     name = f"{binary}-{name or pathlib.Path(what).stem}"
     report = LOGS / f"{name}.xml"
     report.unlink(missing_ok=True)
     # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
     # Where all are as nice as can be, none is nicer.
-    command = ["nice", "-n", str(NICE), sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(WORKERS), "--dist", spread,
-               "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
+    command = ["nice", "-n", str(NICE), *wrapper, sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(workers or WORKERS),
+               "--dist", spread, "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
     status, output = run(command, name, PATIENCE * (3 if marks == "long" else 1), HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)
     if status == PYTEST_FOUND_NOTHING:
@@ -400,33 +408,54 @@ def cover_report():
     return Outcome(passed=1, report=coverage_report.report(ROOT / coverage_report.FOLDER))
 
 
-def unit_path(path, folder, with_long):
+def repeat_tests(run_tests, count):
+    """Calls run_tests(wrapper) once if count is None. Otherwise repeats it under load, and reports how often each test failed."""
+    if count is None:
+        return run_tests(())
+    total = Outcome()
+    for number in range(1, count + 1):
+        outcome = run_tests(UNDER_LOAD)
+        if not outcome.times:  # No test was selected, or the command itself failed.
+            return total.add(outcome)
+        outcome.output = f"run {number} of {count}:\n{outcome.output}" if outcome.failed else ""
+        total = total.add(outcome)
+    failures, runs = collections.Counter(total.failures), collections.Counter(total.successes + total.failures)
+    total.report = "".join(f"{failures[name]} of {runs[name]} runs failed: {name}\n" for name in sorted(runs, key=failures.__getitem__))
+    total.failures, total.skipped = list(failures), list(dict.fromkeys(total.skipped))
+    total.times = [(seconds, name) for name, seconds in {name: seconds for seconds, name in sorted(total.times)}.items()]
+    return total
+
+
+def unit_path(path, folder, with_long, count=None):
     etcd.provide()
     if failed := configure(folder):
         return failed
     tests = selection.unit_tests(ROOT / folder, path, with_long)
     if not tests:
         return Outcome(failed=1, output=NO_TESTS)
-    return build(folder, itertools.chain(*tests.values())) or meson_tests(folder, tests, **({} if with_long else BRIEF))
+    return build(folder, itertools.chain(*tests.values())) or repeat_tests(
+        lambda wrapper: meson_tests(folder, tests, wrapper, **({} if with_long else BRIEF)), count)
 
 
-def pytest_path(path, test, folder, with_long):
+def pytest_path(path, test, folder, with_long, count):
     etcd.provide()
     # Some system tests need build-gcc for what a sanitizer would hide: valgrind, exported names, the plain library.
     needs_gcc = folder == "build-asan" and path.is_relative_to(selection.TESTS / "system")
     failed = build_programs(folder) or needs_gcc and build_programs("build-gcc")
-    return failed or pytest(f"{path}::{test}" if test else str(path), folder, path.stem,
-                            marks="" if with_long or test else "not long")
+    workers = 1 if test and count else None  # Starting idle workers would take most of each repetition.
+    return failed or repeat_tests(lambda wrapper: pytest(
+        f"{path}::{test}" if test else str(path), folder, path.stem, marks="" if with_long or test else "not long",
+        wrapper=wrapper, workers=workers), count)
 
 
-def path_stage(word, folder, with_long):
-    """Returns a stage that runs the tests of PATH or FILE::TEST with the build in that folder."""
+def path_stage(word, folder, with_long, count):
+    """Returns a stage that runs the tests of PATH or FILE::TEST with the build in that folder. count: the value of --repeat."""
     path, test = selection.parse(word)
 
     def stage():
         if selection.is_inside(path, selection.MESON_FOLDERS):
-            return unit_path(path, folder, with_long)
-        return pytest_path(path, test, folder, with_long)
+            return unit_path(path, folder, with_long, count)
+        return pytest_path(path, test, folder, with_long, count)
     stage.__name__ = word
     return stage
 
@@ -470,14 +499,20 @@ def choose_stages(words):
     scope.add_argument("--coverage", action="store_true",
                        help="run the default tests, or those of each PATH, without sanitizers, and report the lines and "
                             "branches that they execute in each folder of src")
+    parser.add_argument("--repeat", type=int, metavar="N",
+                        help="run the tests of each PATH N times while every core is busy, and print how often each test failed")
     parser.add_argument("words", nargs="*", metavar="STAGE|PATH",
                         help="a folder or file of tests, FILE.py::TEST, or one of these stages: " + ", ".join(names))
     arguments = parser.parse_intermixed_args(words)
     folder = "build-quick" if arguments.quick else coverage_report.FOLDER if arguments.coverage else "build-asan"
     if arguments.coverage and names.keys() & arguments.words:
         parser.error("--coverage cannot measure a stage, which has its own build; name a path, such as tests/unit")
+    if arguments.repeat is not None and arguments.repeat < 1:
+        parser.error("--repeat needs a number of runs of at least 1")
+    if arguments.repeat and (not arguments.words or names.keys() & arguments.words):
+        parser.error("--repeat cannot repeat a stage; name a path, such as tests/system/rooms or FILE.py::TEST")
     try:
-        chosen = [names.get(word) or path_stage(word, folder, arguments.all) for word in arguments.words]
+        chosen = [names.get(word) or path_stage(word, folder, arguments.all, arguments.repeat) for word in arguments.words]
     except ValueError as error:
         parser.error(str(error))
     if arguments.coverage:

@@ -153,14 +153,15 @@ static void a_backup_without_files_is_a_database_and_its_checksum(void **state) 
     struct place *place = *state;
     struct buf bytes = {0};
     (void)back_up(place, false);
-    assert_int_equal(read_backup(&bytes) - BACKUP_MARK_SIZE + BACKUP_SEAL_SIZE, bytes.len);
+    size_t first = read_backup(&bytes);
+    assert_int_equal(first - BACKUP_MARK_SIZE + BACKUP_SEAL_SIZE, bytes.len);
     restore(1, 3);
     struct change all = file_change(CHANGE_FILE_DELETE, ANN, 0);
     all.uuid = (struct uuid){0};
     done(place->store, all);
     (void)back_up(place, true);
     buf_truncate(&bytes, 0);
-    size_t first = read_backup(&bytes);
+    first = read_backup(&bytes);
     assert_int_equal(first - BACKUP_MARK_SIZE + BACKUP_SEAL_SIZE, bytes.len);
     buf_free(&bytes);
 }
