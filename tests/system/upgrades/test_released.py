@@ -14,7 +14,8 @@ from herald_harness.session import Step, differences
 
 SESSIONS = sorted(RELEASED.glob("*/*.session"))
 APIS = sorted(RELEASED.glob("*/openapi.yaml"))
-LONG = {"567429ba made", "567429ba push", "faf6b301 made"}  # A release's other sessions use the same features in less time.
+# A release's other sessions use the same features in less time.
+LONG = {"567429ba made", "567429ba push", "faf6b301 made", "bbf802a2 made"}
 
 
 def name(path):
