@@ -61,33 +61,22 @@ static unsigned logged_sets(const struct change *change, const struct answer *an
 int changes_note(struct store *store, const struct change *change, const struct answer *answer,
                  struct err *err) {
     unsigned contents = contents_of(change->kind);
-    struct row row = row_begin(store, STATEMENT_LOG);
-    row_put_natural(&row, answer->clock);
-    row_put_number(&row, change->kind);
-    row_put_number(&row, logged_sets(change, answer));
-    if (contents & HOLDS_KEY)
-        row_put_nothing(&row);
-    else
-        row_put_bytes(&row, logged_id(change, answer), sizeof change->uuid.bytes);
-    if (contents & HOLDS_NAMES) {
-        row_put_fold(&row, answer->account.login);
-        row_put_text(&row, answer->account.name);
-    } else {
-        row_put_nothing(&row);
-        row_put_text(&row, contents & HOLDS_KEY ? change->setting : change->label);
-    }
-    row_put_number(&row, change->at_ms);
-    row_put_uuid(&row, contents & HOLDS_MEMBER ? &change->member : &(struct uuid){0});
-    return row_run(&row, err);
+    const char *name = contents & HOLDS_NAMES ? answer->account.name
+                       : contents & HOLDS_KEY ? change->setting
+                                              : change->label;
+    return STORE_RUN(
+        store, STATEMENT_LOG, err, AS_NATURAL(answer->clock), AS_NUMBER(change->kind),
+        AS_NUMBER(logged_sets(change, answer)),
+        contents & HOLDS_KEY ? AS_NULL : AS_BYTES(logged_id(change, answer), sizeof change->uuid.bytes),
+        contents & HOLDS_NAMES ? AS_TEXT_OR_NULL(answer->account.login) : AS_NULL, AS_TEXT(name),
+        AS_NUMBER(change->at_ms), contents & HOLDS_MEMBER ? AS_ID_OR_NULL(&change->member) : AS_NULL);
 }
 
 int changes_forget(struct store *store, struct err *err) {
     struct store_meta *meta = &store->meta;
     if (meta->clock - meta->changes_after <= store->changes_kept) return 0;
     meta->changes_after = meta->clock - store->changes_kept;
-    struct row row = row_begin(store, STATEMENT_LOG_FORGET);
-    row_put_natural(&row, meta->changes_after);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_LOG_FORGET, err, AS_NATURAL(meta->changes_after));
 }
 
 static bool copy_logged(struct row *row, struct logged *logged) {
@@ -108,10 +97,8 @@ static bool copy_logged(struct row *row, struct logged *logged) {
 static int read_log(struct store *store, uint64_t since, unsigned limit, bool whole,
                     bool (*each)(const struct logged *logged, void *context), void *context,
                     struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CHANGES);
+    struct row row = ROW_BEGIN(store, STATEMENT_CHANGES, AS_NATURAL(since), AS_NATURAL(limit));
     int count = 0, more;
-    row_put_natural(&row, since);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         struct logged logged;
         if (!copy_logged(&row, &logged)) {
@@ -145,9 +132,7 @@ int store_history(struct store *store, uint64_t since, unsigned limit,
 
 int store_history_back(struct store *store, uint64_t until, unsigned count, uint64_t *clock,
                        struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LOG_BACK);
-    row_put_natural(&row, until);
-    row_put_natural(&row, count);
+    struct row row = ROW_BEGIN(store, STATEMENT_LOG_BACK, AS_NATURAL(until), AS_NATURAL(count));
     int found = row_next(&row, err);
     *clock = found > 0 ? row_natural(&row, 0) : 0;
     row_end(&row);

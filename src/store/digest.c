@@ -106,10 +106,7 @@ static int digest_table(const struct digesting *digesting, const char *sql, stru
     int more = 0;
     int rc = sqlite3_prepare_v2(store->db, sql, -1, &row.statement, NULL);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
-    if (sql == some_messages) {
-        row_put_natural(&row, digesting->place);
-        row_put_natural(&row, SAMPLE_ROWS);
-    }
+    if (sql == some_messages) ROW_BIND(&row, AS_NATURAL(digesting->place), AS_NATURAL(SAMPLE_ROWS));
     chain(digest, str_of(sql));
     while (total < most && (more = row_next(&row, err)) == 1) {
         buf_truncate(&bytes, 0);
@@ -187,7 +184,7 @@ unsigned store_moment_schema(void) {
 
 int store_digest(struct store *store, struct secret_digest *digest, struct err *err) {
     assert(sqlite3_get_autocommit(store->db)); // what is not committed is nobody's state
-    if (store_run(store, STATEMENT_SNAPSHOT, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_SNAPSHOT, err) != 0) return -1;
     int rc = digest_state(&(struct digesting){.store = store, .digest = digest}, all_messages, err);
     store_rollback(store); // nothing was written
     return rc;

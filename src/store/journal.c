@@ -5,7 +5,7 @@
 #include "store/messages/messages_private.h"
 
 int store_journal(struct store *store, struct store_journal *journal, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_JOURNAL);
+    struct row row = ROW_BEGIN(store, STATEMENT_JOURNAL);
     int found = row_next(&row, err);
     if (found == 1) {
         journal->revision = row_natural(&row, 1);
@@ -18,7 +18,7 @@ int store_journal(struct store *store, struct store_journal *journal, struct err
 
 int store_slots(struct store *store, void (*each)(void *context, const struct store_slot *slot),
                 void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SLOTS);
+    struct row row = ROW_BEGIN(store, STATEMENT_SLOTS);
     int more;
     while ((more = row_next(&row, err)) == 1) {
         struct store_slot slot = {.slot = (unsigned)row_natural(&row, 1), .version = row_natural(&row, 2)};
@@ -33,10 +33,8 @@ int store_slots(struct store *store, void (*each)(void *context, const struct st
 }
 
 static int keep_journal(struct store *store, const struct store_journal *journal, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_JOURNAL_BEGIN);
-    row_put_text(&row, journal->identity);
-    row_put_natural(&row, journal->revision);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_JOURNAL_BEGIN, err, AS_TEXT(journal->identity),
+                     AS_NATURAL(journal->revision));
 }
 
 // Remembers the id of the replicated log from which the database has received its changes so far. The table
@@ -76,7 +74,7 @@ int store_journals_before(struct store *store, char identities[STORE_JOURNALS_BE
 int store_journal_begin(struct store *store, const struct store_journal *journal, struct err *err) {
     if (note_before(store, err) != 0) return -1;
     history_new_generation(store);
-    return keep_journal(store, journal, err) != 0 ? -1 : store_run(store, STATEMENT_SLOTS_FORGET, err);
+    return keep_journal(store, journal, err) != 0 ? -1 : STORE_RUN(store, STATEMENT_SLOTS_FORGET, err);
 }
 
 uint64_t epoch_next(uint64_t epoch, int64_t now_ms) {
@@ -89,19 +87,18 @@ uint64_t epoch_next(uint64_t epoch, int64_t now_ms) {
 static int begin_epoch(struct store *store, uint64_t epoch, uint64_t clock, struct err *err) {
     uint64_t until, before = store->meta.clock;
     if (store_history_back(store, before, (unsigned)store->changes_kept, &until, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_LOG_FORGET);
-    row_put_natural(&row, until);
     history_new_generation(store);
     store->meta.epoch = epoch;
     store->meta.clock = store->meta.changes_after = clock;
     store->changed = true;
-    return row_run(&row, err) != 0 ? -1 : search_follow(store, before, err);
+    if (STORE_RUN(store, STATEMENT_LOG_FORGET, err, AS_NATURAL(until)) != 0) return -1;
+    return search_follow(store, before, err);
 }
 
 int store_epoch_begin(struct store *store, int64_t now_ms, struct err *err) {
     // The lost changes may have used up or deleted a sign-up link, or assigned Unix numbers.
-    if (store_run(store, STATEMENT_SIGNUPS_END, err) != 0 ||
-        store_run(store, STATEMENT_UNIX_SKIP_RECOVERED, err) != 0)
+    if (STORE_RUN(store, STATEMENT_SIGNUPS_END, err) != 0 ||
+        STORE_RUN(store, STATEMENT_UNIX_SKIP_RECOVERED, err) != 0)
         return -1;
     return begin_epoch(store, epoch_next(store->meta.epoch, now_ms), store->meta.clock + STORE_EPOCH_CLOCKS,
                        err);
@@ -120,12 +117,8 @@ enum outcome apply_epoch(struct store *store, const struct change *change, struc
 }
 
 int store_journal_on(struct store *store, const struct store_slot *slot, uint64_t revision, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SLOT_KEEP);
-    row_put_text(&row, slot->member);
-    row_put_natural(&row, slot->slot);
-    row_put_natural(&row, slot->version);
-    if (row_run(&row, err) != 0) return -1;
-    struct row on = row_begin(store, STATEMENT_JOURNAL_ON);
-    row_put_natural(&on, revision);
-    return row_run(&on, err);
+    if (STORE_RUN(store, STATEMENT_SLOT_KEEP, err, AS_TEXT(slot->member), AS_NATURAL(slot->slot),
+                  AS_NATURAL(slot->version)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_JOURNAL_ON, err, AS_NATURAL(revision));
 }

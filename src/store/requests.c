@@ -26,12 +26,10 @@ static bool copy_answer(struct row *row, struct answer *answer) {
 int request_find(struct store *store, const struct store_meta *meta, const struct change_request *request,
                  struct answer *answer, struct err *err) {
     struct secret_digest fingerprint;
-    struct row row = row_begin(store, STATEMENT_REQUEST);
-    row_put_bytes(&row, request->scope.bytes, sizeof request->scope.bytes);
-    row_put_text(&row, request->key);
-    row_put_natural(&row, forgotten_until(store, meta));
-    row_put_number(&row, meta->elapsed_ms - STORE_REQUESTS_KEPT_MS);
-    row_put_number(&row, meta->elapsed_ms - STORE_REQUESTS_MIN_MS);
+    struct row row = ROW_BEGIN(store, STATEMENT_REQUEST, AS_DIGEST(&request->scope), AS_TEXT(request->key),
+                               AS_NATURAL(forgotten_until(store, meta)),
+                               AS_NUMBER(meta->elapsed_ms - STORE_REQUESTS_KEPT_MS),
+                               AS_NUMBER(meta->elapsed_ms - STORE_REQUESTS_MIN_MS));
     int found = row_next(&row, err);
     if (found == 1) {
         if (!row_bytes(&row, ACCOUNT_END + 3, fingerprint.bytes, sizeof fingerprint.bytes) ||
@@ -63,8 +61,7 @@ struct kept_request {
 // Reads the first request with at least this number. Returns 1, 0 if there is none, or -1.
 static int request_from(struct store *store, uint64_t number, struct kept_request *kept, struct err *err) {
     struct change_request *request = &kept->request;
-    struct row row = row_begin(store, STATEMENT_REQUEST_FROM);
-    row_put_natural(&row, number);
+    struct row row = ROW_BEGIN(store, STATEMENT_REQUEST_FROM, AS_NATURAL(number));
     int found = row_next(&row, err);
     if (found == 1) {
         kept->clock = row_natural(&row, 0);
@@ -106,25 +103,17 @@ int request_note(struct store *store, const struct change *change, const struct 
                  struct err *err) {
     struct account account = answer->account;
     if (answer->made) account.created = answer->clock;
-    struct row row = row_begin(store, STATEMENT_REQUEST_KEEP);
-    row_put_account(&row, &account);
-    row_put_text(&row, account.attributes);
-    row_put_number(&row, account.has_secret);
-    row_put_natural(&row, ++store->meta.requests);
-    row_put_number(&row, store->meta.elapsed_ms);
-    row_put_bytes(&row, change->request.scope.bytes, sizeof change->request.scope.bytes);
-    row_put_text(&row, change->request.key);
-    row_put_bytes(&row, change->request.fingerprint.bytes, sizeof change->request.fingerprint.bytes);
-    row_put_number(&row, change->kind);
-    row_put_natural(&row, answer->clock);
-    row_put_number(&row, answer->at_ms);
-    return row_run(&row, err);
+    store->meta.requests++;
+    return STORE_RUN(store, STATEMENT_REQUEST_KEEP, err, AS_ACCOUNT(&account), AS_TEXT(account.attributes),
+                     AS_NUMBER(account.has_secret), AS_NATURAL(store->meta.requests),
+                     AS_NUMBER(store->meta.elapsed_ms), AS_DIGEST(&change->request.scope),
+                     AS_TEXT(change->request.key), AS_DIGEST(&change->request.fingerprint),
+                     AS_NUMBER(change->kind), AS_NATURAL(answer->clock), AS_NUMBER(answer->at_ms));
 }
 
 // The number of the oldest request that was kept after that moment, or of the next one to come.
 static int first_after(struct store *store, int64_t kept_ms, uint64_t *number, struct err *err) {
-    struct row oldest = row_begin(store, STATEMENT_REQUEST_OLDEST);
-    row_put_number(&oldest, kept_ms);
+    struct row oldest = ROW_BEGIN(store, STATEMENT_REQUEST_OLDEST, AS_NUMBER(kept_ms));
     int found = row_next(&oldest, err);
     *number = found == 1 ? row_natural(&oldest, 0) : store->meta.requests + 1;
     row_end(&oldest);
@@ -140,7 +129,5 @@ int requests_forget(struct store *store, struct err *err) {
         if (first_after(store, meta->elapsed_ms - STORE_REQUESTS_MIN_MS, &young, err) != 0) return -1;
         keep = young < most ? young : most;
     }
-    struct row row = row_begin(store, STATEMENT_REQUEST_FORGET);
-    row_put_natural(&row, keep);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_REQUEST_FORGET, err, AS_NATURAL(keep));
 }

@@ -22,53 +22,70 @@ int statement_prepare(struct store *store, enum statement which) {
                               &store->statements[which], NULL);
 }
 
-struct row row_begin(struct store *store, enum statement which) {
-    int rc = statement_prepare(store, which);
-    assert(!sqlite3_stmt_busy(store->statements[which]));
-    return (struct row){.store = store, .statement = store->statements[which], .rc = rc};
+// Binds the parameter with the number `at`, and returns SQLite's result code.
+static int bind_one(sqlite3_stmt *statement, int at, const struct sql_value *value) {
+    switch (value->type) {
+    case SQL_NULL: return sqlite3_bind_null(statement, at);
+    case SQL_NUMBER: return sqlite3_bind_int64(statement, at, value->number);
+    case SQL_NATURAL:
+        return sqlite3_bind_int64(statement, at,
+                                  value->natural > INT64_MAX ? INT64_MAX : (int64_t)value->natural);
+    case SQL_TEXT: return sqlite3_bind_text(statement, at, value->text, -1, SQLITE_STATIC);
+    case SQL_TEXT_OR_NULL:
+        return sqlite3_bind_text(statement, at, value->text[0] ? value->text : NULL, -1, SQLITE_STATIC);
+    case SQL_STR:
+        return sqlite3_bind_text64(statement, at, value->str.ptr, value->str.len, SQLITE_STATIC, SQLITE_UTF8);
+    case SQL_BLOB:
+        return sqlite3_bind_blob64(statement, at, value->blob.len > 0 ? value->blob.ptr : "", value->blob.len,
+                                   SQLITE_STATIC);
+    case SQL_ID:
+    case SQL_ID_OR_NULL:
+        if (value->type == SQL_ID_OR_NULL && uuid_is_nil(value->id)) return sqlite3_bind_null(statement, at);
+        return sqlite3_bind_blob64(statement, at, value->id->bytes, sizeof value->id->bytes, SQLITE_STATIC);
+    case SQL_DIGEST:
+        return sqlite3_bind_blob64(statement, at, value->digest->bytes, sizeof value->digest->bytes,
+                                   SQLITE_STATIC);
+    case SQL_ACCOUNT:
+    case SQL_END: break;
+    }
+    return SQLITE_MISUSE;
 }
 
-static void put(struct row *row, int rc) {
-    if (row->rc == SQLITE_OK) row->rc = rc;
+#define FIELD_UUID(value) AS_ID(&(value))
+#define FIELD_TEXT        AS_TEXT
+#define FIELD_NUMBER      AS_NUMBER
+#define FIELD_NATURAL     AS_NATURAL
+#define FIELD_FLAG        AS_NUMBER
+
+// Binds the parameters after the first `bound`, and returns how many are bound then.
+static int bind_account(struct row *row, int bound, const struct account *account) {
+#define FIELD(type, name) FIELD_##type(account->name),
+    const struct sql_value fields[] = {ACCOUNT_FIELDS(FIELD)};
+#undef FIELD
+    for (size_t i = 0; i < sizeof fields / sizeof *fields && row->rc == SQLITE_OK; i++)
+        row->rc = bind_one(row->statement, ++bound, &fields[i]);
+    return bound;
 }
 
-void row_put_number(struct row *row, int64_t number) {
-    put(row, sqlite3_bind_int64(row->statement, ++row->bound, number));
+void row_bind(struct row *row, const struct sql_value *values) {
+    int bound = 0;
+    for (; values->type != SQL_END && row->rc == SQLITE_OK; values++) {
+        if (values->type == SQL_ACCOUNT)
+            bound = bind_account(row, bound, values->account);
+        else
+            row->rc = bind_one(row->statement, ++bound, values);
+    }
+    // SQLite would silently take NULL for a missing value. A surplus value makes it return SQLITE_RANGE.
+    assert(row->rc == SQLITE_OK ? bound == sqlite3_bind_parameter_count(row->statement)
+                                : row->rc != SQLITE_RANGE);
 }
 
-void row_put_natural(struct row *row, uint64_t number) {
-    row_put_number(row, number > INT64_MAX ? INT64_MAX : (int64_t)number); // clocks do not come that far
-}
-
-void row_put_text(struct row *row, const char *text) {
-    put(row, sqlite3_bind_text(row->statement, ++row->bound, text, -1, SQLITE_STATIC));
-}
-
-void row_put_str(struct row *row, struct str text) {
-    put(row,
-        sqlite3_bind_text64(row->statement, ++row->bound, text.ptr, text.len, SQLITE_STATIC, SQLITE_UTF8));
-}
-
-void row_put_bytes(struct row *row, const void *bytes, size_t len) {
-    put(row, sqlite3_bind_blob64(row->statement, ++row->bound, len > 0 ? bytes : "", len, SQLITE_STATIC));
-}
-
-void row_put_nothing(struct row *row) {
-    put(row, sqlite3_bind_null(row->statement, ++row->bound));
-}
-
-void row_put_fold(struct row *row, const char *fold) {
-    if (fold[0])
-        row_put_text(row, fold);
-    else
-        row_put_nothing(row);
-}
-
-void row_put_uuid(struct row *row, const struct uuid *uuid) {
-    if (uuid_is_nil(uuid))
-        row_put_nothing(row);
-    else
-        row_put_bytes(row, uuid->bytes, sizeof uuid->bytes);
+struct row row_begin(struct store *store, enum statement which, const struct sql_value *values) {
+    struct row row = {.store = store, .rc = statement_prepare(store, which)};
+    row.statement = store->statements[which];
+    assert(!sqlite3_stmt_busy(row.statement));
+    row_bind(&row, values);
+    return row;
 }
 
 // --- stepping ---------------------------------------------------------------------------------------------
@@ -93,8 +110,8 @@ int row_run(struct row *row, struct err *err) {
     return more;
 }
 
-int store_run(struct store *store, enum statement which, struct err *err) {
-    struct row row = row_begin(store, which);
+int store_run(struct store *store, enum statement which, const struct sql_value *values, struct err *err) {
+    struct row row = row_begin(store, which, values);
     return row_run(&row, err);
 }
 
@@ -130,23 +147,11 @@ bool row_bytes(struct row *row, int column, void *to, size_t len) {
 
 // --- accounts: a function for each type of ACCOUNT_FIELDS ---------------------------------------------------
 
-#define PUT_UUID(row, value)    row_put_bytes(row, value.bytes, sizeof value.bytes)
-#define PUT_TEXT(row, value)    row_put_text(row, value)
-#define PUT_NUMBER(row, value)  row_put_number(row, value)
-#define PUT_NATURAL(row, value) row_put_natural(row, value)
-#define PUT_FLAG(row, value)    row_put_number(row, value)
-
 #define TAKE_UUID(row, at, value)    row_bytes(row, at, value.bytes, sizeof value.bytes)
 #define TAKE_TEXT(row, at, value)    row_text(row, at, value, sizeof value)
 #define TAKE_NUMBER(row, at, value)  (value = row_number(row, at), true)
 #define TAKE_NATURAL(row, at, value) (value = row_natural(row, at), true)
 #define TAKE_FLAG(row, at, value)    (value = row_number(row, at) != 0, true)
-
-void row_put_account(struct row *row, const struct account *account) {
-#define PUT(type, name) PUT_##type(row, account->name);
-    ACCOUNT_FIELDS(PUT)
-#undef PUT
-}
 
 bool row_account(struct row *row, struct account *account) {
     account->has_secret = row_number(row, ACCOUNT_HAS_SECRET) != 0;
@@ -182,31 +187,6 @@ int store_ask(struct store *store, const char *sql, int64_t *number, struct err 
 int store_exec(struct store *store, const char *sql, struct err *err) {
     int rc = sqlite3_exec(store->db, sql, NULL, NULL, NULL);
     return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
-}
-
-struct row row_begin_with_id(struct store *store, enum statement which, const struct uuid *id) {
-    struct row row = row_begin(store, which);
-    row_put_bytes(&row, id->bytes, sizeof id->bytes);
-    return row;
-}
-
-int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, number);
-    return row_run(&row, err);
-}
-
-int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
-                     struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, first);
-    row_put_number(&row, second);
-    return row_run(&row, err);
-}
-
-int store_run_with_id(struct store *store, enum statement which, const struct uuid *id, struct err *err) {
-    struct row row = row_begin_with_id(store, which, id);
-    return row_run(&row, err);
 }
 
 int row_append_uuids(struct row *row, struct buf *uuids, struct err *err) {

@@ -3,15 +3,9 @@
 
 #include "store/internal.h"
 
-static struct row begin_with_id(struct store *store, enum statement which, const struct uuid *id) {
-    struct row row = row_begin(store, which);
-    row_put_bytes(&row, id->bytes, sizeof id->bytes);
-    return row;
-}
-
 int store_send_cursor(struct store *store, const struct uuid *id, struct send_cursor *cursor,
                       struct err *err) {
-    struct row row = begin_with_id(store, STATEMENT_SEND_CURSOR, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_SEND_CURSOR, AS_ID(id));
     *cursor = (struct send_cursor){.id = *id};
     int found = row_next(&row, err);
     if (found == 1) {
@@ -26,14 +20,11 @@ int store_send_cursor(struct store *store, const struct uuid *id, struct send_cu
 }
 
 int send_cursor_start(struct store *store, const struct uuid *id, uint64_t position, struct err *err) {
-    struct row row = begin_with_id(store, STATEMENT_SEND_CURSOR_START, id);
-    row_put_natural(&row, position);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SEND_CURSOR_START, err, AS_ID(id), AS_NATURAL(position));
 }
 
 int send_cursor_delete(struct store *store, const struct uuid *id, struct err *err) {
-    struct row row = begin_with_id(store, STATEMENT_SEND_CURSOR_DELETE, id);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SEND_CURSOR_DELETE, err, AS_ID(id));
 }
 
 enum outcome apply_send_progress(struct store *store, const struct change *change, struct answer *answer,
@@ -42,13 +33,10 @@ enum outcome apply_send_progress(struct store *store, const struct change *chang
     for (struct coder coder = {.left = change->value}; coder.left.len > 0;) {
         struct send_cursor cursor = {0};
         send_cursor_code(&coder, &cursor);
-        struct row row = begin_with_id(store, STATEMENT_SEND_CURSOR_SAVE, &cursor.id);
-        row_put_natural(&row, cursor.position);
-        row_put_text(&row, cursor.error);
-        row_put_number(&row, cursor.failing_ms);
-        row_put_natural(&row, cursor.skipped);
-        row_put_number(&row, cursor.skipped_ms);
-        if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+        if (STORE_RUN(store, STATEMENT_SEND_CURSOR_SAVE, err, AS_ID(&cursor.id), AS_NATURAL(cursor.position),
+                      AS_TEXT(cursor.error), AS_NUMBER(cursor.failing_ms), AS_NATURAL(cursor.skipped),
+                      AS_NUMBER(cursor.skipped_ms)) != 0)
+            return OUTCOME_FAILED;
     }
     return OUTCOME_DONE;
 }

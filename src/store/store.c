@@ -229,14 +229,14 @@ void store_use(struct store *store, struct cache *cache) {
 }
 
 int store_hold(struct store *reader, uint64_t as_of, struct err *err) {
-    if (store_run(reader, STATEMENT_SNAPSHOT, err) != 0) return -1;
+    if (STORE_RUN(reader, STATEMENT_SNAPSHOT, err) != 0) return -1;
     reader->as_of = as_of;
     return 0;
 }
 
 void store_release(struct store *reader) {
     struct err err;
-    (void)store_run(reader, STATEMENT_COMMIT, &err); // of what only looked: there is nothing to lose
+    (void)STORE_RUN(reader, STATEMENT_COMMIT, &err); // of what only looked: there is nothing to lose
 }
 
 void store_close(struct store *store) {
@@ -271,7 +271,7 @@ int store_begin(struct store *store, struct err *err) {
     // SQLite would keep writing to the open files, and the next start would not find these changes.
     if (disk_lost_files(store)) return err_set(err, ERR_STORAGE, DISK_LOST_FILES " (%s)", store->directory);
     make_room(store);
-    if (store_run(store, STATEMENT_BEGIN, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_BEGIN, err) != 0) return -1;
     store->changed = false;
     store->former_logins = FORMER_LOGINS_UNKNOWN;
     if (meta_read(store, &store->meta, err) == 0 && history_begin(store, err) == 0) return 0;
@@ -281,20 +281,11 @@ int store_begin(struct store *store, struct err *err) {
 
 static int keep_meta(struct store *store, struct err *err) {
     const struct store_meta *meta = &store->meta;
-    struct row row = row_begin(store, STATEMENT_META_KEEP);
-    row_put_natural(&row, meta->epoch);
-    row_put_natural(&row, meta->clock);
-    row_put_number(&row, meta->at_ms);
-    row_put_natural(&row, meta->accounts);
-    row_put_natural(&row, meta->settings);
-    row_put_natural(&row, meta->tokens);
-    row_put_natural(&row, meta->changes_after);
-    row_put_natural(&row, meta->requests);
-    row_put_number(&row, meta->elapsed_ms);
-    row_put_natural(&row, meta->reserved);
-    row_put_natural(&row, meta->groups);
-    row_put_natural(&row, meta->sessions);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_META_KEEP, err, AS_NATURAL(meta->epoch), AS_NATURAL(meta->clock),
+                     AS_NUMBER(meta->at_ms), AS_NATURAL(meta->accounts), AS_NATURAL(meta->settings),
+                     AS_NATURAL(meta->tokens), AS_NATURAL(meta->changes_after), AS_NATURAL(meta->requests),
+                     AS_NUMBER(meta->elapsed_ms), AS_NATURAL(meta->reserved), AS_NATURAL(meta->groups),
+                     AS_NATURAL(meta->sessions));
 }
 
 int store_tick(struct store *store, uint32_t ms, struct err *err) {
@@ -327,7 +318,7 @@ int store_commit(struct store *store, struct err *err) {
     if (store->changed && (forget_old_rows(store, err) != 0 || keep_meta(store, err) != 0)) goto fail;
     if (history_commit(store, err) != 0 || message_index_flush(store, err) != 0) goto fail;
     if (file_writer_sync(&store->file_writer, store->directory, err) != 0) goto fail;
-    struct row row = row_begin(store, STATEMENT_COMMIT);
+    struct row row = ROW_BEGIN(store, STATEMENT_COMMIT);
     row.rc = wal_buffer_commit(row.statement);
     if (row_run(&row, err) == 0) {
         store->unsettled = false;
@@ -360,7 +351,7 @@ void store_rollback(struct store *store) {
     file_writer_discard(&store->file_writer);
     // After some failures SQLite has rolled back by itself. A rollback of its own cannot fail for good: what
     // it would have to undo was never in the log.
-    if (!sqlite3_get_autocommit(store->db)) (void)store_run(store, STATEMENT_ROLLBACK, NULL);
+    if (!sqlite3_get_autocommit(store->db)) (void)STORE_RUN(store, STATEMENT_ROLLBACK, NULL);
 }
 
 bool store_room(const char *path, struct store_room *room) {

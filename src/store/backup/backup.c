@@ -25,13 +25,13 @@ const char *const store_papers[STORE_PAPERS] = {"tls_key.pem", "tls_certificate.
 // --- creating a backup -------------------------------------------------------------------------------------
 
 static int add_paper(struct store *image, const char *name, struct str bytes, struct err *err) {
-    sqlite3_stmt *statement = NULL;
-    int rc = sqlite3_prepare_v2(image->db, "INSERT INTO backup_papers VALUES (?1, ?2)", -1, &statement, NULL);
-    if (rc == SQLITE_OK) rc = sqlite3_bind_text(statement, 1, name, -1, SQLITE_STATIC);
-    if (rc == SQLITE_OK) rc = sqlite3_bind_blob64(statement, 2, bytes.ptr, bytes.len, SQLITE_STATIC);
-    if (rc == SQLITE_OK) rc = sqlite3_step(statement);
-    (void)sqlite3_finalize(statement);
-    return rc == SQLITE_DONE ? 0 : store_refused(image, rc, err);
+    struct row row = {.store = image};
+    row.rc =
+        sqlite3_prepare_v2(image->db, "INSERT INTO backup_papers VALUES (?1, ?2)", -1, &row.statement, NULL);
+    ROW_BIND(&row, AS_TEXT(name), bytes.ptr != NULL ? AS_BYTES(bytes.ptr, bytes.len) : AS_NULL);
+    int rc = row_run(&row, err);
+    (void)sqlite3_finalize(row.statement);
+    return rc;
 }
 
 static int add_papers(struct store *image, const char *directory, struct err *err) {

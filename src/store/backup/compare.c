@@ -131,7 +131,7 @@ static int has_row(struct store *store, const char *sql, uint64_t age_ms, struct
     struct row row = {.store = store};
     int rc = sqlite3_prepare_v2(store->db, sql, -1, &row.statement, NULL);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
-    if (sqlite3_bind_parameter_count(row.statement) > 0) row_put_natural(&row, age_ms);
+    if (sqlite3_bind_parameter_count(row.statement) > 0) ROW_BIND(&row, AS_NATURAL(age_ms));
     int found = row_next(&row, err);
     (void)sqlite3_finalize(row.statement);
     return found;

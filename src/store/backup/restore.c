@@ -232,7 +232,7 @@ static int write_paper(const struct restoring *restoring, struct store *store, c
     (void)snprintf(path, sizeof path, "%s/%s", restoring->home, name);
     int rc = sqlite3_prepare_v2(store->db, "SELECT bytes FROM backup_papers WHERE name = ?1", -1,
                                 &row.statement, NULL);
-    if (rc == SQLITE_OK) rc = sqlite3_bind_text(row.statement, 1, name, -1, SQLITE_STATIC);
+    if (rc == SQLITE_OK) ROW_BIND(&row, AS_TEXT(name));
     if (rc != SQLITE_OK)
         rc = store_refused(store, rc, err);
     else if (row_next(&row, err) != 1 || !row_str(&row, 0, &bytes))
@@ -285,9 +285,9 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     store->changed = true;
     restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
-        store_run(store, STATEMENT_LOGOUTS_FORGET, err) == 0 && missed_skip_restored(store, err) == 0 &&
-        store_run(store, STATEMENT_SIGNUPS_END, err) == 0 &&
-        store_run(store, STATEMENT_UNIX_SKIP_RESTORED, err) == 0 &&
+        STORE_RUN(store, STATEMENT_LOGOUTS_FORGET, err) == 0 && missed_skip_restored(store, err) == 0 &&
+        STORE_RUN(store, STATEMENT_SIGNUPS_END, err) == 0 &&
+        STORE_RUN(store, STATEMENT_UNIX_SKIP_RESTORED, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==
             0 &&
         store_journal_begin(store, &none, err) == 0 && store_commit(store, err) == 0)

@@ -177,9 +177,8 @@ static int index_contents(struct reading *reading, uint64_t at, struct err *err)
            backup_record_decode(backup.ptr + at, &record) &&
            record.size <= backup.len - at - BACKUP_RECORD_SIZE) {
         struct row row = insert;
-        row_put_uuid(&row, &record.id);
-        row_put_natural(&row, record.size);
-        row_put_natural(&row, at + BACKUP_RECORD_SIZE);
+        ROW_BIND(&row, AS_ID_OR_NULL(&record.id), AS_NATURAL(record.size),
+                 AS_NATURAL(at + BACKUP_RECORD_SIZE));
         rc = row_run(&row, err);
         at += BACKUP_RECORD_SIZE + record.size;
     }
@@ -193,8 +192,7 @@ static int identify(struct reading *reading, const char *user, struct err *err) 
     bool is_uuid = uuid_parse(str_of(user), &uuid);
     if (!is_uuid && login_parse(str_of(user), &login, err) != 0) return -1;
     struct row row = prepare(reading, find_user);
-    row_put_uuid(&row, is_uuid ? &uuid : &(struct uuid){0});
-    row_put_fold(&row, login.fold);
+    ROW_BIND(&row, is_uuid ? AS_ID_OR_NULL(&uuid) : AS_NULL, AS_TEXT_OR_NULL(login.fold));
     int found = row_next(&row, err);
     if (found == 1 && !row_bytes(&row, 0, &reading->user, sizeof reading->user))
         found = row_damaged(&row, err);
@@ -208,7 +206,7 @@ static int identify(struct reading *reading, const char *user, struct err *err) 
 static int report_predecessors(struct reading *reading, struct err *err) {
     struct str logins;
     struct row row = prepare(reading, "SELECT " PREDECESSOR_LOGINS);
-    row_put_uuid(&row, &reading->user);
+    ROW_BIND(&row, AS_ID_OR_NULL(&reading->user));
     int found = row_next(&row, err);
     if (found == 1 && row_str(&row, 0, &logins) && logins.len > 0)
         reading->ops->predecessors(reading->context, logins);
@@ -227,7 +225,7 @@ static int run_query(struct reading *reading, const char *sql, struct err *err) 
     struct row row = prepare(reading, sql);
     struct str json;
     int rc;
-    row_put_uuid(&row, &reading->user);
+    ROW_BIND(&row, AS_ID_OR_NULL(&reading->user));
     while ((rc = row_next(&row, err)) == 1) {
         rc = row_str(&row, 0, &json) ? reading->ops->record(reading->context, json, err)
                                      : row_damaged(&row, err);

@@ -6,10 +6,8 @@
 
 int store_expiring_accounts(struct store *store, int64_t until_ms, struct expiring_account *accounts,
                             unsigned limit, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ACCOUNTS_EXPIRING);
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNTS_EXPIRING, AS_NUMBER(until_ms), AS_NATURAL(limit));
     int count = 0, more;
-    row_put_number(&row, until_ms);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         struct expiring_account *account = &accounts[count++];
         account->expires_ms = row_number(&row, 1);
@@ -40,6 +38,6 @@ enum outcome account_expiry_permit(const struct change *change, const struct acc
 int account_expiry_write(struct store *store, const struct account *before, const struct account *after,
                          struct err *err) {
     if (before->expires_ms == after->expires_ms) return 0;
-    return run_with_numbers(store, STATEMENT_ACCOUNT_EXPIRY_PUT, (int64_t)after->created, after->expires_ms,
-                            err);
+    return STORE_RUN(store, STATEMENT_ACCOUNT_EXPIRY_PUT, err, AS_NUMBER((int64_t)after->created),
+                     AS_NUMBER(after->expires_ms));
 }

@@ -33,10 +33,10 @@ static bool copy_event(struct row *row, struct account_event *event) {
 int store_account_history(struct store *store, const struct uuid *account, uint64_t before,
                           bool (*each)(const struct account_event *event, void *context), void *context,
                           struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_ACCOUNT_EVENTS, account);
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNT_EVENTS, AS_ID(account),
+                               AS_NATURAL(before > 0 && before < INT64_MAX ? before : INT64_MAX));
     struct account_event event;
     int more;
-    row_put_natural(&row, before > 0 && before < INT64_MAX ? before : INT64_MAX);
     while ((more = row_next(&row, err)) == 1) {
         if (!copy_event(&row, &event)) more = row_damaged(&row, err);
         if (more != 1 || !each(&event, context)) break;
@@ -56,8 +56,8 @@ static enum account_actor actor_of(const struct change *change, const struct acc
                                                                                        : ACTOR_ADMIN;
 }
 
-static void put_optional(struct row *row, struct str text) {
-    row_put_str(row, text.len > 0 ? text : STR(""));
+static struct sql_value optional_text(struct str text) {
+    return AS_STR(text.len > 0 ? text : STR(""));
 }
 
 // The zone of an IPv6 address is dropped, because it names an interface that other nodes may lack.
@@ -69,55 +69,43 @@ static struct address_key network_of(struct str text) {
     return address_parse(host, 0, &address) ? address_key(&address) : (struct address_key){0};
 }
 
-static struct row begin_event(struct store *store, enum statement which, const struct change *change,
-                              const struct account *account, const struct account_action *action,
-                              const struct address_key *network) {
+// Runs one of the two statements that store an event. They differ only in their last parameter.
+static int run_event(struct store *store, enum statement which, const struct change *change,
+                     const struct account *account, const struct account_action *action,
+                     struct sql_value last, struct err *err) {
     static const int days_kept[] = {
 #define EVENT_DAYS(kind, number, days, subject, value) [number] = (days),
         ACCOUNT_EVENT_KINDS(EVENT_DAYS)
 #undef EVENT_DAYS
     };
     enum account_actor actor = actor_of(change, account);
-    struct row row = row_begin(store, which);
-    row_put_natural(&row, account->created);
-    row_put_number(&row, action->kind);
-    row_put_number(&row, actor);
-    if (actor == ACTOR_ADMIN || actor == ACTOR_TOKEN)
-        row_put_uuid(&row, actor == ACTOR_ADMIN ? &change->person : &change->admin);
-    else
-        row_put_nothing(&row);
-    row_put_str(&row, action->address);
-    row_put_bytes(&row, network, sizeof *network);
-    row_put_number(&row, action->variant);
-    put_optional(&row, action->subject);
-    put_optional(&row, action->value);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, store->meta.elapsed_ms + days_kept[action->kind] * DAY_MS);
-    return row;
+    const struct uuid *actor_id = actor == ACTOR_ADMIN ? &change->person : &change->admin;
+    const struct address_key network = network_of(action->address);
+    return STORE_RUN(store, which, err, AS_NATURAL(account->created), AS_NUMBER(action->kind),
+                     AS_NUMBER(actor),
+                     actor == ACTOR_ADMIN || actor == ACTOR_TOKEN ? AS_ID_OR_NULL(actor_id) : AS_NULL,
+                     AS_STR(action->address), AS_BYTES(&network, sizeof network), AS_NUMBER(action->variant),
+                     optional_text(action->subject), optional_text(action->value), AS_NUMBER(change->at_ms),
+                     AS_NUMBER(store->meta.elapsed_ms + days_kept[action->kind] * DAY_MS), last);
 }
 
 int account_history_add(struct store *store, const struct change *change, const struct account *account,
                         struct account_action action, struct err *err) {
     if (!change->extension.recorded) return 0;
     if (action.address.len == 0) action.address = str_of(change->extension.address);
-    const struct address_key network = network_of(action.address);
     bool renames = action.kind == HISTORY_login_changed || action.kind == HISTORY_email_changed;
     bool is_first = action.kind == HISTORY_account_made;
     if (!is_first) {
-        struct row fold =
-            begin_event(store, STATEMENT_ACCOUNT_EVENT_FOLD, change, account, &action, &network);
-        row_put_number(&fold, renames ? RENAMES_PER_DAY : 1);
-        if (row_run(&fold, err) != 0) return -1;
+        if (run_event(store, STATEMENT_ACCOUNT_EVENT_FOLD, change, account, &action,
+                      AS_NUMBER(renames ? RENAMES_PER_DAY : 1), err) != 0)
+            return -1;
         if (sqlite3_changes(store->db) > 0) return 0;
-        struct row evict = row_begin(store, STATEMENT_ACCOUNT_EVENT_EVICT);
-        row_put_natural(&evict, account->created);
-        row_put_number(&evict, action.kind);
-        row_put_number(&evict, ACCOUNT_EVENTS_PER_KIND - 1);
-        if (row_run(&evict, err) != 0) return -1;
+        if (STORE_RUN(store, STATEMENT_ACCOUNT_EVENT_EVICT, err, AS_NATURAL(account->created),
+                      AS_NUMBER(action.kind), AS_NUMBER(ACCOUNT_EVENTS_PER_KIND - 1)) != 0)
+            return -1;
     }
-    struct row add = begin_event(store, STATEMENT_ACCOUNT_EVENT_ADD, change, account, &action, &network);
-    put_optional(&add, action.previous);
-    return row_run(&add, err);
+    return run_event(store, STATEMENT_ACCOUNT_EVENT_ADD, change, account, &action,
+                     optional_text(action.previous), err);
 }
 
 int account_history_compare(struct store *store, const struct change *change, const struct account *before,
@@ -158,25 +146,24 @@ int account_history_compare(struct store *store, const struct change *change, co
 // --- removing ----------------------------------------------------------------------------------------------
 
 int account_history_drop(struct store *store, uint64_t account, struct err *err) {
-    return run_with_number(store, STATEMENT_ACCOUNT_EVENTS_DROP, (int64_t)account, err);
+    return STORE_RUN(store, STATEMENT_ACCOUNT_EVENTS_DROP, err, AS_NUMBER((int64_t)account));
 }
 
 int store_has_account_history(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_DUE);
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNT_EVENTS_DUE);
     return row_exists(&row, err);
 }
 
 int account_history_age(struct store *store, int64_t elapsed_ms, struct err *err) {
     if (cleanup_is_suspended(store, CLEANUP_ACCOUNT_HISTORY)) return 1;
-    struct row row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_DUE);
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNT_EVENTS_DUE);
     int found = row_next(&row, err);
     bool is_due = found == 1 && row_number(&row, 0) <= elapsed_ms;
     row_end(&row);
     if (is_due) {
-        row = row_begin(store, STATEMENT_ACCOUNT_EVENTS_EXPIRE);
-        row_put_number(&row, elapsed_ms);
-        row_put_number(&row, EXPIRY_ROWS_MAX);
-        if (row_run(&row, err) != 0) found = -1;
+        if (STORE_RUN(store, STATEMENT_ACCOUNT_EVENTS_EXPIRE, err, AS_NUMBER(elapsed_ms),
+                      AS_NUMBER(EXPIRY_ROWS_MAX)) != 0)
+            found = -1;
     }
     return cleanup_result(store, CLEANUP_ACCOUNT_HISTORY, found);
 }

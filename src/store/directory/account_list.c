@@ -164,11 +164,8 @@ static int add_filters(struct query *query) {
 
 // --- running the query -------------------------------------------------------------------------------------
 
-static void put_position(struct row *row, const struct account_cursor *cursor) {
-    if (cursor->by_login)
-        row_put_text(row, cursor->fold);
-    else
-        row_put_natural(row, cursor->created);
+static struct sql_value position_of(const struct account_cursor *cursor) {
+    return cursor->by_login ? AS_TEXT(cursor->fold) : AS_NATURAL(cursor->created);
 }
 
 static bool read_position(struct row *row, int column, struct account_cursor *cursor) {
@@ -177,12 +174,11 @@ static bool read_position(struct row *row, int column, struct account_cursor *cu
     return true;
 }
 
-// Prepares a statement, and binds its first parameter to the start. The caller finalizes it.
+// The caller finalizes the statement.
 static struct row prepare(const struct query *query, struct str sql) {
     struct row row = {.store = query->store, .rc = SQLITE_NOMEM};
     if (query->rc == 0)
         row.rc = sqlite3_prepare_v2(query->store->db, sql.ptr, (int)sql.len, &row.statement, NULL);
-    put_position(&row, &query->start);
     return row;
 }
 
@@ -197,7 +193,7 @@ static int find_end(struct query *query) {
         query->start.by_login
             ? STR("SELECT fold FROM accounts WHERE fold > ?1 ORDER BY fold LIMIT 1 OFFSET ?2")
             : STR("SELECT created FROM accounts WHERE created > ?1 ORDER BY created LIMIT 1 OFFSET ?2"));
-    row_put_natural(&row, ACCOUNT_LIST_EXAMINED_MAX / query->cost - 1);
+    ROW_BIND(&row, position_of(&query->start), AS_NATURAL(ACCOUNT_LIST_EXAMINED_MAX / query->cost - 1));
     int found = row_next(&row, query->err);
     if (found == 1 && !read_position(&row, 0, &query->end)) found = row_damaged(&row, query->err);
     query->end.more = found == 1;
@@ -220,9 +216,9 @@ static struct row prepare_page(struct query *query, unsigned limit) {
     query->rc |= buf_printf(&sql, " ORDER BY %s LIMIT ?4", key);
     struct row row = prepare(query, buf_str(&sql));
     buf_free(&sql);
-    put_position(&row, &query->end);
-    row_put_fold(&row, query->filter->email != NULL ? query->filter->email : "");
-    row_put_natural(&row, query->tests_begins ? ACCOUNT_LIST_EXAMINED_MAX : limit);
+    ROW_BIND(&row, position_of(&query->start), position_of(&query->end),
+             AS_TEXT_OR_NULL(query->filter->email != NULL ? query->filter->email : ""),
+             AS_NATURAL(query->tests_begins ? ACCOUNT_LIST_EXAMINED_MAX : limit));
     return row;
 }
 

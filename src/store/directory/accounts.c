@@ -28,8 +28,7 @@ static int take_account(struct row *row, struct account *account, struct credent
 
 static int find_in_roll(struct store *store, const char *fold, struct account *account,
                         struct credential *credential, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FIND);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_FIND, AS_TEXT(fold));
     return take_account(&row, account, credential, NULL, err);
 }
 
@@ -44,20 +43,17 @@ int store_find(struct store *store, const char *fold, struct account *account, s
 
 int store_find_uuid(struct store *store, const struct uuid *uuid, struct account *account,
                     struct credential *credential, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FIND_UUID);
-    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_FIND_UUID, AS_ID(uuid));
     return take_account(&row, account, credential, NULL, err);
 }
 
 int holding_find(struct store *store, const struct uuid *uuid, struct holding *holding, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FIND_UUID);
-    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_FIND_UUID, AS_ID(uuid));
     return take_account(&row, &holding->account, &holding->credential, holding->fold, err);
 }
 
 int fold_owner(struct store *store, const char *fold, uint64_t *created, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FIND);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_FIND, AS_TEXT(fold));
     int found = row_next(&row, err);
     if (found == 1) *created = row_natural(&row, ACCOUNT_created);
     row_end(&row);
@@ -66,8 +62,7 @@ int fold_owner(struct store *store, const char *fold, uint64_t *created, struct 
 
 int uuid_owner(struct store *store, enum statement which, const struct uuid *uuid, uint64_t *created,
                struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
+    struct row row = ROW_BEGIN(store, which, AS_ID(uuid));
     int found = row_next(&row, err);
     if (found == 1) *created = row_natural(&row, 0);
     row_end(&row);
@@ -93,26 +88,20 @@ int give_accounts(struct row *row, bool (*each)(const struct account *account, v
 int store_accounts(struct store *store, uint64_t after, unsigned limit,
                    bool (*each)(const struct account *account, void *context), void *context,
                    struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ACCOUNTS);
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNTS, AS_NATURAL(after), AS_NATURAL(limit));
     return give_accounts(&row, each, context, err);
 }
 
 int store_email(struct store *store, const char *fold, unsigned limit,
                 bool (*each)(const struct account *account, void *context), void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_EMAIL_FIND);
-    row_put_text(&row, fold);
-    row_put_natural(&row, limit);
+    struct row row = ROW_BEGIN(store, STATEMENT_EMAIL_FIND, AS_TEXT(fold), AS_NATURAL(limit));
     return give_accounts(&row, each, context, err);
 }
 
 int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err) {
     // Every new login is looked up here, and few could be an address.
     if (strchr(fold, '@') == NULL) return 0;
-    struct row row = row_begin(store, STATEMENT_EMAIL_FIND);
-    row_put_text(&row, fold);
-    row_put_number(&row, 1);
+    struct row row = ROW_BEGIN(store, STATEMENT_EMAIL_FIND, AS_TEXT(fold), AS_NUMBER(1));
     int found = take_account(&row, account, NULL, NULL, err);
     return found == 1 ? account->verified : found;
 }
@@ -128,14 +117,12 @@ int store_find_login_or_email(struct store *store, struct str text, struct accou
 
 int store_warm(struct store *store, uint64_t *after, unsigned limit, struct err *err) {
     assert(store->writer && sqlite3_get_autocommit(store->db));
-    struct row row = row_begin(store, STATEMENT_ACCOUNTS);
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNTS, AS_NATURAL(*after), AS_NATURAL(limit));
     struct account account;
     char fold[sizeof((struct holding *)0)->fold];
     unsigned count = 0;
     int more;
     bool room = true;
-    row_put_natural(&row, *after);
-    row_put_natural(&row, limit);
     while (room && (more = row_next(&row, err)) == 1) {
         if (!row_account(&row, &account) || !row_text(&row, ACCOUNT_FOLD, fold, sizeof fold)) {
             more = row_damaged(&row, err);
@@ -153,7 +140,7 @@ int store_warm(struct store *store, uint64_t *after, unsigned limit, struct err 
 // --- the whole --------------------------------------------------------------------------------------------
 
 int meta_read(struct store *store, struct store_meta *meta, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_META);
+    struct row row = ROW_BEGIN(store, STATEMENT_META);
     int found = row_next(&row, err);
     if (found == 1)
         *meta = (struct store_meta){
@@ -190,8 +177,8 @@ int store_clock(struct store *store, uint64_t *clock, struct err *err) {
 }
 
 int store_has_admin(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ADMIN_OTHER);
-    row_put_natural(&row, 0); // No account was created at revision 0, so none is excluded.
+    // No account was created at revision 0, so none is excluded.
+    struct row row = ROW_BEGIN(store, STATEMENT_ADMIN_OTHER, AS_NATURAL(0));
     int found = row_next(&row, err);
     row_end(&row);
     return found;
@@ -200,8 +187,7 @@ int store_has_admin(struct store *store, struct err *err) {
 int store_verified_admins(struct store *store, unsigned limit,
                           bool (*each)(const struct account *account, void *context), void *context,
                           struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ADMINS_VERIFIED);
-    row_put_natural(&row, limit);
+    struct row row = ROW_BEGIN(store, STATEMENT_ADMINS_VERIFIED, AS_NATURAL(limit));
     return give_accounts(&row, each, context, err);
 }
 

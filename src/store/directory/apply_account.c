@@ -11,6 +11,10 @@
 #include <assert.h>
 #include <string.h>
 
+// A password is two values of a statement. Both are NULL if the account has no password.
+#define AS_PASSWORD(key, hash)                                                                               \
+    (hash)[0] ? AS_BYTES((key)->bytes, sizeof(key)->bytes) : AS_NULL, AS_TEXT_OR_NULL(hash)
+
 static bool terminated(const char *text, size_t size) {
     return memchr(text, '\0', size) != NULL;
 }
@@ -23,16 +27,6 @@ static void check(const struct change *change) {
     assert(terminated(change->created_from, sizeof change->created_from));
     assert(terminated(change->secret_hash, sizeof change->secret_hash));
     assert(terminated(change->request.key, sizeof change->request.key));
-}
-
-static void put_secret(struct row *row, const struct secret_key *key, const char *hash) {
-    if (hash[0]) {
-        row_put_bytes(row, key->bytes, sizeof key->bytes);
-        row_put_text(row, hash);
-    } else {
-        row_put_nothing(row);
-        row_put_nothing(row);
-    }
 }
 
 static void copy_text(char *to, size_t capacity, const char *from) {
@@ -110,13 +104,10 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     if (outcome == OUTCOME_DONE) outcome = account_permit_login(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = email_meet(store, change, account.created, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_CREATE);
-    row_put_account(&row, &account);
-    row_put_text(&row, change->login.fold);
-    row_put_fold(&row, change->email.fold);
-    put_secret(&row, &change->secret_key, change->secret_hash);
-    row_put_natural(&row, change->creator);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_CREATE, err, AS_ACCOUNT(&account), AS_TEXT(change->login.fold),
+                  AS_TEXT_OR_NULL(change->email.fold), AS_PASSWORD(&change->secret_key, change->secret_hash),
+                  AS_NATURAL(change->creator)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     if (attributes_write(store, account.created, "", account.attributes, err) != 0 ||
         account_history_compare(store, change, NULL, &account, err) != 0)
@@ -156,8 +147,7 @@ static enum outcome permit(struct store *store, const struct change *change, con
                  (change->sets & CHANGE_SETS_EMAIL && change->verified && !proves_address));
     if (says && !admin_allows(change) && !(before->admin && own)) return OUTCOME_FORBIDDEN;
     if (!counts_as_admin(before) || (after && counts_as_admin(after))) return OUTCOME_DONE;
-    struct row row = row_begin(store, STATEMENT_ADMIN_OTHER);
-    row_put_natural(&row, before->created);
+    struct row row = ROW_BEGIN(store, STATEMENT_ADMIN_OTHER, AS_NATURAL(before->created));
     int found = row_next(&row, err);
     row_end(&row);
     return found < 0 ? OUTCOME_FAILED : found == 0 ? OUTCOME_LAST_ADMIN : OUTCOME_DONE;
@@ -184,11 +174,9 @@ static enum outcome rename_account(struct store *store, const struct change *cha
     if (found == 0 && (former_login_drop(store, change->login.fold, err) < 0 ||
                        former_login_keep(store, change, &holding->account, holding->fold, err) != 0))
         return OUTCOME_FAILED;
-    struct row row = row_begin(store, STATEMENT_RENAME);
-    row_put_natural(&row, holding->account.created);
-    row_put_text(&row, change->login.name);
-    row_put_text(&row, change->login.fold);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_RENAME, err, AS_NATURAL(holding->account.created),
+                  AS_TEXT(change->login.name), AS_TEXT(change->login.fold)) != 0)
+        return OUTCOME_FAILED;
     copy_text(holding->account.login, sizeof holding->account.login, change->login.name);
     return reserved_end(store, change, err) < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
 }
@@ -217,20 +205,14 @@ static struct account modified(const struct change *change, const struct account
 static int keep_rights(struct store *store, const struct change *change, const struct account *account,
                        struct err *err) {
     if (change->sets & (CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN)) {
-        struct row row = row_begin(store, STATEMENT_RIGHTS);
-        row_put_natural(&row, account->created);
-        row_put_number(&row, account->disabled);
-        row_put_number(&row, account->admin);
-        row_put_natural(&row, account->enabled);
-        if (row_run(&row, err) != 0) return -1;
+        if (STORE_RUN(store, STATEMENT_RIGHTS, err, AS_NATURAL(account->created),
+                      AS_NUMBER(account->disabled), AS_NUMBER(account->admin),
+                      AS_NATURAL(account->enabled)) != 0)
+            return -1;
     }
     if ((change->sets & CHANGE_SETS_EMAIL) == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_EMAIL);
-    row_put_natural(&row, account->created);
-    row_put_text(&row, account->email);
-    row_put_fold(&row, change->email.fold);
-    row_put_number(&row, account->verified);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_EMAIL, err, AS_NATURAL(account->created), AS_TEXT(account->email),
+                     AS_TEXT_OR_NULL(change->email.fold), AS_NUMBER(account->verified));
 }
 
 static int modify_account(struct store *store, const struct change *change, const struct account *before,
@@ -240,14 +222,11 @@ static int modify_account(struct store *store, const struct change *change, cons
         holding->credential.key = change->secret_key;
         copy_text(holding->credential.hash, sizeof holding->credential.hash, change->secret_hash);
     }
-    struct row row = row_begin(store, STATEMENT_MODIFY);
-    row_put_natural(&row, account->created);
-    row_put_natural(&row, account->version);
-    row_put_number(&row, account->modified_ms);
-    row_put_text(&row, account->name);
-    row_put_natural(&row, account->credential_version);
-    put_secret(&row, &holding->credential.key, holding->credential.hash);
-    if (row_run(&row, err) != 0 || keep_rights(store, change, account, err) != 0 ||
+    if (STORE_RUN(store, STATEMENT_MODIFY, err, AS_NATURAL(account->created), AS_NATURAL(account->version),
+                  AS_NUMBER(account->modified_ms), AS_TEXT(account->name),
+                  AS_NATURAL(account->credential_version),
+                  AS_PASSWORD(&holding->credential.key, holding->credential.hash)) != 0 ||
+        keep_rights(store, change, account, err) != 0 ||
         account_expiry_write(store, before, account, err) != 0 ||
         attributes_write(store, account->created, before->attributes, account->attributes, err) != 0)
         return -1;
@@ -327,9 +306,7 @@ static int drop_account(struct store *store, const struct change *change, const 
         sessions_end(store, change, account, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
         unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;
-    struct row row = row_begin(store, STATEMENT_DELETE);
-    row_put_natural(&row, created);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_DELETE, err, AS_NATURAL(created));
 }
 
 enum outcome apply_delete(struct store *store, const struct change *change, struct answer *answer,
@@ -363,12 +340,9 @@ enum outcome apply_renew(struct store *store, const struct change *change, struc
     assert(change->secret_hash[0]);
     enum outcome outcome = meet(store, change, &holding, answer, err);
     if (outcome == OUTCOME_DONE && !imported_hash_is(holding.credential.hash)) outcome = OUTCOME_CREDENTIAL;
-    if (outcome == OUTCOME_DONE) {
-        struct row row = row_begin(store, STATEMENT_RENEW);
-        row_put_natural(&row, holding.account.created);
-        put_secret(&row, &change->secret_key, change->secret_hash);
-        if (row_run(&row, err) != 0) outcome = OUTCOME_FAILED;
-    }
+    if (outcome == OUTCOME_DONE && STORE_RUN(store, STATEMENT_RENEW, err, AS_NATURAL(holding.account.created),
+                                             AS_PASSWORD(&change->secret_key, change->secret_hash)) != 0)
+        outcome = OUTCOME_FAILED;
     if (outcome == OUTCOME_DONE) answer->account = holding.account;
     secret_wipe(&holding, sizeof holding);
     return outcome;

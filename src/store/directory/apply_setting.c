@@ -8,8 +8,7 @@
 
 // The version of a setting; 0: there is none.
 static int version_of(struct store *store, const char *key, uint64_t *version, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SETTING_VERSION);
-    row_put_text(&row, key);
+    struct row row = ROW_BEGIN(store, STATEMENT_SETTING_VERSION, AS_TEXT(key));
     int found = row_next(&row, err);
     *version = found == 1 ? row_natural(&row, 0) : 0;
     row_end(&row);
@@ -33,12 +32,11 @@ enum outcome apply_setting_put(struct store *store, const struct change *change,
     enum outcome outcome = meet(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (change->extension.keeps_missed && missed_keep_waiting(store, err) != 0) return OUTCOME_FAILED;
-    struct row row = row_begin(store, STATEMENT_SETTING_PUT);
-    row_put_text(&row, change->setting);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, change->at_ms);
-    row_put_bytes(&row, change->value.ptr, change->value.len);
-    if (row_run(&row, err) != 0 || lifetimes_follow_setting(store, change, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_SETTING_PUT, err, AS_TEXT(change->setting),
+                  AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms),
+                  AS_BYTES(change->value.ptr, change->value.len)) != 0 ||
+        lifetimes_follow_setting(store, change, err) != 0)
+        return OUTCOME_FAILED;
     answer->made = answer->version == 0;
     if (answer->made) store->meta.settings++;
     return OUTCOME_DONE;
@@ -48,9 +46,9 @@ enum outcome apply_setting_delete(struct store *store, const struct change *chan
                                   struct err *err) {
     enum outcome outcome = meet(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_SETTING_DELETE);
-    row_put_text(&row, change->setting);
-    if (row_run(&row, err) != 0 || lifetimes_follow_setting(store, change, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_SETTING_DELETE, err, AS_TEXT(change->setting)) != 0 ||
+        lifetimes_follow_setting(store, change, err) != 0)
+        return OUTCOME_FAILED;
     store->meta.settings--;
     return OUTCOME_DONE;
 }
@@ -61,15 +59,11 @@ enum outcome apply_token_add(struct store *store, const struct change *change, s
                              struct err *err) {
     (void)answer;
     assert(memchr(change->label, '\0', sizeof change->label));
-    struct row row = row_begin(store, STATEMENT_TOKEN_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    row_put_text(&row, change->label);
-    row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, change->kind == CHANGE_SCOPED_TOKEN_ADD ? change->signin.scopes : 0);
-    row_put_number(&row, change->extension.sets_expiry ? change->extension.expires_ms : 0);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_TOKEN_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
+                  AS_TEXT(change->label), AS_DIGEST(&change->token), AS_NUMBER(change->at_ms),
+                  AS_NUMBER(change->kind == CHANGE_SCOPED_TOKEN_ADD ? change->signin.scopes : 0),
+                  AS_NUMBER(change->extension.sets_expiry ? change->extension.expires_ms : 0)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.tokens++;
     return token_users_follow(store, change, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
@@ -77,12 +71,10 @@ enum outcome apply_token_add(struct store *store, const struct change *change, s
 
 enum outcome apply_token_revoke(struct store *store, const struct change *change, struct answer *answer,
                                 struct err *err) {
-    struct row row = row_begin(store, STATEMENT_TOKEN_REVOKE);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_TOKEN_REVOKE, err, AS_ID(&change->uuid)) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
     if (change->strict && links_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
-    if (store_run_with_id(store, STATEMENT_SIGNUPS_REVOKE, &change->uuid, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_SIGNUPS_REVOKE, err, AS_ID(&change->uuid)) != 0) return OUTCOME_FAILED;
     if (webhooks_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
     answer->ended = true;
     answer->whose = change->uuid;

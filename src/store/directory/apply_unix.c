@@ -48,7 +48,7 @@ static enum outcome check_claims(struct store *store, const struct unix_entry *e
 
 static enum outcome take_number(struct store *store, uint32_t *number, struct answer *answer,
                                 struct err *err) {
-    struct row row = row_begin(store, STATEMENT_UNIX_FREE_NUMBER);
+    struct row row = ROW_BEGIN(store, STATEMENT_UNIX_FREE_NUMBER);
     int found = row_next(&row, err);
     uint64_t next = found == 1 ? row_natural(&row, 0) : 0;
     row_end(&row);
@@ -57,9 +57,8 @@ static enum outcome take_number(struct store *store, uint32_t *number, struct an
         return answer_refuse(answer, OUTCOME_FULL,
                              "the automatic IDs from 20000 to 59999 are used up; choose an ID (--id)");
     *number = (uint32_t)next;
-    row = row_begin(store, STATEMENT_UNIX_NUMBER_TAKE);
-    row_put_natural(&row, next);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    return STORE_RUN(store, STATEMENT_UNIX_NUMBER_TAKE, err, AS_NATURAL(next)) == 0 ? OUTCOME_DONE
+                                                                                    : OUTCOME_FAILED;
 }
 
 static int find_holder(struct store *store, struct unix_entry *entry, struct err *err) {
@@ -89,9 +88,7 @@ static enum outcome complete_new(struct store *store, struct unix_entry *entry, 
 }
 
 int unix_entry_end(struct store *store, uint64_t holder, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_UNIX_END);
-    row_put_natural(&row, holder);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_UNIX_END, err, AS_NATURAL(holder));
 }
 
 // Ends the owner's active entry, and copies it to `entry` except for the chosen fields.
@@ -123,15 +120,10 @@ enum outcome apply_unix(struct store *store, const struct change *change, struct
     (void)str_copy(str_of(entry.label), answer->account.login, sizeof answer->account.login);
     (void)str_copy(str_of(entry.fields.name), answer->account.name, sizeof answer->account.name);
     answer->unix_number = entry.fields.number;
-    struct row row = row_begin(store, STATEMENT_UNIX_APPEND);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_natural(&row, deletes ? 0 : entry.holder);
-    row_put_id(&row, &entry.owner);
-    row_put_natural(&row, entry.fields.is_group);
-    row_put_natural(&row, entry.fields.number);
-    row_put_text(&row, entry.fields.name);
-    row_put_text(&row, entry.fields.home);
-    row_put_text(&row, entry.fields.shell);
-    row_put_natural(&row, change->kind == CHANGE_UNIX_RETIRE);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_UNIX_APPEND, err, AS_NATURAL(store->meta.clock + 1),
+                       AS_NATURAL(deletes ? 0 : entry.holder), AS_ID(&entry.owner),
+                       AS_NATURAL(entry.fields.is_group), AS_NATURAL(entry.fields.number),
+                       AS_TEXT(entry.fields.name), AS_TEXT(entry.fields.home), AS_TEXT(entry.fields.shell),
+                       AS_NATURAL(change->kind == CHANGE_UNIX_RETIRE));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

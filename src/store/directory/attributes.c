@@ -41,12 +41,12 @@ int attributes_write(struct store *store, uint64_t account, const char *before, 
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
         struct str value = user_list_get(str_of(after), each);
         if (str_equal(value, user_list_get(str_of(before), each))) continue;
-        struct row row =
-            row_begin(store, value.len > 0 ? STATEMENT_ATTRIBUTE_PUT : STATEMENT_ATTRIBUTE_DELETE);
-        row_put_natural(&row, account);
-        row_put_text(&row, user_attributes[each].field);
-        if (value.len > 0) row_put_str(&row, value);
-        if (row_run(&row, err) != 0) return -1;
+        const char *field = user_attributes[each].field;
+        int rc = value.len > 0
+                     ? STORE_RUN(store, STATEMENT_ATTRIBUTE_PUT, err, AS_NATURAL(account), AS_TEXT(field),
+                                 AS_STR(value))
+                     : STORE_RUN(store, STATEMENT_ATTRIBUTE_DELETE, err, AS_NATURAL(account), AS_TEXT(field));
+        if (rc != 0) return -1;
     }
     return 0;
 }

@@ -6,7 +6,7 @@
 int store_erasure_extent(struct store *store, const struct uuid *user, struct erasure_extent *extent,
                          struct buf *predecessors, struct err *err) {
     struct str logins;
-    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_NAMES, user);
+    struct row row = ROW_BEGIN(store, STATEMENT_ERASURE_NAMES, AS_ID(user));
     int found = row_next(&row, err);
     if (found == 1 && (!row_text(&row, 0, extent->login, sizeof extent->login) ||
                        !row_text(&row, 1, extent->name, sizeof extent->name)))
@@ -14,7 +14,7 @@ int store_erasure_extent(struct store *store, const struct uuid *user, struct er
     row_end(&row);
     if (found != 1) return found;
 
-    row = row_begin_with_id(store, STATEMENT_ERASURE_COUNTS, user);
+    row = ROW_BEGIN(store, STATEMENT_ERASURE_COUNTS, AS_ID(user));
     found = row_next(&row, err);
     if (found == 1) {
         extent->messages = row_number(&row, 0);
@@ -30,7 +30,7 @@ int store_erasure_extent(struct store *store, const struct uuid *user, struct er
 
 int store_erasure_received(struct store *store, const struct uuid *user, struct erasure_received *received,
                            struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_RECEIVED, user);
+    struct row row = ROW_BEGIN(store, STATEMENT_ERASURE_RECEIVED, AS_ID(user));
     int found = row_next(&row, err);
     if (found == 1) *received = (struct erasure_received){row_number(&row, 0), row_number(&row, 1)};
     row_end(&row);
@@ -68,14 +68,14 @@ static int blank_names(struct store *store, const struct uuid *user, struct err 
     static const enum statement readers_of_events[] = {STATEMENT_ERASURE_OF_RESPONSES,
                                                        STATEMENT_ERASURE_OF_RELEASES};
     for (size_t i = 0; i < sizeof readers_of_events / sizeof *readers_of_events; i++) {
-        struct row row = row_begin_with_id(store, readers_of_events[i], user);
-        row_put_number(&row, (int64_t)store->meta.clock - (int64_t)store->changes_kept);
-        if (row_run(&row, err) != 0) return -1;
+        if (STORE_RUN(store, readers_of_events[i], err, AS_ID(user),
+                      AS_NUMBER((int64_t)store->meta.clock - (int64_t)store->changes_kept)) != 0)
+            return -1;
     }
-    if (store_run_with_id(store, STATEMENT_ERASURE_OF_EVENTS, user, err) != 0 ||
-        store_run_with_id(store, STATEMENT_ACCOUNT_EVENTS_ERASE_ACTOR, user, err) != 0)
+    if (STORE_RUN(store, STATEMENT_ERASURE_OF_EVENTS, err, AS_ID(user)) != 0 ||
+        STORE_RUN(store, STATEMENT_ACCOUNT_EVENTS_ERASE_ACTOR, err, AS_ID(user)) != 0)
         return -1;
-    return store_run(store, STATEMENT_ERASURE_OF_WORDS, err);
+    return STORE_RUN(store, STATEMENT_ERASURE_OF_WORDS, err);
 }
 
 enum outcome apply_user_erase(struct store *store, const struct change *change, struct answer *answer,

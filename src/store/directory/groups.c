@@ -35,21 +35,19 @@ static int take_group(struct row *row, struct group *group, struct err *err) {
 }
 
 int store_group(struct store *store, const struct uuid *uuid, struct group *group, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GROUP);
-    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUP, AS_ID(uuid));
     return take_group(&row, group, err);
 }
 
 int store_group_named(struct store *store, const char *fold, struct group *group, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GROUP_NAMED);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUP_NAMED, AS_TEXT(fold));
     return take_group(&row, group, err);
 }
 
 int store_group_or_general(struct store *store, const struct uuid *uuid, struct group *group,
                            struct err *err) {
     if (!room_is_general(uuid)) return store_group(store, uuid, group, err);
-    struct row row = row_begin(store, STATEMENT_GENERAL);
+    struct row row = ROW_BEGIN(store, STATEMENT_GENERAL);
     return take_group(&row, group, err);
 }
 
@@ -65,9 +63,7 @@ struct membership membership_at(struct row *row, int column) {
 // them.
 static int find_member(struct store *store, uint64_t group, uint64_t account, struct membership *membership,
                        struct err *err) {
-    struct row row = row_begin(store, STATEMENT_MEMBER);
-    row_put_natural(&row, account);
-    row_put_natural(&row, group);
+    struct row row = ROW_BEGIN(store, STATEMENT_MEMBER, AS_NATURAL(account), AS_NATURAL(group));
     int found = row_next(&row, err);
     if (found == 1) {
         *membership = membership_at(&row, 0);
@@ -95,11 +91,9 @@ int store_member_flags(struct store *store, const struct uuid *group, const stru
 
 int store_groups(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct group *group, void *context), void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GROUPS);
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUPS, AS_NATURAL(after), AS_NATURAL(limit));
     struct group group;
     int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         if (!copy_group(&row, &group)) {
             more = row_damaged(&row, err);
@@ -110,15 +104,6 @@ int store_groups(struct store *store, uint64_t after, unsigned limit,
     }
     row_end(&row);
     return more < 0 ? -1 : count;
-}
-
-static struct row begin_list(struct store *store, enum statement which, const struct uuid *of, uint64_t after,
-                             unsigned limit) {
-    struct row row = row_begin(store, which);
-    row_put_bytes(&row, of->bytes, sizeof of->bytes);
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
-    return row;
 }
 
 int give_members(struct row row, member_callback *each, void *context, struct err *err) {
@@ -140,20 +125,23 @@ int give_members(struct row row, member_callback *each, void *context, struct er
 int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
                   member_callback *each, void *context, struct err *err) {
     enum statement which = room_is_general(group) ? STATEMENT_GENERAL_MEMBERS : STATEMENT_MEMBERS;
-    return give_members(begin_list(store, which, group, after, limit), each, context, err);
+    return give_members(ROW_BEGIN(store, which, AS_ID(group), AS_NATURAL(after), AS_NATURAL(limit)), each,
+                        context, err);
 }
 
 int store_flagged_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
                           member_callback *each, void *context, struct err *err) {
-    return give_members(begin_list(store, STATEMENT_MEMBERS_FLAGGED, group, after, limit), each, context,
-                        err);
+    return give_members(
+        ROW_BEGIN(store, STATEMENT_MEMBERS_FLAGGED, AS_ID(group), AS_NATURAL(after), AS_NATURAL(limit)), each,
+        context, err);
 }
 
 int store_groups_of(struct store *store, const struct uuid *account, uint64_t after, unsigned limit,
                     bool (*each)(const struct group *group, const struct membership *membership,
                                  void *context),
                     void *context, struct err *err) {
-    struct row row = begin_list(store, STATEMENT_GROUPS_OF, account, after, limit);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_GROUPS_OF, AS_ID(account), AS_NATURAL(after), AS_NATURAL(limit));
     struct group group;
     int count = 0, more;
     while ((more = row_next(&row, err)) == 1) {
@@ -184,14 +172,10 @@ enum outcome apply_group_add(struct store *store, const struct change *change, s
     enum outcome outcome = user_rooms_permit_group_name(store, change->login.fold, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     const struct group group = {.uuid = change->uuid, .created = store->meta.clock + 1};
-    struct row row = row_begin(store, STATEMENT_GROUP_ADD);
-    row_put_natural(&row, group.created);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    row_put_text(&row, change->login.name);
-    row_put_text(&row, change->login.fold);
-    row_put_uuid(&row, &change->speakers);
-    row_put_number(&row, change->at_ms);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_GROUP_ADD, err, AS_NATURAL(group.created), AS_ID(&change->uuid),
+                  AS_TEXT(change->login.name), AS_TEXT(change->login.fold), AS_ID_OR_NULL(&change->speakers),
+                  AS_NUMBER(change->at_ms)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.groups++;
     note_name(answer, change, change->login.name);
@@ -211,11 +195,9 @@ static enum outcome meet(struct store *store, const struct change *change, struc
 
 static enum outcome modify_general(struct store *store, const struct change *change, struct err *err) {
     if (change->sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0) return OUTCOME_FORBIDDEN;
-    struct row row = row_begin(store, STATEMENT_GENERAL_MODIFY);
-    row_put_uuid(&row, &change->speakers);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, change->at_ms);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_GENERAL_MODIFY, err, AS_ID_OR_NULL(&change->speakers),
+                       AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_group_modify(struct store *store, const struct change *change, struct answer *answer,
@@ -228,14 +210,12 @@ enum outcome apply_group_modify(struct store *store, const struct change *change
     if (outcome == OUTCOME_DONE && renames)
         outcome = user_rooms_permit_group_name(store, change->login.fold, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_GROUP_MODIFY);
-    row_put_natural(&row, group.created);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_text(&row, renames ? change->login.name : group.name);
-    row_put_fold(&row, renames ? change->login.fold : "");
-    row_put_uuid(&row, change->sets & CHANGE_SETS_SPEAKERS ? &change->speakers : &group.speakers);
-    row_put_number(&row, change->at_ms);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_GROUP_MODIFY, err, AS_NATURAL(group.created),
+                  AS_NATURAL(store->meta.clock + 1), AS_TEXT(renames ? change->login.name : group.name),
+                  AS_TEXT_OR_NULL(renames ? change->login.fold : ""),
+                  AS_ID_OR_NULL(change->sets & CHANGE_SETS_SPEAKERS ? &change->speakers : &group.speakers),
+                  AS_NUMBER(change->at_ms)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     if (renames) note_name(answer, change, change->login.name);
     return room_set_options(store, &group, &change->room, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
@@ -253,7 +233,8 @@ static int record_membership(struct store *store, const struct change *change, c
 static int record_all_members(struct store *store, const struct change *change, const struct group *group,
                               struct err *err) {
     if (!change->extension.recorded) return 0;
-    struct row row = begin_list(store, STATEMENT_MEMBERS, &group->uuid, 0, GROUP_MEMBERS_MOST);
+    struct row row = ROW_BEGIN(store, STATEMENT_MEMBERS, AS_ID(&group->uuid), AS_NATURAL(0),
+                               AS_NATURAL(GROUP_MEMBERS_MOST));
     struct account account;
     int more, rc = 0;
     while (rc == 0 && (more = row_next(&row, err)) == 1)
@@ -269,8 +250,8 @@ enum outcome apply_group_delete(struct store *store, const struct change *change
     enum outcome outcome = meet(store, change, &group, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (record_all_members(store, change, &group, err) != 0 ||
-        run_with_number(store, STATEMENT_GROUP_EMPTY, (int64_t)group.created, err) != 0 ||
-        run_with_number(store, STATEMENT_GROUP_DELETE, (int64_t)group.created, err) != 0 ||
+        STORE_RUN(store, STATEMENT_GROUP_EMPTY, err, AS_NUMBER((int64_t)group.created)) != 0 ||
+        STORE_RUN(store, STATEMENT_GROUP_DELETE, err, AS_NUMBER((int64_t)group.created)) != 0 ||
         unix_entry_end(store, group.created, err) != 0 || logouts_follow_group(store, change, err) != 0 ||
         retention_delete_room(store, group.created, err) != 0)
         return OUTCOME_FAILED;
@@ -281,10 +262,7 @@ enum outcome apply_group_delete(struct store *store, const struct change *change
 // --- members ----------------------------------------------------------------------------------------------
 
 static int grow(struct store *store, uint64_t group, int by, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GROUP_GROWS);
-    row_put_natural(&row, group);
-    row_put_number(&row, by);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_GROUP_GROWS, err, AS_NATURAL(group), AS_NUMBER(by));
 }
 
 // Looks up the group and the account that a membership change refers to. Returns 1 if both exist, 0 if not,
@@ -303,8 +281,7 @@ static int meet_both(struct store *store, const struct change *change, struct gr
 static enum outcome has_room(struct store *store, const struct group *group, const struct account *account,
                              struct err *err) {
     if (group->members >= GROUP_MEMBERS_MOST) return OUTCOME_FULL;
-    struct row row = row_begin(store, STATEMENT_MEMBER_COUNT);
-    row_put_natural(&row, account->created);
+    struct row row = ROW_BEGIN(store, STATEMENT_MEMBER_COUNT, AS_NATURAL(account->created));
     int found = row_next(&row, err);
     bool full = found == 1 && row_natural(&row, 0) >= ACCOUNT_GROUPS_MOST;
     row_end(&row);
@@ -351,15 +328,11 @@ enum outcome apply_member_add(struct store *store, const struct change *change, 
     if (outcome == OUTCOME_DONE && change->room.sets & ROOM_BY_MODERATOR)
         outcome = moderation_permit_member(change, &account, &former, &after, answer);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_MEMBER_ADD);
-    row_put_natural(&row, account.created);
-    row_put_natural(&row, group.created);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, muted);
-    row_put_number(&row, change->room.sets & ROOM_SETS_MODERATOR ? change->room.moderator : before.moderator);
-    row_put_natural(&row, store->history.last_id);
-    row_put_number(&row, muted ? locks & LOCK_MUTED : 0);
-    if (row_run(&row, err) != 0 ||
+    if (STORE_RUN(
+            store, STATEMENT_MEMBER_ADD, err, AS_NATURAL(account.created), AS_NATURAL(group.created),
+            AS_NATURAL(store->meta.clock + 1), AS_NUMBER(muted),
+            AS_NUMBER(change->room.sets & ROOM_SETS_MODERATOR ? change->room.moderator : before.moderator),
+            AS_NATURAL(store->history.last_id), AS_NUMBER(muted ? locks & LOCK_MUTED : 0)) != 0 ||
         (!is_member && (grow(store, group.created, 1, err) != 0 ||
                         record_membership(store, change, &group, &account, err) != 0)))
         return OUTCOME_FAILED;
@@ -372,10 +345,9 @@ enum outcome apply_member_remove(struct store *store, const struct change *chang
     struct account account = {0};
     int found = meet_both(store, change, &group, &account, answer, err);
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
-    struct row row = row_begin(store, STATEMENT_MEMBER_REMOVE);
-    row_put_natural(&row, account.created);
-    row_put_natural(&row, group.created);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_MEMBER_REMOVE, err, AS_NATURAL(account.created),
+                  AS_NATURAL(group.created)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
     if (record_membership(store, change, &group, &account, err) != 0 ||
         logouts_follow_member(store, change, &account, err) != 0)
@@ -384,7 +356,9 @@ enum outcome apply_member_remove(struct store *store, const struct change *chang
 }
 
 int groups_leave(struct store *store, uint64_t account, struct err *err) {
-    if (store->meta.groups > 0 && run_with_number(store, STATEMENT_MEMBER_LEAVES, (int64_t)account, err) != 0)
+    if (store->meta.groups > 0 &&
+        STORE_RUN(store, STATEMENT_MEMBER_LEAVES, err, AS_NUMBER((int64_t)account)) != 0)
         return -1;
-    return run_with_number(store, STATEMENT_MEMBER_FORGET, (int64_t)account, err); // General needs no group.
+    // General needs no group.
+    return STORE_RUN(store, STATEMENT_MEMBER_FORGET, err, AS_NUMBER((int64_t)account));
 }

@@ -31,8 +31,7 @@ int store_last_active(struct store *store, const struct account *account, int64_
                       struct last_active *last, struct err *err) {
     int64_t today = utc_day(now_ms);
     *last = (struct last_active){.is_older = true, .start_day = today};
-    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE);
-    row_put_natural(&row, account->created);
+    struct row row = ROW_BEGIN(store, STATEMENT_LAST_ACTIVE, AS_NATURAL(account->created));
     int begun = row_next(&row, err);
     if (begun == 1) {
         last->day = row_number(&row, 0);
@@ -48,15 +47,13 @@ int store_last_active(struct store *store, const struct account *account, int64_
 }
 
 int store_use_is_news(struct store *store, const struct account_use *use, int64_t now_ms, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_LAST_ACTIVE_IS_NEWS, &use->account);
-    row_put_number(&row, use->day);
-    row_put_number(&row, last_credible_day(now_ms));
+    struct row row = ROW_BEGIN(store, STATEMENT_LAST_ACTIVE_IS_NEWS, AS_ID(&use->account),
+                               AS_NUMBER(use->day), AS_NUMBER(last_credible_day(now_ms)));
     return row_exists(&row, err);
 }
 
 int store_next_use(struct store *store, uint64_t *position, struct account_use *use, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE_NEXT);
-    row_put_natural(&row, *position);
+    struct row row = ROW_BEGIN(store, STATEMENT_LAST_ACTIVE_NEXT, AS_NATURAL(*position));
     int found = row_next(&row, err);
     if (found == 1) {
         *position = row_natural(&row, 0);
@@ -68,25 +65,22 @@ int store_next_use(struct store *store, uint64_t *position, struct account_use *
 }
 
 int store_last_active_needs_start(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE_NEEDS_START);
+    struct row row = ROW_BEGIN(store, STATEMENT_LAST_ACTIVE_NEEDS_START);
     return row_exists(&row, err);
 }
 
 // --- changes -----------------------------------------------------------------------------------------------
 
 static int record_use(struct store *store, struct account_use use, int64_t now_ms, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_LAST_ACTIVE_RAISE, &use.account);
-    row_put_number(&row, at_most(use.day, utc_day(now_ms)));
-    row_put_number(&row, last_credible_day(now_ms));
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_LAST_ACTIVE_RAISE, err, AS_ID(&use.account),
+                     AS_NUMBER(at_most(use.day, utc_day(now_ms))), AS_NUMBER(last_credible_day(now_ms)));
 }
 
 int last_active_follow(struct store *store, const struct change *change, struct err *err) {
     if (!change->extension.recorded && change->kind != CHANGE_LAST_ACTIVE) return 0;
-    struct row row = row_begin(store, STATEMENT_LAST_ACTIVE_BEGIN);
-    row_put_number(&row, utc_day(change->at_ms));
-    row_put_natural(&row, store->meta.clock);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_LAST_ACTIVE_BEGIN, err, AS_NUMBER(utc_day(change->at_ms)),
+                  AS_NATURAL(store->meta.clock)) != 0)
+        return -1;
     bool signs_in = change->kind == CHANGE_GRANT_ADD ||
                     (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_BROWSER);
     const struct account_use use = {change->member, utc_day(change->at_ms)};
@@ -94,7 +88,7 @@ int last_active_follow(struct store *store, const struct change *change, struct 
 }
 
 int last_active_drop(struct store *store, uint64_t account, struct err *err) {
-    return run_with_number(store, STATEMENT_LAST_ACTIVE_DROP, (int64_t)account, err);
+    return STORE_RUN(store, STATEMENT_LAST_ACTIVE_DROP, err, AS_NUMBER((int64_t)account));
 }
 
 enum outcome apply_last_active(struct store *store, const struct change *change, struct answer *answer,

@@ -27,7 +27,7 @@ static struct str stem_of(struct str login) {
 }
 
 static int read_logins(struct store *store, const struct uuid *user, struct logins *logins, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_LOGINS, user);
+    struct row row = ROW_BEGIN(store, STATEMENT_ERASURE_LOGINS, AS_ID(user));
     struct str login;
     int more = 1;
     while (more == 1 && logins->count < LOGINS_MAX && (more = row_next(&row, err)) == 1) {
@@ -75,7 +75,7 @@ int store_rooms_named_after(struct store *store, const struct uuid *user, struct
     int more = 1;
     found->count = found->omitted = 0;
     if (read_logins(store, user, &logins, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_ERASURE_ROOM_NAMES);
+    struct row row = ROW_BEGIN(store, STATEMENT_ERASURE_ROOM_NAMES);
     while (more == 1 && (more = row_next(&row, err)) == 1)
         if (!add_if_matching(&row, &logins, found)) more = row_damaged(&row, err);
     row_end(&row);

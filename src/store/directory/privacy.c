@@ -47,14 +47,11 @@ int store_created_by(struct store *store, enum creator creator, uint64_t *count,
                      bool (*each)(const struct account *account, void *context), void *context,
                      struct err *err) {
     assert(creator != CREATOR_ADMIN);
-    struct row row = row_begin(store, STATEMENT_CREATOR_COUNT);
-    row_put_natural(&row, creator);
+    struct row row = ROW_BEGIN(store, STATEMENT_CREATOR_COUNT, AS_NATURAL(creator));
     int found = row_next(&row, err);
     *count = found == 1 ? row_natural(&row, 0) : 0;
     row_end(&row);
     if (found < 0) return -1;
-    row = row_begin(store, STATEMENT_CREATOR_ACCOUNTS);
-    row_put_natural(&row, creator);
-    row_put_natural(&row, limit);
+    row = ROW_BEGIN(store, STATEMENT_CREATOR_ACCOUNTS, AS_NATURAL(creator), AS_NATURAL(limit));
     return give_accounts(&row, each, context, err) < 0 ? -1 : 0;
 }

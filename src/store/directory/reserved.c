@@ -15,8 +15,7 @@
 #include <string.h>
 
 int store_reserved(struct store *store, const char *fold, struct reservation *reservation, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_RESERVED);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_RESERVED, AS_TEXT(fold));
     int found = row_next(&row, err);
     if (found == 1 && (!row_bytes(&row, 0, reservation->uuid.bytes, sizeof reservation->uuid.bytes) ||
                        !row_text(&row, 1, reservation->server, sizeof reservation->server)))
@@ -26,8 +25,7 @@ int store_reserved(struct store *store, const char *fold, struct reservation *re
 }
 
 int store_forget_reserved(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_RESERVED_FORGET);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_RESERVED_FORGET, err) != 0) return -1;
     store->changed |= store->meta.reserved > 0;
     store->meta.reserved = 0;
     return 0;
@@ -46,23 +44,17 @@ enum outcome reserved_meet(struct store *store, const struct change *change, str
 
 int reserved_end(struct store *store, const struct change *change, struct err *err) {
     if (store->meta.reserved == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_RELEASE);
-    row_put_text(&row, change->login.fold);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_RELEASE, err, AS_TEXT(change->login.fold), AS_ID(&change->uuid)) != 0)
+        return -1;
     if (sqlite3_changes(store->db) == 0) return 0;
     store->meta.reserved--;
     return 1;
 }
 
 int reserved_age(struct store *store, struct err *err) {
-    struct row end = row_begin(store, STATEMENT_RESERVED_END);
-    row_put_number(&end, store->meta.elapsed_ms);
-    if (row_run(&end, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_RESERVED_END, err, AS_NUMBER(store->meta.elapsed_ms)) != 0) return -1;
     store->meta.reserved -= (uint64_t)sqlite3_changes(store->db);
-    struct row begin = row_begin(store, STATEMENT_RESERVED_BEGIN);
-    row_put_number(&begin, store->meta.elapsed_ms);
-    return row_run(&begin, err);
+    return STORE_RUN(store, STATEMENT_RESERVED_BEGIN, err, AS_NUMBER(store->meta.elapsed_ms));
 }
 
 // --- changes ----------------------------------------------------------------------------------------------
@@ -78,12 +70,9 @@ enum outcome apply_reserve(struct store *store, const struct change *change, str
     if (found != 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_TAKEN;
     enum outcome outcome = reserved_meet(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_RESERVE);
-    row_put_text(&row, change->login.fold);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    row_put_text(&row, change->server);
-    row_put_natural(&row, change->lasts_ms);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_RESERVE, err, AS_TEXT(change->login.fold), AS_ID(&change->uuid),
+                  AS_TEXT(change->server), AS_NATURAL(change->lasts_ms)) != 0)
+        return OUTCOME_FAILED;
     store->meta.reserved += (uint64_t)sqlite3_changes(store->db);
     return OUTCOME_DONE;
 }

@@ -167,10 +167,8 @@ int search_change(struct store *store, const struct account *account, const char
     if (write_words(str_of(fold), str_of(account->name), &words) != 0) {
         rc = err_set(err, ERR_MEMORY, "out of memory");
     } else {
-        struct row row = row_begin(store, STATEMENT_SEARCH_CHANGE);
-        row_put_natural(&row, account->created);
-        row_put_str(&row, buf_str(&words));
-        rc = row_run(&row, err);
+        rc = STORE_RUN(store, STATEMENT_SEARCH_CHANGE, err, AS_NATURAL(account->created),
+                       AS_STR(buf_str(&words)));
     }
     buf_free(&words);
     return rc;
@@ -178,9 +176,7 @@ int search_change(struct store *store, const struct account *account, const char
 
 int search_drop(struct store *store, uint64_t created, struct err *err) {
     if (created > found_until(store->meta.clock)) return 0;
-    struct row row = row_begin(store, STATEMENT_SEARCH_DROP);
-    row_put_natural(&row, created);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SEARCH_DROP, err, AS_NATURAL(created));
 }
 
 static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, struct err *err) {
@@ -189,8 +185,7 @@ static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, s
     if (!row_str(from, 1, &fold) || !row_str(from, 2, &name)) return row_damaged(from, err);
     buf_truncate(words, 0);
     if (write_words(fold, name, words) != 0) return err_set(err, ERR_MEMORY, "out of memory");
-    row_put_number(&to, row_number(from, 0));
-    row_put_str(&to, buf_str(words));
+    ROW_BIND(&to, AS_NUMBER(row_number(from, 0)), AS_STR(buf_str(words)));
     return row_run(&to, err);
 }
 
@@ -211,8 +206,7 @@ static int fill(struct store *store, const char *query, uint64_t after, uint64_t
                                 NULL);
     int more = rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
     if (more == 0) {
-        row_put_natural(&from, after);
-        row_put_natural(&from, until);
+        ROW_BIND(&from, AS_NATURAL(after), AS_NATURAL(until));
         while ((more = row_next(&from, err)) == 1 && (more = fill_one(&from, insert, &words, err)) == 0) {
         }
     }
@@ -241,7 +235,7 @@ int store_tidy(struct store *store, struct err *err) {
         return 0;
     if (store_begin(store, err) != 0) return -1;
     int64_t before = sqlite3_total_changes64(store->db);
-    if (store_run(store, STATEMENT_SEARCH_TIDY, err) != 0) {
+    if (STORE_RUN(store, STATEMENT_SEARCH_TIDY, err) != 0) {
         store_rollback(store);
         return -1;
     }
@@ -358,17 +352,16 @@ static int find(struct store *store, struct question *question, struct str match
     struct store_meta meta;
     if (meta_read(store, &meta, err) != 0) return -1;
     uint64_t until = found_until(meta.clock);
-    struct row row = row_begin(store, question->room != NULL    ? STATEMENT_SEARCH_MEMBERS
-                                      : question->email.len > 0 ? STATEMENT_SEARCH_EMAIL
-                                                                : STATEMENT_SEARCH);
-    row_put_str(&row, match);
-    row_put_natural(&row, question->last);
-    row_put_natural(&row, question->left);
-    if (question->room != NULL) row_put_number(&row, question->room->number);
-    if (question->email.len > 0) {
-        row_put_str(&row, buf_str(&question->email));
-        row_put_natural(&row, until);
-    }
+    struct row row;
+    if (question->room != NULL)
+        row = ROW_BEGIN(store, STATEMENT_SEARCH_MEMBERS, AS_STR(match), AS_NATURAL(question->last),
+                        AS_NATURAL(question->left), AS_NUMBER(question->room->number));
+    else if (question->email.len > 0)
+        row = ROW_BEGIN(store, STATEMENT_SEARCH_EMAIL, AS_STR(match), AS_NATURAL(question->last),
+                        AS_NATURAL(question->left), AS_STR(buf_str(&question->email)), AS_NATURAL(until));
+    else
+        row = ROW_BEGIN(store, STATEMENT_SEARCH, AS_STR(match), AS_NATURAL(question->last),
+                        AS_NATURAL(question->left));
     int old = give_accounts(&row, give, question, err);
     if (old < 0 || question->left == 0) return old;
     unsigned left = question->left;
@@ -381,9 +374,8 @@ static int find(struct store *store, struct question *question, struct str match
 
 static int scan_members(struct store *store, struct question *question, struct err *err) {
     unsigned left = question->left;
-    struct row row = row_begin(store, STATEMENT_MEMBER_ACCOUNTS);
-    row_put_number(&row, question->room->number);
-    row_put_natural(&row, question->last);
+    struct row row = ROW_BEGIN(store, STATEMENT_MEMBER_ACCOUNTS, AS_NUMBER(question->room->number),
+                               AS_NATURAL(question->last));
     if (give_accounts(&row, give_fitting, question, err) < 0 || question->failed) return -1;
     return question->rc != 0 ? err_set(err, ERR_MEMORY, "out of memory") : (int)(left - question->left);
 }

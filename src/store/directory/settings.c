@@ -17,8 +17,7 @@ static bool borrow_value(struct row *row, struct setting *setting) {
 
 int store_setting(struct store *store, const char *key, struct setting *setting, struct buf *value,
                   struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SETTING);
-    row_put_text(&row, key);
+    struct row row = ROW_BEGIN(store, STATEMENT_SETTING, AS_TEXT(key));
     int found = row_next(&row, err);
     if (found == 1 && (!copy_setting(&row, setting) || (value && !borrow_value(&row, setting))))
         found = row_damaged(&row, err);
@@ -32,12 +31,9 @@ int store_setting(struct store *store, const char *key, struct setting *setting,
 int store_settings(struct store *store, const char *prefix, const char *after, unsigned limit, bool values,
                    bool (*each)(const struct setting *setting, void *context), void *context,
                    struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SETTINGS);
+    struct row row = ROW_BEGIN(store, STATEMENT_SETTINGS, AS_TEXT(strcmp(after, prefix) > 0 ? after : prefix),
+                               AS_TEXT(after), AS_NATURAL(limit), AS_NUMBER(values));
     int count = 0, more;
-    row_put_text(&row, strcmp(after, prefix) > 0 ? after : prefix);
-    row_put_text(&row, after);
-    row_put_natural(&row, limit);
-    row_put_number(&row, values);
     while ((more = row_next(&row, err)) == 1) {
         struct setting setting = {0};
         if (!copy_setting(&row, &setting) || (values && !borrow_value(&row, &setting))) {
@@ -66,8 +62,7 @@ static bool copy_token(struct row *row, struct admin_token *token) {
 
 int store_find_token(struct store *store, const struct secret_digest *token, struct admin_token *found,
                      struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FIND_TOKEN);
-    row_put_bytes(&row, token->bytes, sizeof token->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_FIND_TOKEN, AS_DIGEST(token));
     int there = row_next(&row, err);
     if (there == 1 && !copy_token(&row, found)) there = row_damaged(&row, err);
     row_end(&row);
@@ -75,8 +70,7 @@ int store_find_token(struct store *store, const struct secret_digest *token, str
 }
 
 int store_knows_token(struct store *store, const struct uuid *id, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_TOKEN);
-    row_put_bytes(&row, id->bytes, sizeof id->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_TOKEN, AS_ID(id));
     int there = row_next(&row, err);
     row_end(&row);
     return there;
@@ -84,8 +78,7 @@ int store_knows_token(struct store *store, const struct uuid *id, struct err *er
 
 int store_token(struct store *store, const struct uuid *id, struct admin_token *token,
                 struct secret_digest *digest, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_TOKEN);
-    row_put_bytes(&row, id->bytes, sizeof id->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_TOKEN, AS_ID(id));
     int there = row_next(&row, err);
     if (there == 1 && (!copy_token(&row, token) || !row_bytes(&row, 6, digest->bytes, sizeof digest->bytes)))
         there = row_damaged(&row, err);
@@ -96,11 +89,9 @@ int store_token(struct store *store, const struct uuid *id, struct admin_token *
 int store_tokens(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct admin_token *token, void *context), void *context,
                  struct err *err) {
-    struct row row = row_begin(store, STATEMENT_TOKENS);
+    struct row row = ROW_BEGIN(store, STATEMENT_TOKENS, AS_NATURAL(after), AS_NATURAL(limit));
     struct admin_token token;
     int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         if (!copy_token(&row, &token)) {
             more = row_damaged(&row, err);

@@ -28,20 +28,18 @@ static int only_entry(struct row row, struct unix_entry *entry, struct err *err)
 
 int unix_find_by_text(struct store *store, enum statement which, struct str text, struct unix_entry *entry,
                       struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_str(&row, text);
+    struct row row = ROW_BEGIN(store, which, AS_STR(text));
     return only_entry(row, entry, err);
 }
 
 int unix_find_by_number(struct store *store, enum statement which, uint64_t number, struct unix_entry *entry,
                         struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_natural(&row, number);
+    struct row row = ROW_BEGIN(store, which, AS_NATURAL(number));
     return only_entry(row, entry, err);
 }
 
 int store_unix_of(struct store *store, const struct uuid *owner, struct unix_entry *entry, struct err *err) {
-    return only_entry(row_begin_with_id(store, STATEMENT_UNIX_OF, owner), entry, err);
+    return only_entry(ROW_BEGIN(store, STATEMENT_UNIX_OF, AS_ID(owner)), entry, err);
 }
 
 int store_unix_named(struct store *store, struct str name, struct unix_entry *entry, struct err *err) {
@@ -54,7 +52,7 @@ int store_unix_numbered(struct store *store, uint64_t number, struct unix_entry 
 
 int store_unix_latest(struct store *store, const struct uuid *owner, struct unix_entry *entry,
                       struct err *err) {
-    return only_entry(row_begin_with_id(store, STATEMENT_UNIX_LATEST_OF, owner), entry, err);
+    return only_entry(ROW_BEGIN(store, STATEMENT_UNIX_LATEST_OF, AS_ID(owner)), entry, err);
 }
 
 int store_unix_at(struct store *store, uint64_t revision, struct unix_entry *entry, struct err *err) {
@@ -62,20 +60,10 @@ int store_unix_at(struct store *store, uint64_t revision, struct unix_entry *ent
 }
 
 int store_unix_is_recorded(struct store *store, const struct unix_entry *entry, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_UNIX_RECORDED, &entry->owner);
-    row_put_natural(&row, entry->fields.number);
-    row_put_text(&row, entry->fields.name);
-    row_put_text(&row, entry->fields.home);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_UNIX_RECORDED, AS_ID(&entry->owner), AS_NATURAL(entry->fields.number),
+                  AS_TEXT(entry->fields.name), AS_TEXT(entry->fields.home));
     return row_exists(&row, err);
-}
-
-static struct row begin_list(struct store *store, enum statement which, uint64_t of, uint64_t after,
-                             unsigned limit) {
-    struct row row = row_begin(store, which);
-    row_put_natural(&row, of);
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
-    return row;
 }
 
 int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_t after, unsigned limit,
@@ -83,7 +71,8 @@ int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_
                        struct err *err) {
     enum statement which = STATEMENT_UNIX_ENTRIES;
     if (of != NULL) which = of->fields.is_group ? STATEMENT_UNIX_MEMBERS : STATEMENT_UNIX_GROUPS_OF;
-    struct row row = begin_list(store, which, of != NULL ? of->holder : 0, after, limit);
+    struct row row = ROW_BEGIN(store, which, AS_NATURAL(of != NULL ? of->holder : 0), AS_NATURAL(after),
+                               AS_NATURAL(limit));
     struct unix_entry entry;
     int count = 0, more;
     while ((more = next_entry(&row, &entry, err)) == 1) {
@@ -96,6 +85,7 @@ int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_
 
 int store_unix_missing(struct store *store, const struct group *group, uint64_t after, unsigned limit,
                        member_callback *each, void *context, struct err *err) {
-    return give_members(begin_list(store, STATEMENT_UNIX_MISSING, group->created, after, limit), each,
-                        context, err);
+    return give_members(ROW_BEGIN(store, STATEMENT_UNIX_MISSING, AS_NATURAL(group->created),
+                                  AS_NATURAL(after), AS_NATURAL(limit)),
+                        each, context, err);
 }

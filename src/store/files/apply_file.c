@@ -14,23 +14,18 @@ static int count_file(struct store *store, const struct stored_file *file, int64
     store->history.file_bytes += (uint64_t)(sign * (int64_t)file->size);
     store->history_changed = true;
     if (file->role == FILE_AVATAR) return 0;
-    struct row row = row_begin_with_id(store, STATEMENT_FILE_USAGE_CHANGE, &file->uploader);
-    row_put_number(&row, sign);
-    row_put_number(&row, sign * (int64_t)file->size);
-    if (row_run(&row, err) != 0) return -1;
-    return store_run_with_id(store, STATEMENT_FILE_USAGE_DROP, &file->uploader, err);
+    if (STORE_RUN(store, STATEMENT_FILE_USAGE_CHANGE, err, AS_ID(&file->uploader), AS_NUMBER(sign),
+                  AS_NUMBER(sign * (int64_t)file->size)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_FILE_USAGE_DROP, err, AS_ID(&file->uploader));
 }
 
 int file_insert(struct store *store, const struct stored_file *file, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_FILE_ADD, &file->id);
-    row_put_bytes(&row, file->uploader.bytes, sizeof file->uploader.bytes);
-    row_put_text(&row, file->name);
-    row_put_natural(&row, file->size);
-    row_put_number(&row, file->role);
-    row_put_number(&row, file->created_ms);
-    row_put_number(&row, file->confidential);
     // A merge can bring back an ID whose bytes still wait to be unlinked.
-    if (row_run(&row, err) != 0 || store_run_with_id(store, STATEMENT_DELETED_FILE_DROP, &file->id, err) != 0)
+    if (STORE_RUN(store, STATEMENT_FILE_ADD, err, AS_ID(&file->id), AS_ID(&file->uploader),
+                  AS_TEXT(file->name), AS_NATURAL(file->size), AS_NUMBER(file->role),
+                  AS_NUMBER(file->created_ms), AS_NUMBER(file->confidential)) != 0 ||
+        STORE_RUN(store, STATEMENT_DELETED_FILE_DROP, err, AS_ID(&file->id)) != 0)
         return -1;
     return count_file(store, file, 1, err);
 }
@@ -39,15 +34,13 @@ int file_append(struct store *store, struct stored_file *file, struct str bytes,
     if (full_disk_write_or_skip(store, file, bytes, err) != 0) return -1;
     file->received += bytes.len;
     file->crc = file_crc_add(file->crc, bytes);
-    struct row row = row_begin_with_id(store, STATEMENT_FILE_ADVANCE, &file->id);
-    row_put_natural(&row, file->received);
-    row_put_natural(&row, file->crc);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_FILE_ADVANCE, err, AS_ID(&file->id), AS_NATURAL(file->received),
+                     AS_NATURAL(file->crc));
 }
 
 int file_remove(struct store *store, const struct stored_file *file, struct err *err) {
-    if (store_run_with_id(store, STATEMENT_FILE_DELETE, &file->id, err) != 0 ||
-        store_run_with_id(store, STATEMENT_DELETED_FILE_ADD, &file->id, err) != 0)
+    if (STORE_RUN(store, STATEMENT_FILE_DELETE, err, AS_ID(&file->id)) != 0 ||
+        STORE_RUN(store, STATEMENT_DELETED_FILE_ADD, err, AS_ID(&file->id)) != 0)
         return -1;
     store->unlinking.is_current = false;
     return count_file(store, file, -1, err);
@@ -104,7 +97,7 @@ static enum outcome permit_upload(struct store *store, const struct stored_file 
     int64_t unattached = 0;
     enum outcome outcome = files_permit_total(store, file->size, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin_with_id(store, STATEMENT_FILES_UNATTACHED_COUNT, &file->uploader);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILES_UNATTACHED_COUNT, AS_ID(&file->uploader));
     if (row_take_number(&row, &unattached, err) < 0 || store_room_settings(store, &settings, err) != 0 ||
         store_file_usage(store, &file->uploader, &usage, err) != 0)
         return OUTCOME_FAILED;
@@ -198,11 +191,9 @@ enum outcome files_permit_attaching(struct store *store, const struct message_ch
 
 int files_attach(struct store *store, const struct message_change *message, uint64_t id, struct err *err) {
     for (unsigned i = 0; i < message->files.count; i++) {
-        struct row row = row_begin_with_id(store, STATEMENT_FILE_ATTACH, &message->files.ids[i]);
-        row_put_bytes(&row, message->author.bytes, sizeof message->author.bytes);
-        row_put_natural(&row, id);
-        row_put_number(&row, i);
-        if (row_run(&row, err) != 0) return -1;
+        if (STORE_RUN(store, STATEMENT_FILE_ATTACH, err, AS_ID(&message->files.ids[i]),
+                      AS_ID(&message->author), AS_NATURAL(id), AS_NUMBER(i)) != 0)
+            return -1;
     }
     return 0;
 }
@@ -256,7 +247,7 @@ int files_remove_of_message(struct store *store, uint64_t message, struct err *e
 int files_drop_account(struct store *store, const struct uuid *account, struct err *err) {
     struct stored_file file;
     for (;;) {
-        struct row row = row_begin_with_id(store, STATEMENT_FILES_UNATTACHED, account);
+        struct row row = ROW_BEGIN(store, STATEMENT_FILES_UNATTACHED, AS_ID(account));
         int found = file_take(&row, &file, err);
         if (found != 1) return found;
         if (file_remove(store, &file, err) != 0) return -1;
@@ -267,11 +258,11 @@ int files_drop_account(struct store *store, const struct uuid *account, struct e
 static int expire(struct store *store, enum file_role role, int64_t age_ms, struct err *err) {
     struct stored_file file;
     int64_t now_ms = store->meta.elapsed_ms;
-    if (run_with_numbers(store, STATEMENT_FILES_START_AGEING, role, now_ms, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_FILES_START_AGEING, err, AS_NUMBER(role), AS_NUMBER(now_ms)) != 0)
+        return -1;
     for (unsigned count = 0; age_ms > 0 && count < EXPIRIES_MAX; count++) {
-        struct row row = row_begin(store, STATEMENT_FILE_EXPIRED);
-        row_put_number(&row, role);
-        row_put_number(&row, now_ms - age_ms);
+        struct row row =
+            ROW_BEGIN(store, STATEMENT_FILE_EXPIRED, AS_NUMBER(role), AS_NUMBER(now_ms - age_ms));
         int found = file_take(&row, &file, err);
         if (found != 1) return found;
         if (remove_and_announce(store, NULL, &file, err) != 0) return -1;

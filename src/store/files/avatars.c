@@ -9,7 +9,7 @@
 int store_avatar(struct store *store, const struct uuid *account, struct avatar *avatar, struct err *err) {
     struct uuid id = {0};
     *avatar = (struct avatar){0};
-    struct row row = row_begin_with_id(store, STATEMENT_AVATAR, account);
+    struct row row = ROW_BEGIN(store, STATEMENT_AVATAR, AS_ID(account));
     int found = row_next(&row, err);
     if (found == 1) avatar->version = row_natural(&row, 1);
     if (found == 1 && !row_uuid(&row, 0, &id)) found = row_damaged(&row, err);
@@ -82,10 +82,9 @@ enum outcome apply_avatar_put(struct store *store, const struct change *change, 
     if ((had == 1 && file_remove(store, &old.file, err) != 0) ||
         (!removes && store_image(store, change, err) != 0))
         return OUTCOME_FAILED;
-    struct row row = row_begin_with_id(store, STATEMENT_AVATAR_PUT, &change->member);
-    row_put_uuid(&row, removes ? &(struct uuid){0} : &change->uuid);
-    row_put_natural(&row, store->meta.clock + 1);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_AVATAR_PUT, err, AS_ID(&change->member),
+                       removes ? AS_NULL : AS_ID_OR_NULL(&change->uuid), AS_NATURAL(store->meta.clock + 1));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 int avatar_drop_account(struct store *store, const struct account *account, struct err *err) {
@@ -93,5 +92,5 @@ int avatar_drop_account(struct store *store, const struct account *account, stru
     if (!account->has_had_avatar) return 0;
     int found = store_avatar(store, &account->uuid, &avatar, err);
     if (found < 0 || (found == 1 && file_remove(store, &avatar.file, err) != 0)) return -1;
-    return store_run_with_id(store, STATEMENT_AVATAR_DELETE, &account->uuid, err);
+    return STORE_RUN(store, STATEMENT_AVATAR_DELETE, err, AS_ID(&account->uuid));
 }

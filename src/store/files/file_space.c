@@ -33,7 +33,7 @@ int64_t file_space_spare(const struct file_space *space) {
 
 int store_unwritten_bytes(struct store *store, uint64_t *bytes, struct err *err) {
     int64_t sum = 0;
-    struct row row = row_begin(store, STATEMENT_FILES_UNWRITTEN);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILES_UNWRITTEN);
     if (row_take_number(&row, &sum, err) < 0) return -1;
     *bytes = (uint64_t)sum;
     return 0;

@@ -34,8 +34,7 @@ bool file_unlink_is_held(void) {
 int deleted_files_list(struct store *store, const struct uuid *after, struct uuid *ids, unsigned limit,
                        struct err *err) {
     int count = 0, found;
-    struct row row = row_begin_with_id(store, STATEMENT_DELETED_FILES, after);
-    row_put_natural(&row, limit);
+    struct row row = ROW_BEGIN(store, STATEMENT_DELETED_FILES, AS_ID(after), AS_NATURAL(limit));
     while ((found = row_next(&row, err)) == 1) {
         if (row_bytes(&row, 0, ids[count++].bytes, sizeof ids->bytes)) continue;
         found = row_damaged(&row, err);
@@ -61,7 +60,7 @@ static int unlink_files(struct store *store, const struct uuid *ids, int count, 
         if (unlink(path) != 0 && errno != ENOENT) {
             (void)err_system(err, errno, "cannot remove %s", path);
             note_failure(&store->unlinking, err);
-        } else if (store_run_with_id(store, STATEMENT_DELETED_FILE_DROP, &ids[i], err) != 0) {
+        } else if (STORE_RUN(store, STATEMENT_DELETED_FILE_DROP, err, AS_ID(&ids[i])) != 0) {
             return -1;
         }
     }

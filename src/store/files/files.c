@@ -36,7 +36,7 @@ static int give_files(struct row *row, file_callback *each, void *context, struc
 }
 
 int store_file(struct store *store, const struct uuid *id, struct stored_file *file, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_FILE, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILE, AS_ID(id));
     return file_take(&row, file, err);
 }
 
@@ -55,38 +55,33 @@ int store_readable_file(struct store *store, const struct uuid *reader, bool res
 
 int store_files(struct store *store, const struct uuid *after, unsigned limit, file_callback *each,
                 void *context, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_FILES, after);
-    row_put_natural(&row, limit);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILES, AS_ID(after), AS_NATURAL(limit));
     return give_files(&row, each, context, err);
 }
 
 int store_next_file(struct store *store, struct stored_file *file, struct err *err) {
     const struct uuid after = file->id;
-    struct row row = row_begin_with_id(store, STATEMENT_FILES, &after);
-    row_put_natural(&row, 1);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILES, AS_ID(&after), AS_NATURAL(1));
     return file_take(&row, file, err);
 }
 
 int store_message_files(struct store *store, uint64_t message, file_callback *each, void *context,
                         struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FILES_OF_MESSAGE);
-    row_put_natural(&row, message);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILES_OF_MESSAGE, AS_NATURAL(message));
     return give_files(&row, each, context, err);
 }
 
 int store_uploads(struct store *store, const struct uploads_query *query, file_callback *each, void *context,
                   struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_FILES_OF_UPLOADER, &query->uploader);
-    row_put_natural(&row, query->after_size);
-    row_put_bytes(&row, query->after_id.bytes, sizeof query->after_id.bytes);
-    row_put_number(&row, query->restricted);
-    row_put_natural(&row, query->limit);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_FILES_OF_UPLOADER, AS_ID(&query->uploader), AS_NATURAL(query->after_size),
+                  AS_ID(&query->after_id), AS_NUMBER(query->restricted), AS_NATURAL(query->limit));
     return give_files(&row, each, context, err);
 }
 
 int store_file_usage(struct store *store, const struct uuid *uploader, struct file_usage *usage,
                      struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_FILE_USAGE, uploader);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILE_USAGE, AS_ID(uploader));
     int found = row_next(&row, err);
     *usage = (struct file_usage){.uploader = *uploader};
     if (found == 1) usage->count = row_natural(&row, 0), usage->bytes = row_natural(&row, 1);
@@ -97,11 +92,9 @@ int store_file_usage(struct store *store, const struct uuid *uploader, struct fi
 int store_uploaders(struct store *store, const struct file_usage *after, unsigned limit,
                     bool (*each)(const struct file_usage *usage, void *context), void *context,
                     struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FILE_UPLOADERS);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILE_UPLOADERS, AS_NATURAL(after->bytes),
+                               AS_ID(&after->uploader), AS_NATURAL(limit));
     int count = 0, more;
-    row_put_natural(&row, after->bytes);
-    row_put_bytes(&row, after->uploader.bytes, sizeof after->uploader.bytes);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         struct file_usage usage = {.count = row_natural(&row, 1), .bytes = row_natural(&row, 2)};
         if (!row_uuid(&row, 0, &usage.uploader)) more = row_damaged(&row, err);
@@ -116,8 +109,7 @@ int store_uploaders(struct store *store, const struct file_usage *after, unsigne
 // to age needs a tick at once.
 static int lower_to_due(struct store *store, enum file_role role, int64_t age_ms, int64_t now_ms,
                         uint64_t *ms, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FILE_OLDEST);
-    row_put_number(&row, role);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILE_OLDEST, AS_NUMBER(role));
     int found = row_next(&row, err);
     if (found == 1) {
         bool ages = sqlite3_column_type(row.statement, 0) != SQLITE_NULL;

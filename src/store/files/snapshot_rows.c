@@ -36,7 +36,7 @@ static int delete_unless_named(struct store *snapshot, const struct uuid *id, st
     struct stored_file file;
     int found = store_file(snapshot, id, &file, err);
     if (found != 0) return found < 0 ? -1 : 0;
-    return store_run_with_id(snapshot, STATEMENT_DELETED_FILE_ADD, id, err);
+    return STORE_RUN(snapshot, STATEMENT_DELETED_FILE_ADD, err, AS_ID(id));
 }
 
 static int add_pending(struct store *snapshot, struct store *local, struct err *err) {
@@ -49,8 +49,7 @@ static int add_pending(struct store *snapshot, struct store *local, struct err *
 
 // Returns false if the database lacks the message. A deleted message keeps its row.
 static bool find_time(struct store *store, uint64_t message, int64_t *at_ms) {
-    struct row row = row_begin(store, STATEMENT_FILE_MESSAGE_TIME);
-    row_put_natural(&row, message);
+    struct row row = ROW_BEGIN(store, STATEMENT_FILE_MESSAGE_TIME, AS_NATURAL(message));
     return row_take_number(&row, at_ms, NULL) == 1;
 }
 

@@ -28,7 +28,7 @@ struct sweep {
 static int is_unnamed(struct store *reader, const struct uuid *id, char path[FILE_PATH_SIZE],
                       struct err *err) {
     struct stat entry;
-    struct row row = row_begin_with_id(reader, STATEMENT_FILE_IS_KNOWN, id);
+    struct row row = ROW_BEGIN(reader, STATEMENT_FILE_IS_KNOWN, AS_ID(id));
     int known = row_next(&row, err);
     row_end(&row);
     if (known != 0) return known < 0 ? -1 : 0;

@@ -7,9 +7,7 @@ static int write_users(struct store *store, struct json_writer *json, uint64_t m
                        struct err *err) {
     struct uuid user;
     int more = 0;
-    struct row row = row_begin(store, STATEMENT_REACTION_USERS);
-    row_put_natural(&row, message);
-    row_put_str(&row, emoji);
+    struct row row = ROW_BEGIN(store, STATEMENT_REACTION_USERS, AS_NATURAL(message), AS_STR(emoji));
     json_begin_array(json, "users");
     for (unsigned count = 0; count < REACTION_USERS_LISTED && (more = row_next(&row, err)) == 1; count++) {
         if (!row_uuid(&row, 0, &user)) {
@@ -39,9 +37,8 @@ static int write_reaction(struct row *row, struct json_writer *json, uint64_t me
 
 static int write_reactions(struct store *store, struct json_writer *json, uint64_t message,
                            enum annotation_fields fields, const struct uuid *reader, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_REACTION_COUNTS);
-    row_put_natural(&row, message);
-    row_put_uuid(&row, reader != NULL ? reader : &(struct uuid){0});
+    struct row row = ROW_BEGIN(store, STATEMENT_REACTION_COUNTS, AS_NATURAL(message),
+                               reader != NULL ? AS_ID_OR_NULL(reader) : AS_NULL);
     int more = row_next(&row, err);
     if (more == 1 || fields == ANNOTATIONS_ALL) {
         json_begin_array(json, "reactions");
@@ -55,8 +52,7 @@ static int write_reactions(struct store *store, struct json_writer *json, uint64
 
 int annotations_find(struct store *store, uint64_t message, bool *pinned, struct err *err) {
     int64_t flag = 0;
-    struct row row = row_begin(store, STATEMENT_ANNOTATION);
-    row_put_natural(&row, message);
+    struct row row = ROW_BEGIN(store, STATEMENT_ANNOTATION, AS_NATURAL(message));
     int found = row_take_number(&row, &flag, err);
     *pinned = flag != 0;
     return found;

@@ -82,11 +82,9 @@ static int note_target(struct store *store, const struct target *target, struct 
 
 int annotations_renew_notice(struct store *store, const struct change *change, uint64_t message,
                              struct err *err) {
-    struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE_PUT);
-    row_put_natural(&row, message);
-    row_put_natural(&row, history_next_id(store, change));
-    row_put_number(&row, change != NULL ? change->at_ms : store->meta.at_ms);
-    return row_run(&row, err);
+    uint64_t notice = history_next_id(store, change);
+    return STORE_RUN(store, STATEMENT_UPDATE_NOTICE_PUT, err, AS_NATURAL(message), AS_NATURAL(notice),
+                     AS_NUMBER(change != NULL ? change->at_ms : store->meta.at_ms));
 }
 
 // --- reactions -----------------------------------------------------------------------------------------------
@@ -97,29 +95,20 @@ struct reaction {
     int64_t account; // its `created`
 };
 
-static struct row begin_with_emoji(struct store *store, enum statement which,
-                                   const struct reaction *reaction) {
-    struct row row = row_begin(store, which);
-    row_put_natural(&row, reaction->message);
-    row_put_str(&row, reaction->emoji);
-    return row;
-}
-
 static int insert_reaction(struct store *store, const struct reaction *reaction, struct err *err) {
-    struct row row = begin_with_emoji(store, STATEMENT_REACTION_ADD, reaction);
-    row_put_number(&row, reaction->account);
-    row_put_natural(&row, store->history.last_id);
-    if (row_run(&row, err) != 0) return -1;
-    row = begin_with_emoji(store, STATEMENT_REACTION_COUNT_RAISE, reaction);
-    row_put_natural(&row, store->history.last_id);
-    if (row_run(&row, err) != 0) return -1;
-    return run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, reaction->account, 1, err);
+    if (STORE_RUN(store, STATEMENT_REACTION_ADD, err, AS_NATURAL(reaction->message), AS_STR(reaction->emoji),
+                  AS_NUMBER(reaction->account), AS_NATURAL(store->history.last_id)) != 0)
+        return -1;
+    if (STORE_RUN(store, STATEMENT_REACTION_COUNT_RAISE, err, AS_NATURAL(reaction->message),
+                  AS_STR(reaction->emoji), AS_NATURAL(store->history.last_id)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_REACTION_TOTAL_CHANGE, err, AS_NUMBER(reaction->account), AS_NUMBER(1));
 }
 
 static enum outcome add_reaction(struct store *store, const struct change *change,
                                  const struct reaction *reaction, struct answer *answer, struct err *err) {
-    struct row row = begin_with_emoji(store, STATEMENT_REACTION_STATE, reaction);
-    row_put_number(&row, reaction->account);
+    struct row row = ROW_BEGIN(store, STATEMENT_REACTION_STATE, AS_NATURAL(reaction->message),
+                               AS_STR(reaction->emoji), AS_NUMBER(reaction->account));
     if (row_next(&row, err) != 1) {
         row_end(&row);
         return OUTCOME_FAILED;
@@ -143,15 +132,17 @@ static enum outcome add_reaction(struct store *store, const struct change *chang
 // Does nothing if there is no such reaction. Returns 0 or -1.
 static int remove_reaction(struct store *store, const struct change *change, const struct reaction *reaction,
                            struct err *err) {
-    struct row row = begin_with_emoji(store, STATEMENT_REACTION_DELETE, reaction);
-    row_put_number(&row, reaction->account);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_REACTION_DELETE, err, AS_NATURAL(reaction->message),
+                  AS_STR(reaction->emoji), AS_NUMBER(reaction->account)) != 0)
+        return -1;
     if (sqlite3_changes(store->db) == 0) return 0;
-    row = begin_with_emoji(store, STATEMENT_REACTION_COUNT_LOWER, reaction);
-    if (row_run(&row, err) != 0) return -1;
-    row = begin_with_emoji(store, STATEMENT_REACTION_COUNT_DROP, reaction);
-    if (row_run(&row, err) != 0 ||
-        run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, reaction->account, -1, err) != 0)
+    if (STORE_RUN(store, STATEMENT_REACTION_COUNT_LOWER, err, AS_NATURAL(reaction->message),
+                  AS_STR(reaction->emoji)) != 0)
+        return -1;
+    if (STORE_RUN(store, STATEMENT_REACTION_COUNT_DROP, err, AS_NATURAL(reaction->message),
+                  AS_STR(reaction->emoji)) != 0 ||
+        STORE_RUN(store, STATEMENT_REACTION_TOTAL_CHANGE, err, AS_NUMBER(reaction->account), AS_NUMBER(-1)) !=
+            0)
         return -1;
     return annotations_renew_notice(store, change, reaction->message, err);
 }
@@ -163,8 +154,8 @@ static int clear_emoji(struct store *store, const struct change *change, const s
                                               STATEMENT_REACTIONS_OF_EMOJI_DELETE};
     const struct reaction reaction = {.message = target->message.id, .emoji = change->value};
     for (size_t i = 0; i < sizeof removals / sizeof *removals; i++) {
-        struct row row = begin_with_emoji(store, removals[i], &reaction);
-        if (row_run(&row, err) != 0) return -1;
+        if (STORE_RUN(store, removals[i], err, AS_NATURAL(reaction.message), AS_STR(reaction.emoji)) != 0)
+            return -1;
     }
     if (sqlite3_changes(store->db) == 0) return 0;
     if (note_target(store, target, answer, err) != 0) return -1;
@@ -180,7 +171,8 @@ static enum outcome note_pinner(struct store *store, const struct change *change
     if (!change->moderation.enforced || (was_pinned && !admin && !target->message.view.moderator))
         return OUTCOME_DONE;
     int64_t pinner = admin ? PINNER_ADMIN : (int64_t)target->user.created;
-    int rc = run_with_numbers(store, STATEMENT_PINNER_SET, (int64_t)target->message.id, pinner, err);
+    int rc = STORE_RUN(store, STATEMENT_PINNER_SET, err, AS_NUMBER((int64_t)target->message.id),
+                       AS_NUMBER(pinner));
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -211,15 +203,15 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
         return OUTCOME_FAILED;
     enum outcome outcome = pins ? OUTCOME_DONE : permit_unpinning(store, change, target, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_PIN_COUNT);
-    row_put_number(&row, target->message.view.number);
+    struct row row = ROW_BEGIN(store, STATEMENT_PIN_COUNT, AS_NUMBER(target->message.view.number));
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     if (pins && count >= ROOM_PINS_MAX)
         return answer_refuse(
             answer, OUTCOME_FULL,
             TRANSLATABLE("a room can have at most 100 pinned messages; unpin another one first"));
     if (annotations_renew_notice(store, change, target->message.id, err) != 0 ||
-        run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->message.id, pins, err) != 0)
+        STORE_RUN(store, STATEMENT_PIN_SET, err, AS_NUMBER((int64_t)target->message.id), AS_NUMBER(pins)) !=
+            0)
         return OUTCOME_FAILED;
     return pins ? note_pinner(store, change, target, false, err) : OUTCOME_DONE;
 }
@@ -242,8 +234,7 @@ enum outcome apply_annotation(struct store *store, const struct change *change, 
 // --- deleted messages and accounts ---------------------------------------------------------------------------
 
 static int find_gap(struct store *store, uint64_t message, struct annotation_gap *gap, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ANNOTATION_GAP);
-    row_put_natural(&row, message);
+    struct row row = ROW_BEGIN(store, STATEMENT_ANNOTATION_GAP, AS_NATURAL(message));
     int found = row_next(&row, err);
     if (found == 1) *gap = (struct annotation_gap){row_natural(&row, 0), row_natural(&row, 1)};
     if (gap->below == 0) gap->below = MESSAGE_ID_MAX;
@@ -257,10 +248,10 @@ int64_t annotations_remove(struct store *store, uint64_t message, struct annotat
     if ((message <= gap->above || message > gap->below) && find_gap(store, message, gap, err) != 0) return -1;
     if (message != gap->below) return 0;
     int files = files_remove_of_message(store, message, err);
-    if (files < 0 || run_with_number(store, STATEMENT_ANNOTATION_DELETE, id, err) != 0 ||
-        run_with_number(store, STATEMENT_REACTION_COUNTS_DELETE, id, err) != 0 ||
-        run_with_number(store, STATEMENT_REACTIONS_OF_MESSAGE_UNCOUNT, id, err) != 0 ||
-        run_with_number(store, STATEMENT_REACTIONS_OF_MESSAGE_DELETE, id, err) != 0)
+    if (files < 0 || STORE_RUN(store, STATEMENT_ANNOTATION_DELETE, err, AS_NUMBER(id)) != 0 ||
+        STORE_RUN(store, STATEMENT_REACTION_COUNTS_DELETE, err, AS_NUMBER(id)) != 0 ||
+        STORE_RUN(store, STATEMENT_REACTIONS_OF_MESSAGE_UNCOUNT, err, AS_NUMBER(id)) != 0 ||
+        STORE_RUN(store, STATEMENT_REACTIONS_OF_MESSAGE_DELETE, err, AS_NUMBER(id)) != 0)
         return -1;
     return 1 + files + sqlite3_changes(store->db);
 }
@@ -272,17 +263,9 @@ struct selection {
     const int64_t *room; // NULL selects all rooms.
 };
 
-static struct row begin_with_selection(struct store *store, enum statement which,
-                                       const struct selection *selection) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, selection->account);
-    row_put_natural(&row, selection->until);
-    if (selection->room != NULL)
-        row_put_number(&row, *selection->room);
-    else
-        row_put_nothing(&row);
-    return row;
-}
+#define AS_SELECTION(selection)                                                                              \
+    AS_NUMBER((selection)->account), AS_NATURAL((selection)->until),                                         \
+        (selection)->room != NULL ? AS_NUMBER(*(selection)->room) : AS_NULL
 
 // Returns the number of removed reactions, or -1.
 static int remove_selection(struct store *store, const struct change *deletion,
@@ -294,19 +277,16 @@ static int remove_selection(struct store *store, const struct change *deletion,
     uint64_t start = deletion->at_ms > 0 ? (uint64_t)deletion->at_ms * 1000 : 0;
     if (start > MESSAGE_TIME_MAX_US) start = MESSAGE_TIME_MAX_US;
     if (start < store->history.last_id) start = store->history.last_id;
-    struct row row = begin_with_selection(store, STATEMENT_REACTIONS_OF_ACCOUNT_ANNOUNCE, selection);
-    row_put_natural(&row, start);
-    row_put_number(&row, deletion->at_ms);
-    row_put_number(&row, notices_max);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_REACTIONS_OF_ACCOUNT_ANNOUNCE, err, AS_SELECTION(selection),
+                  AS_NATURAL(start), AS_NUMBER(deletion->at_ms), AS_NUMBER(notices_max)) != 0)
+        return -1;
     uint64_t notices = (uint64_t)sqlite3_changes(store->db);
     if (notices > 0) {
         store->history.last_id = start + notices;
         store->history_changed = true;
     }
     for (size_t i = 0; i < sizeof removals / sizeof *removals; i++) {
-        row = begin_with_selection(store, removals[i], selection);
-        if (row_run(&row, err) != 0) return -1;
+        if (STORE_RUN(store, removals[i], err, AS_SELECTION(selection)) != 0) return -1;
     }
     return sqlite3_changes(store->db);
 }
@@ -317,7 +297,7 @@ int annotations_remove_account(struct store *store, const struct change *deletio
     if (remove_selection(store, deletion, &all, deletion->revised ? DELETION_NOTICES_MAX : INT64_MAX, err) <
         0)
         return -1;
-    return run_with_number(store, STATEMENT_REACTION_TOTAL_DELETE, account, err);
+    return STORE_RUN(store, STATEMENT_REACTION_TOTAL_DELETE, err, AS_NUMBER(account));
 }
 
 int annotations_purge(struct store *store, const struct change *purge, int64_t account, int64_t room,
@@ -325,5 +305,6 @@ int annotations_purge(struct store *store, const struct change *purge, int64_t a
     const struct selection selection = {account, until, purge->message.scope == ERASE_AUTHOR ? NULL : &room};
     int removed = remove_selection(store, purge, &selection, DELETION_NOTICES_MAX, err);
     return removed <= 0 ? removed
-                        : run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, account, -removed, err);
+                        : STORE_RUN(store, STATEMENT_REACTION_TOTAL_CHANGE, err, AS_NUMBER(account),
+                                    AS_NUMBER(-removed));
 }

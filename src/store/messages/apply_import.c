@@ -104,11 +104,9 @@ static int find_place(struct store *store, struct import *import, struct new_mes
 // Completes the row with its author and its age. An imported row is as old as its successor, so that age
 // still follows the order of the IDs and no wall clock can cause an expiry.
 static int complete(struct store *store, struct new_message *message, struct err *err) {
-    struct row author = row_begin(store, STATEMENT_USAGE_AUTHOR);
-    row_put_bytes(&author, message->author_uuid->bytes, sizeof message->author_uuid->bytes);
+    struct row author = ROW_BEGIN(store, STATEMENT_USAGE_AUTHOR, AS_ID(message->author_uuid));
     if (row_take_number(&author, &message->author, err) < 0) return -1;
-    struct row age = row_begin(store, STATEMENT_MESSAGE_NEXT_AGE);
-    row_put_natural(&age, message->id);
+    struct row age = ROW_BEGIN(store, STATEMENT_MESSAGE_NEXT_AGE, AS_NATURAL(message->id));
     return row_take_number(&age, &message->elapsed_ms, err) < 0 ? -1 : 0;
 }
 
@@ -116,10 +114,8 @@ static int was_deleted_in_bulk(struct store *store, const struct room_view *view
                                const struct new_message *message, struct err *err) {
     int64_t ignored;
     if (message->id <= view->floor) return 1;
-    struct row row = row_begin(store, STATEMENT_PURGE_COVERS);
-    row_put_number(&row, message->author);
-    row_put_number(&row, view->number);
-    row_put_natural(&row, message->id);
+    struct row row = ROW_BEGIN(store, STATEMENT_PURGE_COVERS, AS_NUMBER(message->author),
+                               AS_NUMBER(view->number), AS_NATURAL(message->id));
     return row_take_number(&row, &ignored, err);
 }
 
@@ -128,11 +124,9 @@ static int announce(struct store *store, const struct change *change, const stru
                     struct err *err) {
     if (store->history.last_id < message->id) store->history.last_id = message->id;
     if (is_deletion(change)) return 0;
-    struct row row = row_begin(store, STATEMENT_ROOM_IMPORTED);
-    row_put_number(&row, message->room);
-    row_put_natural(&row, history_next_id(store, change));
-    row_put_natural(&row, message->clock);
-    return row_run(&row, err);
+    uint64_t id = history_next_id(store, change);
+    return STORE_RUN(store, STATEMENT_ROOM_IMPORTED, err, AS_NUMBER(message->room), AS_NATURAL(id),
+                     AS_NATURAL(message->clock));
 }
 
 // The tombstone of a deletion that names no room goes to General, where no reader sees it.

@@ -9,13 +9,6 @@
 
 // --- rows ----------------------------------------------------------------------------------------------------
 
-static void put_body(struct row *row, struct str body) {
-    if (body.len > 0)
-        row_put_bytes(row, body.ptr, body.len);
-    else
-        row_put_nothing(row);
-}
-
 static void count_row(struct store *store, int64_t bytes) {
     store->history.rows++;
     store->history.bytes += (uint64_t)bytes;
@@ -24,38 +17,31 @@ static void count_row(struct store *store, int64_t bytes) {
 
 static int charge_author(struct store *store, const struct new_message *message, int64_t bytes,
                          struct err *err) {
-    if (run_with_numbers(store, STATEMENT_USAGE_CHANGE, message->author, bytes, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_USAGE_CHANGE, err, AS_NUMBER(message->author), AS_NUMBER(bytes)) != 0)
+        return -1;
     if (sqlite3_changes(store->db) > 0) return 0;
-    struct row row = row_begin(store, STATEMENT_USAGE_ADD);
-    row_put_number(&row, message->author);
-    row_put_number(&row, bytes);
-    row_put_bytes(&row, message->author_uuid->bytes, sizeof message->author_uuid->bytes);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_USAGE_ADD, err, AS_NUMBER(message->author), AS_NUMBER(bytes),
+                     AS_ID(message->author_uuid));
+}
+
+static struct sql_value bytes_or_null(const void *bytes, size_t len) {
+    return len > 0 ? AS_BYTES(bytes, len) : AS_NULL;
 }
 
 int message_insert(struct store *store, const struct new_message *message, struct err *err) {
     int64_t bytes = MESSAGE_OVERHEAD + (int64_t)message->body.len;
     bool keyed = message_key_is_set(&message->key), deleted = message->body.len == 0;
-    struct row row = row_begin(store, STATEMENT_MESSAGE_ADD);
-    row_put_natural(&row, message->id);
-    row_put_number(&row, message->room);
-    row_put_number(&row, message->author);
-    row_put_number(&row, deleted ? MESSAGE_TOMBSTONE : MESSAGE_POSTED);
-    row_put_number(&row, message->imported);
-    row_put_natural(&row, message->clock);
-    row_put_number(&row, message->at_ms);
-    row_put_number(&row, message->elapsed_ms);
-    row_put_number(&row, message->edited_ms);
-    row_put_fold(&row, message->origin ? message->origin : "");
-    row_put_natural(&row, message->origin ? message->number : 0);
-    put_body(&row, (struct str){(const char *)message->key.digest, keyed ? sizeof message->key.digest : 0});
-    row_put_number(&row, keyed && !deleted ? (int64_t)message->key.fingerprint : 0);
-    put_body(&row, message->body);
-    if (message->thread != 0)
-        row_put_natural(&row, message->thread);
-    else
-        row_put_nothing(&row);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_MESSAGE_ADD, err, AS_NATURAL(message->id), AS_NUMBER(message->room),
+                  AS_NUMBER(message->author), AS_NUMBER(deleted ? MESSAGE_TOMBSTONE : MESSAGE_POSTED),
+                  AS_NUMBER(message->imported), AS_NATURAL(message->clock), AS_NUMBER(message->at_ms),
+                  AS_NUMBER(message->elapsed_ms), AS_NUMBER(message->edited_ms),
+                  AS_TEXT_OR_NULL(message->origin ? message->origin : ""),
+                  AS_NATURAL(message->origin ? message->number : 0),
+                  keyed ? AS_BYTES(message->key.digest, sizeof message->key.digest) : AS_NULL,
+                  AS_NUMBER(keyed && !deleted ? (int64_t)message->key.fingerprint : 0),
+                  bytes_or_null(message->body.ptr, message->body.len),
+                  message->thread != 0 ? AS_NATURAL(message->thread) : AS_NULL) != 0)
+        return -1;
     if (message->imported && message_index_update(store, message->id, err) != 0) return -1;
     message_index_count(store, message->body.len);
     count_row(store, bytes);
@@ -67,8 +53,7 @@ int message_insert(struct store *store, const struct new_message *message, struc
 int message_find_key(struct store *store, const struct message_key *key, uint64_t *id, bool *same,
                      struct err *err) {
     if (!message_key_is_set(key)) return 0;
-    struct row row = row_begin(store, STATEMENT_MESSAGE_KEYED);
-    row_put_bytes(&row, key->digest, sizeof key->digest);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_KEYED, AS_BYTES(key->digest, sizeof key->digest));
     int found = row_next(&row, err);
     if (found == 1) {
         *id = row_natural(&row, 0);
@@ -85,15 +70,13 @@ static int append_notice(struct store *store, const struct change *change, uint6
     int64_t bytes = MESSAGE_OVERHEAD + (int64_t)change->value.len - (int64_t)size;
     if (message_index_update(store, id, err) != 0) return -1;
     message_index_count(store, 0);
-    struct row row = row_begin(store, STATEMENT_MESSAGE_NOTICE);
-    row_put_natural(&row, id);
-    row_put_natural(&row, history_next_id(store, change));
-    row_put_number(&row, kind);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, store->meta.elapsed_ms);
-    put_body(&row, kind == MESSAGE_DELETE_NOTICE ? change->value : STR(""));
-    if (row_run(&row, err) != 0 ||
-        run_with_numbers(store, STATEMENT_USAGE_CHANGE_BY_MESSAGE, (int64_t)id, bytes, err) != 0)
+    uint64_t notice = history_next_id(store, change);
+    if (STORE_RUN(store, STATEMENT_MESSAGE_NOTICE, err, AS_NATURAL(id), AS_NATURAL(notice), AS_NUMBER(kind),
+                  AS_NUMBER(change->at_ms), AS_NUMBER(store->meta.elapsed_ms),
+                  kind == MESSAGE_DELETE_NOTICE ? bytes_or_null(change->value.ptr, change->value.len)
+                                                : AS_NULL) != 0 ||
+        STORE_RUN(store, STATEMENT_USAGE_CHANGE_BY_MESSAGE, err, AS_NUMBER((int64_t)id), AS_NUMBER(bytes)) !=
+            0)
         return -1;
     count_row(store, bytes);
     return retention_evict(store, err);
@@ -101,16 +84,14 @@ static int append_notice(struct store *store, const struct change *change, uint6
 
 int message_replace(struct store *store, const struct change *change, uint64_t id, size_t size,
                     int64_t edited_ms, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_MESSAGE_EDIT);
-    row_put_natural(&row, id);
-    put_body(&row, change->value);
-    row_put_number(&row, edited_ms);
-    return row_run(&row, err) != 0 ? -1 : append_notice(store, change, id, size, MESSAGE_EDIT_NOTICE, err);
+    int rc = STORE_RUN(store, STATEMENT_MESSAGE_EDIT, err, AS_NATURAL(id),
+                       bytes_or_null(change->value.ptr, change->value.len), AS_NUMBER(edited_ms));
+    return rc != 0 ? -1 : append_notice(store, change, id, size, MESSAGE_EDIT_NOTICE, err);
 }
 
 int message_erase(struct store *store, const struct change *change, uint64_t id, size_t size,
                   struct err *err) {
-    if (run_with_number(store, STATEMENT_MESSAGE_ERASE, (int64_t)id, err) != 0 ||
+    if (STORE_RUN(store, STATEMENT_MESSAGE_ERASE, err, AS_NUMBER((int64_t)id)) != 0 ||
         annotations_remove(store, id, &(struct annotation_gap){0}, err) < 0)
         return -1;
     return append_notice(store, change, id, size, MESSAGE_DELETE_NOTICE, err);

@@ -39,8 +39,8 @@ static enum outcome outcome_of(int rc) {
 static enum outcome check_limit(struct room_edit *edit, enum statement which, uint64_t owner, int64_t limit,
                                 const char *refusal) {
     int64_t count = 0;
-    struct row row = row_begin(edit->store, which);
-    if (owner != 0) row_put_natural(&row, owner);
+    struct row row =
+        owner != 0 ? ROW_BEGIN(edit->store, which, AS_NATURAL(owner)) : ROW_BEGIN(edit->store, which);
     if (row_take_number(&row, &count, edit->err) < 0) return OUTCOME_FAILED;
     return count < limit ? OUTCOME_DONE : refuse(edit, OUTCOME_FULL, refusal);
 }
@@ -147,21 +147,16 @@ static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool re
     if (outcome != OUTCOME_DONE) return outcome;
     after.locks = member_locks(edit, &after);
     int growth = (joined != 0) - (before->joined != 0);
-    if (growth != 0 && run_with_numbers(edit->store, STATEMENT_USER_ROOM_GROW, room, growth, edit->err) != 0)
+    if (growth != 0 &&
+        STORE_RUN(edit->store, STATEMENT_USER_ROOM_GROW, edit->err, AS_NUMBER(room), AS_NUMBER(growth)) != 0)
         return OUTCOME_FAILED;
     if (record_join(edit, growth > 0) != 0) return OUTCOME_FAILED;
     if (joined == 0 && !after.muted && !removed && after.locks == 0)
-        return outcome_of(
-            run_with_numbers(edit->store, STATEMENT_ROOM_MEMBER_DELETE, account, room, edit->err));
-    struct row row = row_begin(edit->store, STATEMENT_ROOM_MEMBER_PUT);
-    row_put_number(&row, account);
-    row_put_number(&row, room);
-    row_put_natural(&row, joined);
-    row_put_number(&row, after.muted);
-    row_put_number(&row, after.moderator);
-    row_put_number(&row, removed);
-    row_put_number(&row, after.locks);
-    return outcome_of(row_run(&row, edit->err));
+        return outcome_of(STORE_RUN(edit->store, STATEMENT_ROOM_MEMBER_DELETE, edit->err, AS_NUMBER(account),
+                                    AS_NUMBER(room)));
+    return outcome_of(STORE_RUN(edit->store, STATEMENT_ROOM_MEMBER_PUT, edit->err, AS_NUMBER(account),
+                                AS_NUMBER(room), AS_NATURAL(joined), AS_NUMBER(after.muted),
+                                AS_NUMBER(after.moderator), AS_NUMBER(removed), AS_NUMBER(after.locks)));
 }
 
 static enum outcome check_space_for_member(struct room_edit *edit) {
@@ -252,9 +247,9 @@ static enum outcome remove_member(struct room_edit *edit) {
 }
 
 int user_rooms_drop_account(struct store *store, uint64_t account, struct err *err) {
-    if (run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ACCOUNT_UNCOUNT, (int64_t)account, err) != 0)
+    if (STORE_RUN(store, STATEMENT_ROOM_MEMBERS_OF_ACCOUNT_UNCOUNT, err, AS_NUMBER((int64_t)account)) != 0)
         return -1;
-    return run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ACCOUNT_DELETE, (int64_t)account, err);
+    return STORE_RUN(store, STATEMENT_ROOM_MEMBERS_OF_ACCOUNT_DELETE, err, AS_NUMBER((int64_t)account));
 }
 
 // --- names ---------------------------------------------------------------------------------------------------
@@ -286,14 +281,12 @@ static enum outcome check_name(struct room_edit *edit, bool *is_own) {
 }
 
 static int reserve_current_name(struct room_edit *edit) {
-    return run_with_numbers(edit->store, STATEMENT_ROOM_NAME_RESERVE, (int64_t)edit->room.created,
-                            (int64_t)next_revision(edit), edit->err);
+    return STORE_RUN(edit->store, STATEMENT_ROOM_NAME_RESERVE, edit->err,
+                     AS_NUMBER((int64_t)edit->room.created), AS_NUMBER((int64_t)next_revision(edit)));
 }
 
 static int end_reservation(struct room_edit *edit) {
-    struct row row = row_begin(edit->store, STATEMENT_ROOM_NAME_RELEASE);
-    row_put_text(&row, edit->fields.name.fold);
-    return row_run(&row, edit->err);
+    return STORE_RUN(edit->store, STATEMENT_ROOM_NAME_RELEASE, edit->err, AS_TEXT(edit->fields.name.fold));
 }
 
 // Reserves the room's current name in exchange for the new name.
@@ -351,20 +344,15 @@ static enum outcome add_room(struct room_edit *edit) {
             edit, STATEMENT_USER_ROOM_COUNT, 0, USER_ROOMS_MAX,
             TRANSLATABLE("a server can have at most 100000 user rooms; ask an admin to delete some"));
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(edit->store, STATEMENT_USER_ROOM_ADD);
-    row_put_natural(&row, edit->room.created);
-    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
-    row_put_text(&row, fields->name.name);
-    row_put_text(&row, fields->name.fold);
-    row_put_number(&row, fields->is_private);
-    row_put_number(&row, fields->archived);
-    row_put_natural(&row, edit->account.created);
-    row_put_number(&row, room_locks(edit, 0, fields->archived));
-    if (row_run(&row, edit->err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(edit->store, STATEMENT_USER_ROOM_ADD, edit->err, AS_NATURAL(edit->room.created),
+                  AS_ID(uuid), AS_TEXT(fields->name.name), AS_TEXT(fields->name.fold),
+                  AS_NUMBER(fields->is_private), AS_NUMBER(fields->archived),
+                  AS_NATURAL(edit->account.created), AS_NUMBER(room_locks(edit, 0, fields->archived))) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(edit->store->db) == 0)
         return refuse(edit, OUTCOME_TAKEN, TRANSLATABLE("a room has this UUID"));
-    if (run_with_number(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, (int64_t)edit->room.created,
-                        edit->err) != 0 ||
+    if (STORE_RUN(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, edit->err,
+                  AS_NUMBER((int64_t)edit->room.created)) != 0 ||
         (fields->topic[0] != '\0' &&
          room_set_topic(edit->store, uuid, str_of(fields->topic), edit->err) != 0))
         return OUTCOME_FAILED;
@@ -391,15 +379,11 @@ static enum outcome modify_room(struct room_edit *edit) {
         room->private_since = next_revision(edit);
     enum outcome outcome = renames ? exchange_names(edit) : OUTCOME_DONE;
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(edit->store, STATEMENT_USER_ROOM_MODIFY);
-    row_put_natural(&row, room->created);
-    row_put_natural(&row, next_revision(edit));
-    row_put_fold(&row, renames ? fields->name.name : "");
-    row_put_fold(&row, renames ? fields->name.fold : "");
-    row_put_natural(&row, room->private_since);
-    row_put_number(&row, archived);
-    row_put_number(&row, room_locks(edit, decided, archived));
-    return outcome_of(row_run(&row, edit->err));
+    return outcome_of(
+        STORE_RUN(edit->store, STATEMENT_USER_ROOM_MODIFY, edit->err, AS_NATURAL(room->created),
+                  AS_NATURAL(next_revision(edit)), AS_TEXT_OR_NULL(renames ? fields->name.name : ""),
+                  AS_TEXT_OR_NULL(renames ? fields->name.fold : ""), AS_NATURAL(room->private_since),
+                  AS_NUMBER(archived), AS_NUMBER(room_locks(edit, decided, archived))));
 }
 
 static enum outcome delete_room(struct room_edit *edit) {
@@ -409,9 +393,9 @@ static enum outcome delete_room(struct room_edit *edit) {
         return refuse(edit, OUTCOME_FORBIDDEN,
                       TRANSLATABLE("only admins can delete a room; a moderator can archive it"));
     if (reserve_current_name(edit) != 0 ||
-        run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, room, edit->err) != 0 ||
-        run_with_number(store, STATEMENT_ROOM_JOINS_OF_ROOM_DELETE, room, edit->err) != 0 ||
-        run_with_number(store, STATEMENT_USER_ROOM_DELETE, room, edit->err) != 0 ||
+        STORE_RUN(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
+        STORE_RUN(store, STATEMENT_ROOM_JOINS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
+        STORE_RUN(store, STATEMENT_USER_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
         preferences_drop_room(store, &edit->room.uuid, edit->err) != 0)
         return OUTCOME_FAILED;
     return outcome_of(retention_delete_room(store, edit->room.created, edit->err));

@@ -30,7 +30,8 @@ int expiry_restamp(struct store *store, uint32_t tick_ms, struct err *err) {
     int64_t now_ms = store->meta.elapsed_ms;
     int margin_ms = tick_ms > CLUSTER_MARGIN_MS ? find_margin_ms(store, err) : 0;
     if (margin_ms <= 0) return margin_ms;
-    return run_with_numbers(store, STATEMENT_MESSAGES_RESTAMP, now_ms - tick_ms, now_ms - 1, err);
+    return STORE_RUN(store, STATEMENT_MESSAGES_RESTAMP, err, AS_NUMBER(now_ms - tick_ms),
+                     AS_NUMBER(now_ms - 1));
 }
 
 static int take_earlier(struct row *row, struct due_room *due, struct err *err) {
@@ -45,11 +46,10 @@ int expiry_find_due_room(struct store *store, struct due_room *due, struct err *
     struct room_settings settings;
     if (store_room_settings(store, &settings, err) != 0) return -1;
     *due = (struct due_room){.due_ms = INT64_MAX};
-    struct row own = row_begin(store, STATEMENT_ROOM_DUE_OWN);
+    struct row own = ROW_BEGIN(store, STATEMENT_ROOM_DUE_OWN);
     if (take_earlier(&own, due, err) != 0) return -1;
     if (settings.age_ms > 0) {
-        struct row others = row_begin(store, STATEMENT_ROOM_DUE_DEFAULT);
-        row_put_natural(&others, settings.age_ms);
+        struct row others = ROW_BEGIN(store, STATEMENT_ROOM_DUE_DEFAULT, AS_NATURAL(settings.age_ms));
         if (take_earlier(&others, due, err) != 0) return -1;
     }
     int margin_ms = due->due_ms != INT64_MAX ? find_margin_ms(store, err) : 0;
@@ -71,8 +71,7 @@ static int find_cutoff(struct store *store, int64_t elapsed_ms, struct cutoff *c
     *cutoff = (struct cutoff){.elapsed_ms = elapsed_ms};
     for (uint64_t highest = store->history.last_id; cutoff->id < highest;) {
         uint64_t middle = cutoff->id + (highest - cutoff->id) / 2;
-        struct row row = row_begin(store, STATEMENT_MESSAGE_NEXT_AGE);
-        row_put_natural(&row, middle);
+        struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_NEXT_AGE, AS_NATURAL(middle));
         int found = row_next(&row, err);
         if (found == 1 && row_number(&row, 0) <= elapsed_ms)
             cutoff->id = row_natural(&row, 1);
@@ -87,17 +86,14 @@ static int find_cutoff(struct store *store, int64_t elapsed_ms, struct cutoff *c
 // Returns the number of rows that it has hidden, or -1.
 static int64_t hide_room(struct store *store, int64_t room, const struct cutoff *cutoff, struct err *err) {
     int64_t count = 0;
-    struct row rows = row_begin(store, STATEMENT_ROOM_COUNT_EXPIRING);
-    row_put_number(&rows, room);
-    row_put_natural(&rows, cutoff->id);
+    struct row rows =
+        ROW_BEGIN(store, STATEMENT_ROOM_COUNT_EXPIRING, AS_NUMBER(room), AS_NATURAL(cutoff->id));
     if (row_take_number(&rows, &count, err) < 0) return -1;
     store->history.expired_rows += (uint64_t)count;
     store->history_changed = true;
-    struct row row = row_begin(store, STATEMENT_ROOM_EXPIRE);
-    row_put_number(&row, room);
-    row_put_natural(&row, cutoff->id);
-    row_put_number(&row, cutoff->elapsed_ms);
-    return row_run(&row, err) != 0 ? -1 : count;
+    int rc = STORE_RUN(store, STATEMENT_ROOM_EXPIRE, err, AS_NUMBER(room), AS_NATURAL(cutoff->id),
+                       AS_NUMBER(cutoff->elapsed_ms));
+    return rc != 0 ? -1 : count;
 }
 
 static int hide_due_rooms(struct store *store, bool announce, struct err *err) {
@@ -113,7 +109,8 @@ static int hide_due_rooms(struct store *store, bool announce, struct err *err) {
         if (hidden == 0 || !announce) continue;
         // A new ID reaches subscribers who are up to date, so that they drop the messages that they show.
         if (lost == 0) lost = history_next_id(store, NULL);
-        if (run_with_numbers(store, STATEMENT_ROOM_LOSE, due.room, (int64_t)lost, err) != 0) break;
+        if (STORE_RUN(store, STATEMENT_ROOM_LOSE, err, AS_NUMBER(due.room), AS_NUMBER((int64_t)lost)) != 0)
+            break;
     }
     return -1;
 }
@@ -149,10 +146,9 @@ static void keep_lowest(struct expired_list *list, size_t limit, uint64_t *bound
 // The list has space for twice its limit, so that it needs sorting only now and then.
 static int add_room(struct store *store, struct row *room, size_t limit, struct expired_list *list,
                     uint64_t *bound, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_MESSAGE_IDS);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_IDS, AS_NUMBER(row_number(room, 0)),
+                               AS_NATURAL(row_natural(room, 2)));
     int more;
-    row_put_number(&row, row_number(room, 0));
-    row_put_natural(&row, row_natural(room, 2));
     while ((more = row_next(&row, err)) == 1 && row_natural(&row, 0) <= *bound) {
         list->ids[list->count++] = row_natural(&row, 0);
         if (list->count == 2 * limit) keep_lowest(list, limit, bound);
@@ -166,7 +162,7 @@ static int list_until(struct store *store, size_t limit, uint64_t bound, struct 
                       struct err *err) {
     int more, found = store->history.expired_rows > 0; // The count can outlast a deleted room.
     list->count = 0;
-    struct row room = row_begin(store, STATEMENT_ROOMS_EXPIRED);
+    struct row room = ROW_BEGIN(store, STATEMENT_ROOMS_EXPIRED);
     while (found >= 0 && (more = row_next(&room, err)) == 1 && row_natural(&room, 1) <= bound)
         found = add_room(store, &room, limit, list, &bound, err) == 0 ? 1 : -1;
     row_end(&room);
@@ -180,8 +176,7 @@ int expiry_list(struct store *store, size_t limit, struct expired_list *list, st
     int64_t near = 0;
     *list = (struct expired_list){.ids = calloc(2 * limit, sizeof *list->ids)};
     if (list->ids == NULL) return err_set(err, ERR_MEMORY, "out of memory");
-    struct row row = row_begin(store, STATEMENT_MESSAGE_AFTER_EXPIRED);
-    row_put_natural(&row, limit + limit / 4);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_AFTER_EXPIRED, AS_NATURAL(limit + limit / 4));
     int rc = row_take_number(&row, &near, err);
     if (rc == 1) rc = list_until(store, limit, (uint64_t)near, list, err);
     return rc < 0 || list->count == limit ? rc : list_until(store, limit, MESSAGE_ID_MAX, list, err);
@@ -192,5 +187,5 @@ int expiry_advance(struct store *store, uint64_t until, size_t count, struct err
     bool finished = until == MESSAGE_ID_MAX || count >= history->expired_rows;
     history->expired_rows = finished ? 0 : history->expired_rows - count;
     store->history_changed = true;
-    return run_with_number(store, STATEMENT_ROOMS_EXPIRED_ADVANCE, (int64_t)until, err);
+    return STORE_RUN(store, STATEMENT_ROOMS_EXPIRED_ADVANCE, err, AS_NUMBER((int64_t)until));
 }

@@ -33,7 +33,7 @@ static bool is_writing(const struct store *store) {
 }
 
 static int read_state(struct store *store, struct history_state *state, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_HISTORY);
+    struct row row = ROW_BEGIN(store, STATEMENT_HISTORY);
     int found = row_next(&row, err);
     if (found == 1)
         *state = (struct history_state){
@@ -71,19 +71,11 @@ int history_begin(struct store *store, struct err *err) {
 int history_commit(struct store *store, struct err *err) {
     const struct history_state *state = &store->history;
     if (!store->history_changed) return 0;
-    struct row row = row_begin(store, STATEMENT_HISTORY_KEEP);
-    row_put_natural(&row, state->last_id);
-    row_put_natural(&row, state->generation_began);
-    row_put_natural(&row, state->rows);
-    row_put_natural(&row, state->bytes);
-    row_put_natural(&row, state->stored);
-    row_put_natural(&row, state->evicted);
-    row_put_natural(&row, state->markers);
-    row_put_number(&row, state->hides_expired);
-    row_put_natural(&row, state->expired_rows);
-    row_put_natural(&row, state->files);
-    row_put_natural(&row, state->file_bytes);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_HISTORY_KEEP, err, AS_NATURAL(state->last_id),
+                     AS_NATURAL(state->generation_began), AS_NATURAL(state->rows), AS_NATURAL(state->bytes),
+                     AS_NATURAL(state->stored), AS_NATURAL(state->evicted), AS_NATURAL(state->markers),
+                     AS_NUMBER(state->hides_expired), AS_NATURAL(state->expired_rows),
+                     AS_NATURAL(state->files), AS_NATURAL(state->file_bytes));
 }
 
 uint64_t history_next_id(struct store *store, const struct change *change) {
@@ -118,15 +110,12 @@ int history_follow(struct store *store, const struct change *change, const struc
     if (change->kind == CHANGE_DELETE && user_rooms_drop_account(store, answer->account.created, err) != 0)
         return -1;
     if (change->kind == CHANGE_DELETE && store->history.last_id > 0)
-        return run_with_number(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, account, err);
+        return STORE_RUN(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, err, AS_NUMBER(account));
     if (change->kind != CHANGE_MODIFY || answer->account.enabled != answer->clock || change->revised)
         return 0;
     // Nodes before batch level 7 treat re-enabling an account as joining its groups again.
-    struct row row = row_begin(store, STATEMENT_MEMBER_RESTART);
-    row_put_number(&row, account);
-    row_put_natural(&row, store->history.last_id);
-    row_put_natural(&row, answer->clock);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_MEMBER_RESTART, err, AS_NUMBER(account),
+                     AS_NATURAL(store->history.last_id), AS_NATURAL(answer->clock));
 }
 
 // --- settings ------------------------------------------------------------------------------------------------
@@ -194,7 +183,7 @@ static int read_settings(struct store *store, struct room_settings *settings, st
                                        .direct = state.upgraded ? DIRECT_OFF : DIRECT_ANYONE,
                                        .files = default_file_settings};
     if (state.predates_uploads) settings->files.size = 0;
-    struct row row = row_begin(store, STATEMENT_ROOM_SETTINGS);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_SETTINGS);
     while ((more = row_next(&row, err)) == 1) {
         if (!row_str(&row, 0, &key) || !row_str(&row, 1, &value)) {
             more = row_damaged(&row, err);

@@ -7,13 +7,11 @@ static int advance_marker(struct store *store, const struct read_marker *marker,
     int found = room_user_find(store, &marker->account, 0, &user, err);
     if (found == 1) found = room_find_readable(store, &user, &marker->room, &access, err);
     if (found != 1 || access.empty || marker->id == 0) return found < 0 ? -1 : 0;
-    struct row row = row_begin(store, STATEMENT_MARKER_ADVANCE);
-    row_put_natural(&row, user.created);
-    row_put_number(&row, access.view.number);
     // A marker never moves back, so one in the future would hide new messages for ever.
-    row_put_natural(&row, marker->id < store->history.last_id ? marker->id : store->history.last_id);
-    row_put_natural(&row, store->history.markers + 1);
-    if (row_run(&row, err) != 0) return -1;
+    uint64_t id = marker->id < store->history.last_id ? marker->id : store->history.last_id;
+    if (STORE_RUN(store, STATEMENT_MARKER_ADVANCE, err, AS_NATURAL(user.created),
+                  AS_NUMBER(access.view.number), AS_NATURAL(id), AS_NATURAL(store->history.markers + 1)) != 0)
+        return -1;
     if (sqlite3_changes(store->db) == 0) return 0;
     store->history.markers++;
     store->history_changed = true;
@@ -32,11 +30,9 @@ enum outcome apply_read(struct store *store, const struct change *change, struct
 // Scans the room's index from the newest row back to the marker.
 static int count_unread(struct store *store, uint64_t account, const struct room_view *view,
                         struct room_unread *unread, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_MESSAGES_NEWEST);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGES_NEWEST, AS_NUMBER(view->number),
+                               AS_NATURAL(view->floor), AS_NATURAL(view->since));
     int more = 0;
-    row_put_number(&row, view->number);
-    row_put_natural(&row, view->floor);
-    row_put_natural(&row, view->since);
     for (unsigned scanned = 0; scanned < UNREAD_SCAN && unread->unread < UNREAD_MAX; scanned++) {
         more = row_next(&row, err);
         if (more != 1) break;
@@ -53,9 +49,7 @@ static int count_unread(struct store *store, uint64_t account, const struct room
 static int read_marker(struct store *store, uint64_t account, const struct room_view *view, uint64_t *id,
                        struct err *err) {
     int64_t marker = 0;
-    struct row row = row_begin(store, STATEMENT_MARKER);
-    row_put_natural(&row, account);
-    row_put_number(&row, view->number);
+    struct row row = ROW_BEGIN(store, STATEMENT_MARKER, AS_NATURAL(account), AS_NUMBER(view->number));
     if (row_take_number(&row, &marker, err) < 0) return -1;
     *id = (uint64_t)marker;
     return 0;
@@ -80,9 +74,7 @@ static int find_joining(struct store *store, uint64_t account, int64_t room, str
                         struct err *err) {
     *joining = (struct joining){.room = room, .revision = account};
     if (room == ROOM_GENERAL) return 1;
-    struct row row = row_begin(store, STATEMENT_JOINED_AT);
-    row_put_natural(&row, account);
-    row_put_number(&row, room);
+    struct row row = ROW_BEGIN(store, STATEMENT_JOINED_AT, AS_NATURAL(account), AS_NUMBER(room));
     int found = row_next(&row, err);
     if (found == 1) {
         joining->revision = row_natural(&row, 0);
@@ -95,12 +87,9 @@ static int find_joining(struct store *store, uint64_t account, int64_t room, str
 // Returns 1 and sets `id` if the first message in (after, until] is older than the membership. Otherwise returns 0 or -1.
 static int find_earlier(struct store *store, struct joining *joining, uint64_t after, uint64_t until,
                         uint64_t *id, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_MESSAGES_SINCE_JOINING);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGES_SINCE_JOINING, AS_NUMBER(joining->room),
+                               AS_NATURAL(after), AS_NATURAL(until), AS_NATURAL(joining->revision));
     int more = 0, found = 0;
-    row_put_number(&row, joining->room);
-    row_put_natural(&row, after);
-    row_put_natural(&row, until);
-    row_put_natural(&row, joining->revision);
     for (; joining->skipped < UNREAD_SCAN && (more = row_next(&row, err)) == 1; joining->skipped++) {
         if (sqlite3_column_type(row.statement, 1) == SQLITE_NULL) continue;
         found = row_number(&row, 1) == 0;
@@ -145,10 +134,8 @@ int store_unread(struct store *store, const struct uuid *account, const struct r
 int store_markers_after(struct store *store, uint64_t after, unsigned limit,
                         bool (*each)(const struct read_marker *marker, uint64_t serial, void *context),
                         void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_MARKERS_AFTER);
+    struct row row = ROW_BEGIN(store, STATEMENT_MARKERS_AFTER, AS_NATURAL(after), AS_NATURAL(limit));
     int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         struct read_marker marker = {.room.direct = row_number(&row, 2) != 0, .id = row_natural(&row, 3)};
         if (!row_uuid(&row, 0, &marker.account) || !row_uuid(&row, 1, &marker.room.uuid)) {

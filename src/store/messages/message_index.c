@@ -78,8 +78,7 @@ static int read_boundary(struct store *store, uint64_t *until, struct err *err) 
     char format[FORMAT_SIZE];
     int64_t number = 0;
     name_format(format);
-    struct row row = row_begin(store, STATEMENT_INDEX_BOUNDARY);
-    row_put_text(&row, format);
+    struct row row = ROW_BEGIN(store, STATEMENT_INDEX_BOUNDARY, AS_TEXT(format));
     int found = row_take_number(&row, &number, err);
     *until = (uint64_t)number;
     return found;
@@ -88,10 +87,7 @@ static int read_boundary(struct store *store, uint64_t *until, struct err *err) 
 static int write_boundary(struct store *store, uint64_t until, struct err *err) {
     char format[FORMAT_SIZE];
     name_format(format);
-    struct row row = row_begin(store, STATEMENT_INDEX_BOUNDARY_SET);
-    row_put_text(&row, format);
-    row_put_natural(&row, until);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_INDEX_BOUNDARY_SET, err, AS_TEXT(format), AS_NATURAL(until));
 }
 
 int message_index_boundary(struct store *store, uint64_t *until, struct err *err) {
@@ -152,9 +148,7 @@ static int edit_block(struct store *store, struct block *block, uint64_t id, str
     struct index_writer *index = store->index;
     struct str rest = {0};
     struct entry entry;
-    struct row row = row_begin(store, STATEMENT_INDEX_BLOCK);
-    row_put_number(&row, block->room);
-    row_put_natural(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_INDEX_BLOCK, AS_NUMBER(block->room), AS_NATURAL(id));
     int rc = row_next(&row, err) == 1 ? 0 : -1;
     if (rc == 0 && !row_str(&row, 2, &rest)) rc = row_damaged(&row, err);
     if (rc == 0) {
@@ -189,18 +183,19 @@ static struct str take_entries(struct str *rest, size_t most, uint64_t *first) {
 static int save_block(struct store *store, const struct block *block, struct err *err) {
     struct str rest = buf_str(&store->index->block);
     if (rest.len == 0)
-        return block->rowid ? run_with_number(store, STATEMENT_INDEX_BLOCK_DELETE, block->rowid, err) : 0;
+        return block->rowid ? STORE_RUN(store, STATEMENT_INDEX_BLOCK_DELETE, err, AS_NUMBER(block->rowid))
+                            : 0;
     // Within a room, a split leaves space in both parts. Otherwise each further import would split off one entry.
     size_t most = block->limit == UINT64_MAX || rest.len <= BLOCK_BYTES ? BLOCK_BYTES : BLOCK_BYTES * 2 / 3;
     for (bool is_first = true; rest.len > 0; is_first = false) {
         uint64_t first = 0;
         struct str entries = take_entries(&rest, most, &first);
         bool exists = is_first && block->rowid != 0;
-        struct row row = row_begin(store, exists ? STATEMENT_INDEX_BLOCK_SET : STATEMENT_INDEX_BLOCK_ADD);
-        row_put_bytes(&row, entries.ptr, entries.len);
-        row_put_number(&row, exists ? block->rowid : block->room);
-        if (!exists) row_put_natural(&row, is_first ? 0 : first);
-        if (row_run(&row, err) != 0) return -1;
+        int rc = exists ? STORE_RUN(store, STATEMENT_INDEX_BLOCK_SET, err, AS_BYTES(entries.ptr, entries.len),
+                                    AS_NUMBER(block->rowid))
+                        : STORE_RUN(store, STATEMENT_INDEX_BLOCK_ADD, err, AS_BYTES(entries.ptr, entries.len),
+                                    AS_NUMBER(block->room), AS_NATURAL(is_first ? 0 : first));
+        if (rc != 0) return -1;
     }
     return 0;
 }
@@ -257,8 +252,7 @@ static int index_rows(struct store *store, uint64_t *position, unsigned rows, st
     uint64_t bytes = 0;
     int more = 1;
     if (message_index_flush(store, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_INDEX_SOURCE);
-    row_put_natural(&row, *position);
+    struct row row = ROW_BEGIN(store, STATEMENT_INDEX_SOURCE, AS_NATURAL(*position));
     for (; more == 1 && rows > 0 && bytes < STEP_BYTES && (more = row_next(&row, err)) == 1; rows--) {
         struct str body = {0};
         *position = row_natural(&row, 0);
@@ -306,9 +300,7 @@ static int lags_by(struct store *store, unsigned rows, struct err *err) {
     uint64_t until;
     int64_t ignored;
     if (read_boundary(store, &until, err) < 0) return -1;
-    struct row row = row_begin(store, STATEMENT_INDEX_LAGS);
-    row_put_natural(&row, until);
-    row_put_natural(&row, rows);
+    struct row row = ROW_BEGIN(store, STATEMENT_INDEX_LAGS, AS_NATURAL(until), AS_NATURAL(rows));
     return row_take_number(&row, &ignored, err);
 }
 
@@ -320,7 +312,7 @@ static int extend(struct store *store, struct err *err) {
     uint64_t until;
     if (read_boundary(store, &until, err) < 0) return -1;
     if (until == 0) { // Any blocks are left from another format.
-        if (run_with_number(store, STATEMENT_INDEX_CLEAR, STEP_BLOCKS, err) != 0) return -1;
+        if (STORE_RUN(store, STATEMENT_INDEX_CLEAR, err, AS_NUMBER(STEP_BLOCKS)) != 0) return -1;
         if (sqlite3_changes(store->db) > 0) return write_boundary(store, 0, err) != 0 ? -1 : 1;
     }
     uint64_t position = until;
@@ -375,13 +367,12 @@ static bool scan_block(struct str rest, const struct index_scan *scan, uint64_t 
 
 int message_index_scan(struct store *store, const struct index_scan *scan, uint64_t *next, bool *is_candidate,
                        struct err *err) {
-    struct row row = row_begin(store, scan->backward ? STATEMENT_INDEX_BEFORE : STATEMENT_INDEX_AFTER);
+    struct row row = ROW_BEGIN(store, scan->backward ? STATEMENT_INDEX_BEFORE : STATEMENT_INDEX_AFTER,
+                               AS_NUMBER(scan->room), AS_NATURAL(scan->backward ? scan->below : scan->above));
     struct str entries;
     int more = 0;
     *next = 0;
     *is_candidate = false;
-    row_put_number(&row, scan->room);
-    row_put_natural(&row, scan->backward ? scan->below : scan->above);
     for (unsigned blocks = 1; *next == 0 && (more = row_next(&row, err)) == 1; blocks++) {
         uint64_t first = row_natural(&row, 0);
         if (!row_str(&row, 1, &entries) || !scan_block(entries, scan, next)) {

@@ -76,8 +76,7 @@ static bool copy_message(struct row *row, struct stored_message *message, bool *
 int message_read(struct store *store, uint64_t id, bool *hidden, message_callback *each, void *context,
                  struct err *err) {
     struct stored_message message;
-    struct row row = row_begin(store, STATEMENT_MESSAGE);
-    row_put_natural(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE, AS_NATURAL(id));
     int found = row_next(&row, err);
     if (found == 1 && !copy_message(&row, &message, hidden)) found = row_damaged(&row, err);
     if (found == 1) (void)each(&message, context);
@@ -107,8 +106,7 @@ static bool pass_as_notice(const struct stored_message *message, void *context) 
 // Like message_read, for an update notice. The notice is hidden together with its message.
 static int update_notice_read(struct store *store, uint64_t id, bool *hidden, message_callback *each,
                               void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE);
-    row_put_natural(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_UPDATE_NOTICE, AS_NATURAL(id));
     int found = row_next(&row, err);
     uint64_t message = found == 1 ? row_natural(&row, 0) : 0;
     struct update_notice notice = {id, found == 1 ? row_number(&row, 1) : 0, each, context};
@@ -120,9 +118,7 @@ int message_id_of(struct store *store, struct str origin, uint64_t number, uint6
     int64_t named = 0;
     *id = number;
     if (origin.len == 0 || str_equal_text(origin, MESSAGE_ORIGIN)) return 1;
-    struct row row = row_begin(store, STATEMENT_MESSAGE_NAMED);
-    row_put_str(&row, origin);
-    row_put_natural(&row, number);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_NAMED, AS_STR(origin), AS_NATURAL(number));
     int found = row_take_number(&row, &named, err);
     *id = (uint64_t)named;
     return found;
@@ -214,9 +210,7 @@ static int scan_rows(struct store *store, struct message_query *query, uint64_t 
                      struct filter *filter, struct err *err) {
     struct stored_message message;
     int more = 1;
-    struct row row = row_begin(store, STATEMENT_MESSAGES);
-    row_put_natural(&row, query->position);
-    row_put_natural(&row, until);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGES, AS_NATURAL(query->position), AS_NATURAL(until));
     for (; *budget > 0 && !filter->ended; --*budget) {
         more = row_next(&row, err);
         if (more == 1 && !copy_message(&row, &message, &filter->hidden)) more = row_damaged(&row, err);
@@ -232,8 +226,7 @@ static int scan_rows(struct store *store, struct message_query *query, uint64_t 
 static int find_update_notice(struct store *store, const struct message_query *query, int64_t *id,
                               struct err *err) {
     if ((query->kinds & MESSAGE_UPDATE_NOTICE) == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE_NEXT);
-    row_put_natural(&row, query->position);
+    struct row row = ROW_BEGIN(store, STATEMENT_UPDATE_NOTICE_NEXT, AS_NATURAL(query->position));
     return row_take_number(&row, id, err);
 }
 
@@ -278,14 +271,6 @@ struct id_range {
     uint64_t last;
 };
 
-struct row row_begin_scan(struct store *store, enum statement which, const struct index_scan *scan) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, scan->room);
-    row_put_natural(&row, scan->above);
-    row_put_natural(&row, scan->below);
-    return row;
-}
-
 static int find_row(struct store *store, struct room_cursor *cursor, struct index_scan scan, uint64_t indexed,
                     struct err *err) {
     static const enum statement statements[][2] = {
@@ -300,9 +285,10 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
     if (cursor->source == SOURCE_THREAD) return thread_scan(store, cursor->thread, &scan, &cursor->next, err);
     if (cursor->source == SOURCE_ROWS && cursor->fold)
         return thread_fold_scan(store, cursor->fold, &scan, &cursor->next, &cursor->is_row, err);
-    struct row row = row_begin_scan(store, statements[cursor->source][scan.backward], &scan);
-    if (cursor->source == SOURCE_AUTHOR)
-        row_put_bytes(&row, cursor->author->bytes, sizeof cursor->author->bytes);
+    enum statement which = statements[cursor->source][scan.backward];
+    struct row row = cursor->source == SOURCE_AUTHOR
+                         ? ROW_BEGIN(store, which, AS_SCAN(&scan), AS_ID(cursor->author))
+                         : ROW_BEGIN(store, which, AS_SCAN(&scan));
     int found = row_take_number(&row, &next, err);
     cursor->next = (uint64_t)next;
     return found < 0 ? -1 : 0;
@@ -449,9 +435,8 @@ int store_messages_of(struct store *store, const struct uuid *account, enum room
 int store_rooms_lost(struct store *store, uint64_t after,
                      bool (*each)(const struct room_loss *loss, void *context), void *context,
                      struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ROOMS_LOST);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOMS_LOST, AS_NATURAL(after));
     int count = 0, more;
-    row_put_natural(&row, after);
     while ((more = row_next(&row, err)) == 1) {
         struct room_loss loss = {.room = row_number(&row, 0), .lost = row_natural(&row, 4)};
         if (!row_uuid(&row, 1, &loss.group) || !row_uuid(&row, 2, &loss.pair[0]) ||
@@ -469,10 +454,10 @@ int store_rooms_lost(struct store *store, uint64_t after,
 int store_bulk_deletions(struct store *store, uint64_t after,
                          bool (*each)(const struct message_change *erase, void *context), void *context,
                          struct err *err) {
-    struct row row = row_begin(store, STATEMENT_BULK_DELETIONS);
+    // The rooms of deleted groups are cleared up to MESSAGE_ID_MAX.
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_BULK_DELETIONS, AS_NATURAL(after), AS_NATURAL(MESSAGE_ID_MAX));
     int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, MESSAGE_ID_MAX); // The rooms of deleted groups are cleared up to this ID.
     while ((more = row_next(&row, err)) == 1) {
         struct message_change erase = {.id = row_natural(&row, 2)};
         if (!row_uuid(&row, 0, &erase.room.uuid) || !row_uuid(&row, 1, &erase.author)) {

@@ -83,9 +83,8 @@ int message_read(struct store *store, uint64_t id, bool *hidden, message_callbac
 // Finds the ID that belongs to a name. For MESSAGE_ORIGIN or an empty origin, the row need not exist.
 int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err);
 
-struct index_scan;
-// Begins a statement whose first three parameters are the room and the bounds of a scan.
-struct row row_begin_scan(struct store *store, enum statement which, const struct index_scan *scan);
+// The room and the bounds of a struct index_scan, as three values of a statement.
+#define AS_SCAN(scan) AS_NUMBER((scan)->room), AS_NATURAL((scan)->above), AS_NATURAL((scan)->below)
 
 struct readable_message {
     uint64_t id;

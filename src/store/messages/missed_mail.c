@@ -39,9 +39,7 @@ int store_missed_site(struct store *store, int64_t now_ms, struct missed_site *s
     if (read_setting(store, site, err) != 0 || store_send_cursor(store, &floor_cursor_id, &cursor, err) < 0)
         return -1;
     site->floor = cursor.position;
-    struct row row = row_begin(store, STATEMENT_MISSED_COUNTS);
-    row_put_number(&row, now_ms);
-    row_put_number(&row, MISSED_DAY_MS);
+    struct row row = ROW_BEGIN(store, STATEMENT_MISSED_COUNTS, AS_NUMBER(now_ms), AS_NUMBER(MISSED_DAY_MS));
     int found = row_next(&row, err);
     if (found == 1) {
         site->sent = row_natural(&row, 0);
@@ -74,7 +72,7 @@ int missed_keep_waiting(struct store *store, struct err *err) {
 
 int store_missed_user(struct store *store, const struct uuid *account, struct missed_user *user,
                       struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_MISSED_USER, account);
+    struct row row = ROW_BEGIN(store, STATEMENT_MISSED_USER, AS_ID(account));
     int found = row_next(&row, err);
     *user = (struct missed_user){0};
     if (found == 1) {
@@ -102,7 +100,7 @@ bool missed_is_within_day(int64_t at_ms, int64_t now_ms) {
 
 int store_missed_token_owner(struct store *store, const struct uuid *token, struct uuid *account,
                              struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_MISSED_TOKEN, token);
+    struct row row = ROW_BEGIN(store, STATEMENT_MISSED_TOKEN, AS_ID(token));
     int found = row_next(&row, err);
     if (found == 1 && !row_uuid(&row, 0, account)) found = row_damaged(&row, err);
     row_end(&row);
@@ -110,16 +108,14 @@ int store_missed_token_owner(struct store *store, const struct uuid *token, stru
 }
 
 int store_missed_members(struct store *store, int64_t room, struct buf *accounts, struct err *err) {
-    struct row row =
-        row_begin(store, room == ROOM_GENERAL ? STATEMENT_MISSED_ACCOUNTS : STATEMENT_MISSED_MEMBERS);
-    if (room != ROOM_GENERAL) row_put_number(&row, room);
+    struct row row = room == ROOM_GENERAL ? ROW_BEGIN(store, STATEMENT_MISSED_ACCOUNTS)
+                                          : ROW_BEGIN(store, STATEMENT_MISSED_MEMBERS, AS_NUMBER(room));
     return row_append_uuids(&row, accounts, err);
 }
 
 int store_missed_wanting_all(struct store *store, const struct uuid *room, struct buf *accounts,
                              struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_MISSED_OF_LEVEL, room);
-    row_put_number(&row, NOTIFY_ALL);
+    struct row row = ROW_BEGIN(store, STATEMENT_MISSED_OF_LEVEL, AS_ID(room), AS_NUMBER(NOTIFY_ALL));
     return row_append_uuids(&row, accounts, err);
 }
 
@@ -137,10 +133,9 @@ enum outcome apply_missed_switch(struct store *store, const struct change *chang
     found = store_missed_user(store, &change->member, &user, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     if (user.turned_off == off) return OUTCOME_REPEATED;
-    struct row row = row_begin_with_id(store, STATEMENT_MISSED_SWITCH, &change->member);
-    row_put_number(&row, off);
-    row_put_natural(&row, store->history.last_id);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_MISSED_SWITCH, err, AS_ID(&change->member), AS_NUMBER(off),
+                       AS_NATURAL(store->history.last_id));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_missed_mail(struct store *store, const struct change *change, struct answer *answer,
@@ -157,13 +152,10 @@ enum outcome apply_missed_mail(struct store *store, const struct change *change,
         claim.cause <= user.covered || (!uuid_is_nil(&user.token) && !uuid_equal(&user.token, &claim.token)))
         return OUTCOME_FORBIDDEN;
     if (!missed_site_has_room(&site, claim.direct)) return OUTCOME_FULL;
-    struct row row = row_begin_with_id(store, STATEMENT_MISSED_MAIL, &change->uuid);
-    row_put_uuid(&row, &claim.token);
-    row_put_natural(&row, claim.covered);
-    row_put_number(&row, change->at_ms);
-    row_put_natural(&row, user.unanswered + 1);
-    row_put_natural(&row, store->history.markers);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_MISSED_MAIL, err, AS_ID(&change->uuid), AS_ID_OR_NULL(&claim.token),
+                       AS_NATURAL(claim.covered), AS_NUMBER(change->at_ms), AS_NATURAL(user.unanswered + 1),
+                       AS_NATURAL(store->history.markers));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_missed_drop(struct store *store, const struct change *change, struct answer *answer,
@@ -174,10 +166,9 @@ enum outcome apply_missed_drop(struct store *store, const struct change *change,
     while (coder.left.len >= sizeof(struct uuid)) {
         struct uuid account;
         code_bytes(&coder, account.bytes, sizeof account.bytes);
-        struct row row = row_begin_with_id(store, STATEMENT_MISSED_DROP, &account);
-        row_put_natural(&row, covered);
-        row_put_number(&row, change->at_ms);
-        if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+        if (STORE_RUN(store, STATEMENT_MISSED_DROP, err, AS_ID(&account), AS_NATURAL(covered),
+                      AS_NUMBER(change->at_ms)) != 0)
+            return OUTCOME_FAILED;
     }
     return OUTCOME_DONE;
 }

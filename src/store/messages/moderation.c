@@ -40,8 +40,7 @@ enum outcome moderation_permit_deletion(struct store *store, const struct change
                                         struct answer *answer, struct err *err) {
     int64_t locks = 0;
     if (!moderation_restricts(change)) return OUTCOME_DONE;
-    struct row row = row_begin(store, STATEMENT_MESSAGE_ROOM_LOCKS);
-    row_put_natural(&row, message);
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_ROOM_LOCKS, AS_NATURAL(message));
     if (row_take_number(&row, &locks, err) < 0) return OUTCOME_FAILED;
     return locks & LOCK_ARCHIVED ? answer_refuse(answer, OUTCOME_FORBIDDEN, ARCHIVED_BY_ADMIN) : OUTCOME_DONE;
 }
@@ -49,8 +48,7 @@ enum outcome moderation_permit_deletion(struct store *store, const struct change
 enum outcome moderation_permit_unpinning(struct store *store, uint64_t message, int64_t *pinner,
                                          struct answer *answer, struct err *err) {
     *pinner = 0;
-    struct row row = row_begin(store, STATEMENT_PINNER);
-    row_put_natural(&row, message);
+    struct row row = ROW_BEGIN(store, STATEMENT_PINNER, AS_NATURAL(message));
     if (row_take_number(&row, pinner, err) < 0) return OUTCOME_FAILED;
     if (*pinner != PINNER_ADMIN) return OUTCOME_DONE;
     return answer_refuse(answer, OUTCOME_FORBIDDEN,

@@ -58,11 +58,8 @@ static struct candidate candidate_of(struct row *row) {
 
 static int select_chunk(struct sweep *sweep, enum statement which, int64_t owner, uint64_t after,
                         uint64_t until, struct chunk *chunk) {
-    struct row row = row_begin(sweep->store, which);
+    struct row row = ROW_BEGIN(sweep->store, which, AS_NUMBER(owner), AS_NATURAL(after), AS_NATURAL(until));
     int more = 0;
-    row_put_number(&row, owner);
-    row_put_natural(&row, after);
-    row_put_natural(&row, until);
     for (chunk->count = 0; chunk->count < CHUNK_ROWS && (more = row_next(&row, sweep->err)) == 1;
          chunk->count++)
         chunk->rows[chunk->count] = candidate_of(&row);
@@ -73,15 +70,16 @@ static int select_chunk(struct sweep *sweep, enum statement which, int64_t owner
 static int flush_usage(struct sweep *sweep) {
     int64_t freed = sweep->freed;
     sweep->freed = 0;
-    return freed == 0
-               ? 0
-               : run_with_numbers(sweep->store, STATEMENT_USAGE_CHANGE, sweep->author, -freed, sweep->err);
+    return freed == 0 ? 0
+                      : STORE_RUN(sweep->store, STATEMENT_USAGE_CHANGE, sweep->err, AS_NUMBER(sweep->author),
+                                  AS_NUMBER(-freed));
 }
 
 static int flush_lost(struct sweep *sweep) {
     while (sweep->loss_count > 0) {
         struct loss loss = sweep->losses[--sweep->loss_count];
-        if (run_with_numbers(sweep->store, STATEMENT_ROOM_LOSE, loss.room, (int64_t)loss.id, sweep->err) != 0)
+        if (STORE_RUN(sweep->store, STATEMENT_ROOM_LOSE, sweep->err, AS_NUMBER(loss.room),
+                      AS_NUMBER((int64_t)loss.id)) != 0)
             return -1;
     }
     return 0;
@@ -128,7 +126,7 @@ static int64_t remove_annotations(struct sweep *sweep, uint64_t id) {
 
 static int remove_row(struct sweep *sweep, const struct candidate *row, uint64_t lost) {
     if (note_removal(sweep, row, lost) != 0 || remove_annotations(sweep, row->id) < 0) return -1;
-    return run_with_number(sweep->store, STATEMENT_MESSAGE_REMOVE, (int64_t)row->id, sweep->err);
+    return STORE_RUN(sweep->store, STATEMENT_MESSAGE_REMOVE, sweep->err, AS_NUMBER((int64_t)row->id));
 }
 
 // Each of the following steps returns 1 if it did some work, 0 if there was none, and -1 on error.
@@ -142,7 +140,7 @@ static int evict(struct sweep *sweep, uint64_t limit) {
     struct chunk chunk;
     int64_t author = 0;
     uint64_t goal = limit - (limit / 64 < EVICTION_SLACK ? limit / 64 : EVICTION_SLACK);
-    struct row largest = row_begin(store, STATEMENT_USAGE_LARGEST);
+    struct row largest = ROW_BEGIN(store, STATEMENT_USAGE_LARGEST);
     if (row_take_number(&largest, &author, sweep->err) < 0 ||
         select_chunk(sweep, STATEMENT_REMOVALS_OF_AUTHOR, author, 0, MESSAGE_ID_MAX, &chunk) != 0)
         return -1;
@@ -173,8 +171,7 @@ static int delete_run(struct sweep *sweep, struct expired_rows *rows) {
     const uint64_t *ids = rows->list.ids;
     size_t first = rows->count;
     int more = 0;
-    struct row row = row_begin(sweep->store, STATEMENT_REMOVALS_FROM);
-    row_put_natural(&row, ids[first]);
+    struct row row = ROW_BEGIN(sweep->store, STATEMENT_REMOVALS_FROM, AS_NATURAL(ids[first]));
     while (rows->count < rows->list.count && rows->budget > 0 && (more = row_next(&row, sweep->err)) == 1 &&
            row_natural(&row, 0) == ids[rows->count]) {
         int64_t annotations = remove_annotations(sweep, ids[rows->count]);
@@ -189,8 +186,8 @@ static int delete_run(struct sweep *sweep, struct expired_rows *rows) {
     if (more < 0) return -1;
     if (rows->count == first)
         return store_refused(sweep->store, SQLITE_CORRUPT, sweep->err); // An index has the ID.
-    return run_with_numbers(sweep->store, STATEMENT_MESSAGES_REMOVE, (int64_t)ids[first],
-                            (int64_t)ids[rows->count - 1], sweep->err);
+    return STORE_RUN(sweep->store, STATEMENT_MESSAGES_REMOVE, sweep->err, AS_NUMBER((int64_t)ids[first]),
+                     AS_NUMBER((int64_t)ids[rows->count - 1]));
 }
 
 static int remove_listed(struct sweep *sweep, struct expired_rows *rows, size_t limit) {
@@ -241,13 +238,9 @@ static int expire_room_step(struct sweep *sweep) {
          i++)
         if (remove_row(sweep, &chunk.rows[i], chunk.rows[i].id) != 0) return -1;
     if (i == CHUNK_ROWS) return 1;
-    struct row oldest = row_begin(store, STATEMENT_ROOM_OLDEST);
-    row_put_number(&oldest, due.room);
-    if (i < chunk.count)
-        row_put_number(&oldest, chunk.rows[i].elapsed_ms);
-    else
-        row_put_nothing(&oldest);
-    return row_run(&oldest, sweep->err) != 0 ? -1 : 1;
+    int rc = STORE_RUN(store, STATEMENT_ROOM_OLDEST, sweep->err, AS_NUMBER(due.room),
+                       i < chunk.count ? AS_NUMBER(chunk.rows[i].elapsed_ms) : AS_NULL);
+    return rc != 0 ? -1 : 1;
 }
 
 // --- bulk deletion -------------------------------------------------------------------------------------------
@@ -257,7 +250,7 @@ static int clear_step(struct sweep *sweep) {
     struct store *store = sweep->store;
     struct chunk chunk;
     size_t i = 0;
-    struct row row = row_begin(store, STATEMENT_ROOM_CLEARING);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_CLEARING);
     int found = row_next(&row, sweep->err);
     int64_t room = found == 1 ? row_number(&row, 0) : 0;
     uint64_t until = found == 1 ? row_natural(&row, 1) : 0;
@@ -268,7 +261,7 @@ static int clear_step(struct sweep *sweep) {
         if (remove_row(sweep, &chunk.rows[i], 0) != 0) return -1;
     if (i == CHUNK_ROWS || i < chunk.count) return 1;
     enum statement finish = until == MESSAGE_ID_MAX ? STATEMENT_ROOM_DELETE : STATEMENT_ROOM_CLEARED;
-    return run_with_number(store, finish, room, sweep->err) != 0 ? -1 : 1;
+    return STORE_RUN(store, finish, sweep->err, AS_NUMBER(room)) != 0 ? -1 : 1;
 }
 
 struct purge {
@@ -278,7 +271,7 @@ struct purge {
 };
 
 static int find_purge(struct store *store, struct purge *purge, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PURGE_NEXT);
+    struct row row = ROW_BEGIN(store, STATEMENT_PURGE_NEXT);
     int found = row_next(&row, err);
     if (found == 1)
         *purge = (struct purge){.number = row_number(&row, 0),
@@ -310,13 +303,9 @@ static int purge_step(struct sweep *sweep) {
         else if (remove_row(sweep, &chunk.rows[i], lost) != 0)
             return -1;
     }
-    struct row row = row_begin(store, STATEMENT_PURGE_PROGRESS);
-    row_put_number(&row, purge.number);
-    if (i == CHUNK_ROWS || i < chunk.count)
-        row_put_natural(&row, purge.progress);
-    else
-        row_put_nothing(&row);
-    return row_run(&row, sweep->err) != 0 ? -1 : 1;
+    int rc = STORE_RUN(store, STATEMENT_PURGE_PROGRESS, sweep->err, AS_NUMBER(purge.number),
+                       i == CHUNK_ROWS || i < chunk.count ? AS_NATURAL(purge.progress) : AS_NULL);
+    return rc != 0 ? -1 : 1;
 }
 
 // --- running the steps ---------------------------------------------------------------------------------------
@@ -410,8 +399,7 @@ int store_remove_rows(struct store *store, struct err *err) {
 
 int store_largest_author(struct store *store, unsigned rank, struct uuid *author, uint64_t *bytes,
                          struct err *err) {
-    struct row row = row_begin(store, STATEMENT_USAGE_RANKED);
-    row_put_natural(&row, rank);
+    struct row row = ROW_BEGIN(store, STATEMENT_USAGE_RANKED, AS_NATURAL(rank));
     int found = row_next(&row, err);
     if (found == 1) {
         *bytes = row_natural(&row, 1);
@@ -430,7 +418,7 @@ int store_history_due(struct store *store, uint64_t *ms, struct err *err) {
     *ms = UINT64_MAX;
     if (store_history_state(store, &state, err) != 0) return -1;
     if (state.last_id == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_REMOVALS_PENDING);
+    struct row row = ROW_BEGIN(store, STATEMENT_REMOVALS_PENDING);
     if (row_take_number(&row, &pending, err) < 0 || store_room_settings(store, &settings, err) != 0 ||
         store_meta(store, &meta, err) != 0 || expiry_find_due_room(store, &due, err) != 0)
         return -1;
@@ -444,25 +432,27 @@ int store_history_due(struct store *store, uint64_t *ms, struct err *err) {
 // --- requests ------------------------------------------------------------------------------------------------
 
 int retention_delete_room(struct store *store, uint64_t group, struct err *err) {
-    if (run_with_numbers(store, STATEMENT_ROOM_CLEAR, (int64_t)group, (int64_t)MESSAGE_ID_MAX, err) != 0)
+    if (STORE_RUN(store, STATEMENT_ROOM_CLEAR, err, AS_NUMBER((int64_t)group),
+                  AS_NUMBER((int64_t)MESSAGE_ID_MAX)) != 0)
         return -1;
     if (sqlite3_changes(store->db) == 0) return 0;
-    if (run_with_number(store, STATEMENT_MARKERS_OF_ROOM_DELETE, (int64_t)group, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_MARKERS_OF_ROOM_DELETE, err, AS_NUMBER((int64_t)group)) != 0) return -1;
     return run_steps(store, try_clear, err);
 }
 
 static int clear_room(struct store *store, int64_t room, uint64_t until, struct err *err) {
-    if (run_with_numbers(store, STATEMENT_ROOM_CLEAR, room, (int64_t)until, err) != 0 ||
-        run_with_numbers(store, STATEMENT_ROOM_LOSE, room, (int64_t)store->history.last_id, err) != 0)
+    if (STORE_RUN(store, STATEMENT_ROOM_CLEAR, err, AS_NUMBER(room), AS_NUMBER((int64_t)until)) != 0 ||
+        STORE_RUN(store, STATEMENT_ROOM_LOSE, err, AS_NUMBER(room),
+                  AS_NUMBER((int64_t)store->history.last_id)) != 0)
         return -1;
     return run_steps(store, try_clear, err);
 }
 
 // The rooms keep their rows, whose `cleared` stops a merge from importing older messages.
 int retention_clear_conversations(struct store *store, const struct uuid *user, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_ERASURE_OF_CONVERSATIONS, user);
-    row_put_natural(&row, history_next_id(store, NULL));
-    return row_run(&row, err) != 0 ? -1 : run_steps(store, try_clear, err);
+    uint64_t until = history_next_id(store, NULL);
+    int rc = STORE_RUN(store, STATEMENT_ERASURE_OF_CONVERSATIONS, err, AS_ID(user), AS_NATURAL(until));
+    return rc != 0 ? -1 : run_steps(store, try_clear, err);
 }
 
 // A user who has only reacted gets a row of `usage`, without which the purge would not be recorded for a merge.
@@ -471,7 +461,7 @@ static int purge_reactions(struct store *store, const struct change *change, int
     uint64_t account;
     int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, &change->message.author, &account, err);
     if (found != 1) return found;
-    if (run_with_number(store, STATEMENT_USAGE_START, (int64_t)account, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_USAGE_START, err, AS_NUMBER((int64_t)account)) != 0) return -1;
     return annotations_purge(store, change, (int64_t)account, room, until, err);
 }
 
@@ -479,14 +469,9 @@ static int purge_author(struct store *store, const struct change *change, int64_
                         struct err *err) {
     const struct message_change *erase = &change->message;
     if (change->moderation.enforced && purge_reactions(store, change, room, until, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_PURGE_ADD);
-    row_put_bytes(&row, erase->author.bytes, sizeof erase->author.bytes);
-    if (erase->scope == ERASE_AUTHOR)
-        row_put_nothing(&row);
-    else
-        row_put_number(&row, room);
-    row_put_natural(&row, until);
-    return row_run(&row, err) != 0 ? -1 : run_steps(store, try_purge, err);
+    int rc = STORE_RUN(store, STATEMENT_PURGE_ADD, err, AS_ID(&erase->author),
+                       erase->scope == ERASE_AUTHOR ? AS_NULL : AS_NUMBER(room), AS_NATURAL(until));
+    return rc != 0 ? -1 : run_steps(store, try_purge, err);
 }
 
 enum outcome apply_bulk_erase(struct store *store, const struct change *change, struct answer *answer,

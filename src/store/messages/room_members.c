@@ -5,9 +5,8 @@
 
 int store_member_of(struct store *store, const struct room_view *room, const struct account *account,
                     struct membership *membership, struct err *err) {
-    struct row row = row_begin(store, room->user_room ? STATEMENT_ROOM_MEMBER_JOINED : STATEMENT_MEMBER);
-    row_put_natural(&row, account->created);
-    row_put_number(&row, room->number);
+    struct row row = ROW_BEGIN(store, room->user_room ? STATEMENT_ROOM_MEMBER_JOINED : STATEMENT_MEMBER,
+                               AS_NATURAL(account->created), AS_NUMBER(room->number));
     int found = row_next(&row, err);
     *membership = found == 1 ? membership_at(&row, 0) : (struct membership){0};
     row_end(&row);
@@ -20,7 +19,7 @@ int store_member_of(struct store *store, const struct room_view *room, const str
 int store_count_members(struct store *store, const struct room_view *room, int64_t *count, struct err *err) {
     *count = (int64_t)room->members;
     if (room->number != ROOM_GENERAL) return 0;
-    struct row row = row_begin(store, STATEMENT_ENABLED_ACCOUNTS);
+    struct row row = ROW_BEGIN(store, STATEMENT_ENABLED_ACCOUNTS);
     return row_take_number(&row, count, err) < 0 ? -1 : 0;
 }
 

@@ -4,25 +4,11 @@
 #include "base/translatable.h"
 #include "store/messages/messages_private.h"
 
-// Begins a statement whose first values are one or two UUIDs. `second` may be NULL.
-static struct row begin_with(struct store *store, enum statement which, const struct uuid *first,
-                             const struct uuid *second) {
-    struct row row = row_begin_with_id(store, which, first);
-    if (second != NULL) row_put_bytes(&row, second->bytes, sizeof second->bytes);
-    return row;
-}
-
-static int run_with(struct store *store, enum statement which, const struct uuid *first,
-                    const struct uuid *second, struct err *err) {
-    struct row row = begin_with(store, which, first, second);
-    return row_run(&row, err);
-}
-
 // Returns DONE if the count that the statement makes for the account is below `limit`, and otherwise FULL or FAILED.
 static enum outcome check_limit(struct store *store, enum statement which, const struct uuid *account,
                                 int64_t limit, struct err *err) {
     int64_t count = 0;
-    struct row row = begin_with(store, which, account, NULL);
+    struct row row = ROW_BEGIN(store, which, AS_ID(account));
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     return count < limit ? OUTCOME_DONE : OUTCOME_FULL;
 }
@@ -48,7 +34,7 @@ static enum outcome find_room(struct store *store, const struct change *change, 
 int store_room_topic(struct store *store, const struct uuid *room, struct room_topic *topic,
                      struct err *err) {
     *topic = (struct room_topic){0};
-    struct row row = begin_with(store, STATEMENT_TOPIC, room, NULL);
+    struct row row = ROW_BEGIN(store, STATEMENT_TOPIC, AS_ID(room));
     int found = row_next(&row, err);
     if (found == 1) topic->version = row_natural(&row, 1);
     if (found == 1 && !row_text(&row, 0, topic->text, sizeof topic->text)) found = row_damaged(&row, err);
@@ -57,10 +43,8 @@ int store_room_topic(struct store *store, const struct uuid *room, struct room_t
 }
 
 int room_set_topic(struct store *store, const struct uuid *room, struct str topic, struct err *err) {
-    struct row row = begin_with(store, STATEMENT_TOPIC_PUT, room, NULL);
-    row_put_str(&row, topic.len > 0 ? topic : STR(""));
-    row_put_natural(&row, store->meta.clock + 1);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_TOPIC_PUT, err, AS_ID(room), AS_STR(topic.len > 0 ? topic : STR("")),
+                     AS_NATURAL(store->meta.clock + 1));
 }
 
 // Checks the permission to change a room's topic or default level, and names the room for the audit log.
@@ -105,7 +89,7 @@ int store_notify_default(struct store *store, const struct room_ref *room, struc
                          struct err *err) {
     *preset = (struct notify_default){.level = room->direct ? NOTIFY_ALL : NOTIFY_MENTIONS};
     if (room->direct) return 0;
-    struct row row = begin_with(store, STATEMENT_ROOM_NOTIFY, &room->uuid, NULL);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_NOTIFY, AS_ID(&room->uuid));
     int found = row_next(&row, err);
     if (found == 1 && row_natural(&row, 0) == NOTIFY_ALL) preset->level = NOTIFY_ALL;
     if (found == 1) preset->version = row_natural(&row, 1);
@@ -123,17 +107,16 @@ enum outcome apply_room_notify_put(struct store *store, const struct change *cha
     if (store_notify_default(store, &(struct room_ref){.uuid = change->uuid}, &before, err) != 0)
         return OUTCOME_FAILED;
     if (before.version != 0 && before.level == choice.level) return OUTCOME_REPEATED;
-    struct row row = begin_with(store, STATEMENT_ROOM_NOTIFY_PUT, &change->uuid, NULL);
-    row_put_number(&row, choice.level);
-    row_put_natural(&row, store->meta.clock + 1);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_ROOM_NOTIFY_PUT, err, AS_ID(&change->uuid), AS_NUMBER(choice.level),
+                       AS_NATURAL(store->meta.clock + 1));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 int store_notify_level(struct store *store, const struct uuid *account, const struct room_ref *room,
                        enum notify_level *level, struct err *err) {
     int64_t number = NOTIFY_DEFAULT;
-    struct row row = begin_with(store, STATEMENT_NOTIFY_LEVEL, account, &room->uuid);
-    row_put_number(&row, room->direct);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_NOTIFY_LEVEL, AS_ID(account), AS_ID(&room->uuid), AS_NUMBER(room->direct));
     int found = row_take_number(&row, &number, err);
     *level = number >= NOTIFY_ALL && number <= NOTIFY_NONE ? (enum notify_level)number : NOTIFY_DEFAULT;
     return found < 0 ? -1 : 0;
@@ -156,29 +139,29 @@ enum outcome apply_notify_put(struct store *store, const struct change *change, 
         answer->refusal = TRANSLATABLE("an account can choose a notification level for at most 10000 rooms");
     if (outcome != OUTCOME_DONE) return outcome;
     bool deletes = change->kind == CHANGE_NOTIFY_DELETE;
-    struct row row = begin_with(store, deletes ? STATEMENT_NOTIFY_LEVEL_DELETE : STATEMENT_NOTIFY_LEVEL_PUT,
-                                &change->member, &room.uuid);
-    row_put_number(&row, room.direct);
-    if (!deletes) row_put_number(&row, choice.level);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = deletes ? STORE_RUN(store, STATEMENT_NOTIFY_LEVEL_DELETE, err, AS_ID(&change->member),
+                                 AS_ID(&room.uuid), AS_NUMBER(room.direct))
+                     : STORE_RUN(store, STATEMENT_NOTIFY_LEVEL_PUT, err, AS_ID(&change->member),
+                                 AS_ID(&room.uuid), AS_NUMBER(room.direct), AS_NUMBER(choice.level));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 // --- blocks --------------------------------------------------------------------------------------------------
 
 int store_blocks(struct store *store, const struct uuid *account, const struct uuid *other, struct err *err) {
-    struct row row = begin_with(store, STATEMENT_BLOCK, account, other);
+    struct row row = ROW_BEGIN(store, STATEMENT_BLOCK, AS_ID(account), AS_ID(other));
     return row_take_number(&row, &(int64_t){0}, err);
 }
 
 int store_is_blocked(struct store *store, const struct uuid *account, struct err *err) {
-    struct row row = begin_with(store, STATEMENT_BLOCKED, account, NULL);
+    struct row row = ROW_BEGIN(store, STATEMENT_BLOCKED, AS_ID(account));
     return row_take_number(&row, &(int64_t){0}, err);
 }
 
 int store_blocked_accounts(struct store *store, const struct uuid *account,
                            bool (*each)(const struct account *blocked, void *context), void *context,
                            struct err *err) {
-    struct row row = begin_with(store, STATEMENT_BLOCKS, account, NULL);
+    struct row row = ROW_BEGIN(store, STATEMENT_BLOCKS, AS_ID(account));
     return give_accounts(&row, each, context, err);
 }
 
@@ -212,19 +195,20 @@ enum outcome apply_block(struct store *store, const struct change *change, struc
     if (adds) outcome = may_block(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     enum statement which = adds ? STATEMENT_BLOCK_ADD : STATEMENT_BLOCK_REMOVE;
-    return run_with(store, which, &change->member, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, which, err, AS_ID(&change->member), AS_ID(&change->uuid));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 // --- deleted rooms and accounts ------------------------------------------------------------------------------
 
 int preferences_drop_room(struct store *store, const struct uuid *room, struct err *err) {
-    if (run_with(store, STATEMENT_TOPIC_DELETE, room, NULL, err) != 0) return -1;
-    if (run_with(store, STATEMENT_ROOM_NOTIFY_DELETE, room, NULL, err) != 0) return -1;
-    return run_with(store, STATEMENT_NOTIFY_LEVELS_OF_ROOM_DELETE, room, NULL, err);
+    if (STORE_RUN(store, STATEMENT_TOPIC_DELETE, err, AS_ID(room)) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_ROOM_NOTIFY_DELETE, err, AS_ID(room)) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_NOTIFY_LEVELS_OF_ROOM_DELETE, err, AS_ID(room));
 }
 
 int preferences_drop_account(struct store *store, const struct uuid *account, struct err *err) {
-    if (run_with(store, STATEMENT_NOTIFY_LEVELS_OF_ACCOUNT_DELETE, account, NULL, err) != 0) return -1;
-    if (run_with(store, STATEMENT_MISSED_OF_ACCOUNT_DELETE, account, NULL, err) != 0) return -1;
-    return run_with(store, STATEMENT_BLOCKS_OF_ACCOUNT_DELETE, account, NULL, err);
+    if (STORE_RUN(store, STATEMENT_NOTIFY_LEVELS_OF_ACCOUNT_DELETE, err, AS_ID(account)) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_MISSED_OF_ACCOUNT_DELETE, err, AS_ID(account)) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_BLOCKS_OF_ACCOUNT_DELETE, err, AS_ID(account));
 }

@@ -77,8 +77,7 @@ int store_peer_named(struct store *store, struct str with, struct room_ref *room
 
 int room_user_find(struct store *store, const struct uuid *account, uint64_t credential,
                    struct room_user *user, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ROOM_USER);
-    row_put_bytes(&row, account->bytes, sizeof account->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_USER, AS_ID(account));
     int found = row_next(&row, err);
     if (found == 1) {
         *user = (struct room_user){
@@ -119,12 +118,9 @@ static bool copy_access(struct row *row, struct room_access *access) {
 
 static int find_with(struct store *store, enum statement which, const struct room_user *user,
                      const struct room_ref *room, struct room_access *access, struct err *err) {
-    struct row row = row_begin(store, which);
-    if (room->direct)
-        row_put_bytes(&row, user->uuid.bytes, sizeof user->uuid.bytes);
-    else
-        row_put_natural(&row, user->created);
-    if (which != STATEMENT_ROOM_GENERAL) row_put_bytes(&row, room->uuid.bytes, sizeof room->uuid.bytes);
+    struct sql_value reader = room->direct ? AS_ID(&user->uuid) : AS_NATURAL(user->created);
+    struct row row = which == STATEMENT_ROOM_GENERAL ? ROW_BEGIN(store, which, reader)
+                                                     : ROW_BEGIN(store, which, reader, AS_ID(&room->uuid));
     int found = row_next(&row, err);
     if (found == 1 && !copy_access(&row, access)) found = row_damaged(&row, err);
     row_end(&row);
@@ -154,9 +150,7 @@ static int find_recipient(struct store *store, const struct room_user *user, con
 }
 
 int store_share_group(struct store *store, uint64_t one, uint64_t other, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ROOMS_SHARED);
-    row_put_natural(&row, one);
-    row_put_natural(&row, other);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOMS_SHARED, AS_NATURAL(one), AS_NATURAL(other));
     return row_take_number(&row, &(int64_t){0}, err);
 }
 
@@ -254,19 +248,16 @@ int store_room_views(struct store *store, const struct uuid *account, enum room_
     if (found < 0) return -1;
     if (found == 1) give_view(&list, &general.view);
 
-    struct row groups = row_begin(store, STATEMENT_ROOMS_OF_GROUPS);
-    row_put_natural(&groups, list.user.created);
+    struct row groups = ROW_BEGIN(store, STATEMENT_ROOMS_OF_GROUPS, AS_NATURAL(list.user.created));
     if (give_views(&groups, &list, err) != 0) return -1;
     if (scope == ROOMS_GROUPS) return list.count;
 
-    struct row user_rooms = row_begin(store, STATEMENT_USER_ROOM_VIEWS);
-    row_put_natural(&user_rooms, list.user.created);
-    row_put_number(&user_rooms, scope == ROOMS_ALL);
+    struct row user_rooms = ROW_BEGIN(store, STATEMENT_USER_ROOM_VIEWS, AS_NATURAL(list.user.created),
+                                      AS_NUMBER(scope == ROOMS_ALL));
     if (give_views(&user_rooms, &list, err) != 0) return -1;
     if (scope != ROOMS_ALL) return list.count;
 
-    struct row direct = row_begin(store, STATEMENT_ROOMS_DIRECT);
-    row_put_bytes(&direct, account->bytes, sizeof account->bytes);
+    struct row direct = ROW_BEGIN(store, STATEMENT_ROOMS_DIRECT, AS_ID(account));
     return give_views(&direct, &list, err) != 0 ? -1 : list.count;
 }
 
@@ -345,8 +336,7 @@ int store_view_may_post(struct store *store, const struct uuid *account, const s
 
 static enum outcome number_direct_room(struct store *store, const struct uuid *author, int64_t *number,
                                        struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ROOMS_STARTED);
-    row_put_bytes(&row, author->bytes, sizeof author->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOMS_STARTED, AS_ID(author));
     enum outcome outcome = row_next(&row, err) != 1                   ? OUTCOME_FAILED
                            : row_natural(&row, 0) >= DIRECT_ROOMS_MAX ? OUTCOME_FULL
                                                                       : OUTCOME_DONE;
@@ -357,28 +347,23 @@ static enum outcome number_direct_room(struct store *store, const struct uuid *a
 
 enum outcome room_use(struct store *store, const struct uuid *author, struct room_view *view,
                       int64_t elapsed_ms, struct err *err) {
-    static const struct uuid none;
     bool starts = view->number == ROOM_UNUSED;
     enum outcome outcome = starts ? number_direct_room(store, author, &view->number, err) : OUTCOME_DONE;
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_ROOM_USE);
-    row_put_number(&row, view->number);
-    row_put_uuid(&row, view->ref.direct ? &none : &view->ref.uuid);
-    row_put_uuid(&row, starts ? author : &none);
-    row_put_uuid(&row, starts ? &view->ref.uuid : &none);
-    row_put_number(&row, elapsed_ms);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_ROOM_USE, err, AS_NUMBER(view->number),
+                       view->ref.direct ? AS_NULL : AS_ID_OR_NULL(&view->ref.uuid),
+                       starts ? AS_ID_OR_NULL(author) : AS_NULL,
+                       starts ? AS_ID_OR_NULL(&view->ref.uuid) : AS_NULL, AS_NUMBER(elapsed_ms));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 int room_set_options(struct store *store, const struct group *group, const struct room_change *change,
                      struct err *err) {
     const struct room_options *before = &group->room, *after = &change->options;
     if ((change->sets & ROOM_SETS_OPTIONS) == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_ROOM_OPTIONS);
-    row_put_natural(&row, group->created);
-    row_put_uuid(&row, &group->uuid);
-    row_put_number(&row, (change->sets & ROOM_SETS_HISTORY ? after : before)->live_only);
-    row_put_number(&row, (change->sets & ROOM_SETS_PAST ? after : before)->past_all);
-    row_put_natural(&row, (change->sets & ROOM_SETS_MAX_AGE ? after : before)->max_age_ms);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_ROOM_OPTIONS, err, AS_NATURAL(group->created),
+                     AS_ID_OR_NULL(&group->uuid),
+                     AS_NUMBER((change->sets & ROOM_SETS_HISTORY ? after : before)->live_only),
+                     AS_NUMBER((change->sets & ROOM_SETS_PAST ? after : before)->past_all),
+                     AS_NATURAL((change->sets & ROOM_SETS_MAX_AGE ? after : before)->max_age_ms));
 }

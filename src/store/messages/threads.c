@@ -4,20 +4,11 @@
 #include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
 
-static struct row begin_in_view(struct store *store, enum statement which, const struct room_view *view,
-                                uint64_t id) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, view->number);
-    row_put_natural(&row, view->floor);
-    row_put_natural(&row, view->since);
-    row_put_natural(&row, id);
-    return row;
-}
-
 int store_thread_root(struct store *store, const struct room_view *view, uint64_t id, uint64_t *root,
                       struct err *err) {
     int64_t number = 0;
-    struct row row = begin_in_view(store, STATEMENT_THREAD_ROOT, view, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_THREAD_ROOT, AS_NUMBER(view->number), AS_NATURAL(view->floor),
+                               AS_NATURAL(view->since), AS_NATURAL(id));
     int found = row_take_number(&row, &number, err);
     if (found == 1) *root = (uint64_t)number;
     return found;
@@ -41,12 +32,11 @@ int store_count_replies(struct store *store, const struct room_view *view, uint6
     if (!same_room) *counter = (struct reply_counter){.room = view->number};
     counter->count = counter->last = 0;
     if (root > counter->above && root < counter->below) return 0;
-    struct row row = begin_in_view(store, STATEMENT_THREAD_COUNT, view, root);
+    struct row row = ROW_BEGIN(store, STATEMENT_THREAD_COUNT, AS_NUMBER(view->number),
+                               AS_NATURAL(view->floor), AS_NATURAL(view->since), AS_NATURAL(root));
     if (take_pair(&row, &counter->count, &counter->last, err) != 0) return -1;
     if (counter->count > 0 || !same_room) return 0;
-    row = row_begin(store, STATEMENT_THREADS_AROUND);
-    row_put_number(&row, view->number);
-    row_put_natural(&row, root);
+    row = ROW_BEGIN(store, STATEMENT_THREADS_AROUND, AS_NUMBER(view->number), AS_NATURAL(root));
     if (take_pair(&row, &counter->above, &counter->below, err) != 0) return -1;
     if (counter->below == 0) counter->below = MESSAGE_ID_MAX;
     return 0;
@@ -66,7 +56,7 @@ int thread_fold_covers(struct store *store, struct thread_fold *fold, uint64_t i
 int thread_fold_scan(struct store *store, struct thread_fold *fold, const struct index_scan *scan,
                      uint64_t *next, bool *is_row, struct err *err) {
     struct row row =
-        row_begin_scan(store, scan->backward ? STATEMENT_FOLD_BEFORE : STATEMENT_FOLD_AFTER, scan);
+        ROW_BEGIN(store, scan->backward ? STATEMENT_FOLD_BEFORE : STATEMENT_FOLD_AFTER, AS_SCAN(scan));
     int folded;
     do {
         int more = row_next(&row, err);
@@ -82,9 +72,8 @@ int thread_fold_scan(struct store *store, struct thread_fold *fold, const struct
 int thread_scan(struct store *store, uint64_t root, const struct index_scan *scan, uint64_t *next,
                 struct err *err) {
     int64_t reply = 0;
-    struct row row =
-        row_begin_scan(store, scan->backward ? STATEMENT_REPLY_BEFORE : STATEMENT_REPLY_AFTER, scan);
-    row_put_natural(&row, root);
+    struct row row = ROW_BEGIN(store, scan->backward ? STATEMENT_REPLY_BEFORE : STATEMENT_REPLY_AFTER,
+                               AS_SCAN(scan), AS_NATURAL(root));
     if (row_take_number(&row, &reply, err) < 0) return -1;
     *next = (uint64_t)reply;
     if (root > scan->above && root < scan->below && (reply == 0 || (root > *next) == scan->backward))

@@ -44,27 +44,19 @@ static int take_room(struct row *row, struct user_room *room, struct err *err) {
     return found;
 }
 
-static struct row begin_with_uuid(struct store *store, enum statement which, const struct uuid *uuid) {
-    struct row row = row_begin(store, which);
-    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
-    return row;
-}
-
 int store_user_room(struct store *store, const struct uuid *uuid, struct user_room *room, struct err *err) {
-    struct row row = begin_with_uuid(store, STATEMENT_USER_ROOM, uuid);
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOM, AS_ID(uuid));
     return take_room(&row, room, err);
 }
 
 int store_user_room_named(struct store *store, const char *fold, struct user_room *room, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_USER_ROOM_NAMED);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOM_NAMED, AS_TEXT(fold));
     return take_room(&row, room, err);
 }
 
 int store_room_creator(struct store *store, const struct user_room *room, struct uuid *creator,
                        struct err *err) {
-    struct row row = row_begin(store, STATEMENT_USER_ROOM_CREATOR);
-    row_put_natural(&row, room->created);
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOM_CREATOR, AS_NATURAL(room->created));
     int found = row_next(&row, err);
     if (found == 1 && !row_uuid(&row, 0, creator)) found = row_damaged(&row, err);
     row_end(&row);
@@ -89,18 +81,15 @@ static int give_rooms(struct row *row, user_room_callback *each, void *context, 
 
 int store_user_rooms(struct store *store, const struct user_room_query *query, user_room_callback *each,
                      void *context, struct err *err) {
-    struct row row = begin_with_uuid(store, STATEMENT_USER_ROOMS, &query->account);
-    row_put_natural(&row, query->after);
-    row_put_natural(&row, query->limit);
-    row_put_number(&row, query->all);
-    row_put_number(&row, query->own_private);
-    row_put_text(&row, query->part);
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOMS, AS_ID(&query->account), AS_NATURAL(query->after),
+                               AS_NATURAL(query->limit), AS_NUMBER(query->all), AS_NUMBER(query->own_private),
+                               AS_TEXT(query->part));
     return give_rooms(&row, each, context, err);
 }
 
 int store_user_rooms_of(struct store *store, const struct uuid *account, user_room_callback *each,
                         void *context, struct err *err) {
-    struct row row = begin_with_uuid(store, STATEMENT_USER_ROOMS_OF, account);
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOMS_OF, AS_ID(account));
     return give_rooms(&row, each, context, err);
 }
 
@@ -108,31 +97,25 @@ int store_user_rooms_of(struct store *store, const struct uuid *account, user_ro
 
 int store_room_member(struct store *store, const struct uuid *room, const struct uuid *account,
                       struct room_member *member, struct err *err) {
-    struct row row = begin_with_uuid(store, STATEMENT_ROOM_MEMBER, account);
-    row_put_bytes(&row, room->bytes, sizeof room->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_MEMBER, AS_ID(account), AS_ID(room));
     int found = row_next(&row, err);
     *member = found == 1 ? member_at(&row, 0) : (struct room_member){0};
     row_end(&row);
     return found < 0 ? -1 : 0;
 }
 
-static struct row begin_members(struct store *store, const struct uuid *room, uint64_t after, unsigned limit,
-                                bool flagged) {
-    struct row row = begin_with_uuid(store, STATEMENT_ROOM_MEMBERS, room);
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
-    row_put_number(&row, flagged);
-    return row;
-}
-
 int store_room_members(struct store *store, const struct uuid *room, uint64_t after, unsigned limit,
                        member_callback *each, void *context, struct err *err) {
-    return give_members(begin_members(store, room, after, limit, false), each, context, err);
+    return give_members(ROW_BEGIN(store, STATEMENT_ROOM_MEMBERS, AS_ID(room), AS_NATURAL(after),
+                                  AS_NATURAL(limit), AS_NUMBER(false)),
+                        each, context, err);
 }
 
 int store_flagged_room_members(struct store *store, const struct uuid *room, uint64_t after, unsigned limit,
                                member_callback *each, void *context, struct err *err) {
-    return give_members(begin_members(store, room, after, limit, true), each, context, err);
+    return give_members(ROW_BEGIN(store, STATEMENT_ROOM_MEMBERS, AS_ID(room), AS_NATURAL(after),
+                                  AS_NATURAL(limit), AS_NUMBER(true)),
+                        each, context, err);
 }
 
 // --- reserved names ------------------------------------------------------------------------------------------
@@ -140,11 +123,9 @@ int store_flagged_room_members(struct store *store, const struct uuid *room, uin
 int store_reserved_room_names(struct store *store, uint64_t after, unsigned limit,
                               bool (*each)(const char *name, uint64_t freed, void *context), void *context,
                               struct err *err) {
-    struct row row = row_begin(store, STATEMENT_ROOM_NAMES);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_NAMES, AS_NATURAL(after), AS_NATURAL(limit));
     char name[LOGIN_MAX_BYTES + 1];
     int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
     while ((more = row_next(&row, err)) == 1) {
         if (!row_text(&row, 1, name, sizeof name)) {
             more = row_damaged(&row, err);
@@ -159,8 +140,7 @@ int store_reserved_room_names(struct store *store, uint64_t after, unsigned limi
 
 int store_room_name_owner(struct store *store, const char *fold, uint64_t *room, struct err *err) {
     int64_t number = 0;
-    struct row row = row_begin(store, STATEMENT_ROOM_NAME_OWNER);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_ROOM_NAME_OWNER, AS_TEXT(fold));
     int found = row_take_number(&row, &number, err);
     *room = (uint64_t)number;
     return found;
@@ -172,7 +152,7 @@ int store_anyone_creates_rooms(struct store *store, struct err *err) {
     struct room_settings settings;
     struct str value = {0};
     if (store_room_settings(store, &settings, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_USER_ROOM_CREATORS);
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOM_CREATORS);
     int anyone = row_next(&row, err);
     if (anyone == 1 && !row_str(&row, 1, &value)) anyone = row_damaged(&row, err);
     value = setting_trim_end(value);

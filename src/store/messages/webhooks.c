@@ -51,35 +51,31 @@ static int give_webhooks(struct row *row, webhook_callback *each, void *context,
 }
 
 int store_webhook(struct store *store, const struct uuid *uuid, struct webhook *webhook, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_WEBHOOK);
-    row_put_id(&row, uuid);
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOK, AS_ID(uuid));
     return take_webhook(&row, webhook, err);
 }
 
 int store_webhook_named(struct store *store, struct str name, struct webhook *webhook, struct err *err) {
     if (!app_name_valid(name)) return 0;
-    struct row row = row_begin(store, STATEMENT_WEBHOOK_NAMED);
-    row_put_str(&row, name);
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOK_NAMED, AS_STR(name));
     return take_webhook(&row, webhook, err);
 }
 
 int store_webhook_incoming(struct store *store, struct str secret, struct webhook *webhook, struct err *err) {
     struct secret_digest digest;
     token_digest(secret, &digest);
-    struct row row = row_begin(store, STATEMENT_WEBHOOK_INCOMING);
-    row_put_bytes(&row, digest.bytes, sizeof digest.bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOK_INCOMING, AS_DIGEST(&digest));
     return take_webhook(&row, webhook, err);
 }
 
 int store_webhooks(struct store *store, webhook_callback *each, void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_WEBHOOKS);
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOKS);
     return give_webhooks(&row, each, context, err);
 }
 
 int store_webhooks_of_room(struct store *store, const struct uuid *room, webhook_callback *each,
                            void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_WEBHOOKS_OF_ROOM);
-    row_put_id(&row, room);
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOKS_OF_ROOM, AS_ID(room));
     return give_webhooks(&row, each, context, err);
 }
 
@@ -101,7 +97,7 @@ static void note_webhook(struct answer *answer, const char *name, const struct u
 
 static enum outcome check_limit(struct store *store, struct answer *answer, struct err *err) {
     static_assert(WEBHOOKS_MOST == 200, "the refusal names the limit");
-    struct row row = row_begin(store, STATEMENT_WEBHOOKS_COUNT);
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOKS_COUNT);
     int64_t count = 0;
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     if (count < WEBHOOKS_MOST) return OUTCOME_DONE;
@@ -123,18 +119,10 @@ enum outcome apply_webhook_add(struct store *store, const struct change *change,
     if (outcome != OUTCOME_DONE) return outcome;
     int rc = webhook_settings_decode(change->value, &settings);
     assert(rc == 0);
-    struct row row = row_begin(store, STATEMENT_WEBHOOK_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_id(&row, &change->uuid);
-    row_put_text(&row, change->label);
-    row_put_number(&row, change->at_ms);
-    row_put_uuid(&row, author_of(change));
-    row_put_number(&row, settings.pause);
-    row_put_uuid(&row, &settings.room);
-    row_put_uuid(&row, &settings.bot);
-    row_put_bytes(&row, settings.secret, sizeof settings.secret);
-    row_put_text(&row, settings.url);
-    rc = row_run(&row, err);
+    rc = STORE_RUN(store, STATEMENT_WEBHOOK_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
+                   AS_TEXT(change->label), AS_NUMBER(change->at_ms), AS_ID_OR_NULL(author_of(change)),
+                   AS_NUMBER(settings.pause), AS_ID_OR_NULL(&settings.room), AS_ID_OR_NULL(&settings.bot),
+                   AS_BYTES(settings.secret, sizeof settings.secret), AS_TEXT(settings.url));
     note_webhook(answer, change->label, &settings.room);
     bool taken = sqlite3_changes(store->db) == 0;
     uint64_t position = uuid_is_nil(&settings.room) ? store->meta.clock + 1 : store->history.last_id;
@@ -152,13 +140,12 @@ static int modify_webhook(struct store *store, const struct change *change, cons
     assert(rc == 0);
     bool repoints = before->outgoing && update.url[0] != '\0';
     bool resumes = update.sets_pause && update.pause == WEBHOOK_ACTIVE;
-    struct row row = row_begin(store, STATEMENT_WEBHOOK_MODIFY);
-    row_put_natural(&row, webhook->created);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_uuid(&row, repoints || resumes ? author_of(change) : &webhook->configured_by);
-    row_put_number(&row, update.sets_pause ? update.pause : before->pause);
-    row_put_text(&row, repoints ? update.url : before->url);
-    return row_run(&row, err) == 0 ? recheck_room(store, &before->room, err) : -1;
+    rc = STORE_RUN(store, STATEMENT_WEBHOOK_MODIFY, err, AS_NATURAL(webhook->created),
+                   AS_NATURAL(store->meta.clock + 1),
+                   AS_ID_OR_NULL(repoints || resumes ? author_of(change) : &webhook->configured_by),
+                   AS_NUMBER(update.sets_pause ? update.pause : before->pause),
+                   AS_TEXT(repoints ? update.url : before->url));
+    return rc == 0 ? recheck_room(store, &before->room, err) : -1;
 }
 
 enum outcome apply_webhook_change(struct store *store, const struct change *change, struct answer *answer,
@@ -171,7 +158,7 @@ enum outcome apply_webhook_change(struct store *store, const struct change *chan
         outcome = OUTCOME_VERSION;
     if (outcome == OUTCOME_DONE) {
         int rc = change->kind == CHANGE_WEBHOOK_DELETE
-                     ? run_with_number(store, STATEMENT_WEBHOOK_DELETE, (int64_t)webhook.created, err)
+                     ? STORE_RUN(store, STATEMENT_WEBHOOK_DELETE, err, AS_NUMBER((int64_t)webhook.created))
                      : modify_webhook(store, change, &webhook, err);
         if (rc == 0 && change->kind == CHANGE_WEBHOOK_DELETE)
             rc = send_cursor_delete(store, &webhook.uuid, err);
@@ -187,11 +174,8 @@ enum outcome apply_webhook_change(struct store *store, const struct change *chan
 // Changes of earlier batch levels lead here too. They still apply equally on all nodes, because no webhook exists
 // until every node has this code.
 int webhooks_revoke(struct store *store, const struct uuid *author, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_WEBHOOKS_REVOKE);
-    row_put_id(&row, author);
-    row_put_number(&row, WEBHOOK_PAUSED_REVOKED);
-    row_put_natural(&row, store->meta.clock + 1);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_WEBHOOKS_REVOKE, err, AS_ID(author), AS_NUMBER(WEBHOOK_PAUSED_REVOKED),
+                     AS_NATURAL(store->meta.clock + 1));
 }
 
 int webhooks_follow_account(struct store *store, const struct account *before, const struct account *after,
@@ -201,15 +185,12 @@ int webhooks_follow_account(struct store *store, const struct account *before, c
 }
 
 int webhooks_follow_private_room(struct store *store, const struct uuid *room, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_WEBHOOKS_OF_OUTSIDERS_PAUSE);
-    row_put_id(&row, room);
-    row_put_number(&row, WEBHOOK_PAUSED_PRIVATE);
-    row_put_natural(&row, store->meta.clock + 1);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_WEBHOOKS_OF_OUTSIDERS_PAUSE, err, AS_ID(room),
+                     AS_NUMBER(WEBHOOK_PAUSED_PRIVATE), AS_NATURAL(store->meta.clock + 1));
 }
 
 int webhooks_pause_restored(struct store *store, struct err *err) {
-    if (run_with_number(store, STATEMENT_WEBHOOKS_RESTORE, WEBHOOK_PAUSED_RESTORED, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_WEBHOOKS_RESTORE, err, AS_NUMBER(WEBHOOK_PAUSED_RESTORED)) != 0) return -1;
     return sqlite3_changes(store->db);
 }
 

@@ -34,8 +34,7 @@ static int next_app(struct row *row, struct app *app, struct err *err) {
 }
 
 int store_app(struct store *store, const struct uuid *uuid, struct app *app, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_APP);
-    row_put_id(&row, uuid);
+    struct row row = ROW_BEGIN(store, STATEMENT_APP, AS_ID(uuid));
     int found = next_app(&row, app, err);
     row_end(&row);
     return found;
@@ -43,8 +42,7 @@ int store_app(struct store *store, const struct uuid *uuid, struct app *app, str
 
 int store_app_named(struct store *store, struct str name, struct app *app, struct err *err) {
     if (!app_name_valid(name)) return 0;
-    struct row row = row_begin(store, STATEMENT_APP_NAMED);
-    row_put_str(&row, name);
+    struct row row = ROW_BEGIN(store, STATEMENT_APP_NAMED, AS_STR(name));
     int found = next_app(&row, app, err);
     row_end(&row);
     return found;
@@ -61,11 +59,9 @@ int store_app_by_client_id(struct store *store, struct str id, struct app *app, 
 
 int store_apps(struct store *store, uint64_t after, unsigned limit,
                bool (*each)(const struct app *app, void *context), void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_APPS);
+    struct row row = ROW_BEGIN(store, STATEMENT_APPS, AS_NATURAL(after), AS_NATURAL(limit));
     struct app app;
     int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
     while ((more = next_app(&row, &app, err)) == 1) {
         count++;
         if (!each(&app, context)) break;
@@ -75,15 +71,13 @@ int store_apps(struct store *store, uint64_t after, unsigned limit,
 }
 
 int store_has_apps(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_APPS_ANY);
+    struct row row = ROW_BEGIN(store, STATEMENT_APPS_ANY);
     return row_exists(&row, err);
 }
 
 int store_retired_secret(struct store *store, struct str name, const struct secret_digest *secret,
                          char app[APP_NAME_MAX + 1], struct err *err) {
-    struct row row = row_begin(store, STATEMENT_RETIRED_SECRET);
-    row_put_str(&row, name);
-    row_put_bytes(&row, secret->bytes, sizeof secret->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_RETIRED_SECRET, AS_STR(name), AS_DIGEST(secret));
     int found = row_next(&row, err);
     if (found == 1 && !row_text(&row, 0, app, APP_NAME_MAX + 1)) found = row_damaged(&row, err);
     row_end(&row);
@@ -94,9 +88,7 @@ int store_retired_secret(struct store *store, struct str name, const struct secr
 
 int store_is_member(struct store *store, const struct uuid *group, const struct account *account,
                     struct err *err) {
-    struct row row = row_begin(store, STATEMENT_IS_MEMBER);
-    row_put_natural(&row, account->created);
-    row_put_bytes(&row, group->bytes, sizeof group->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_IS_MEMBER, AS_NATURAL(account->created), AS_ID(group));
     int found = row_next(&row, err);
     row_end(&row);
     return found;
@@ -104,10 +96,9 @@ int store_is_member(struct store *store, const struct uuid *group, const struct 
 
 int store_group_names_of(struct store *store, const struct account *account,
                          bool (*each)(struct str name, void *context), void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GROUP_NAMES_OF);
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUP_NAMES_OF, AS_NATURAL(account->created));
     struct str name;
     int count = 0, more;
-    row_put_natural(&row, account->created);
     while ((more = row_next(&row, err)) == 1) {
         if (!row_str(&row, 0, &name)) {
             more = row_damaged(&row, err);
@@ -132,10 +123,9 @@ int store_app_admits(struct store *store, const struct app *app, const struct ac
 }
 
 int store_any_app_admits(struct store *store, unsigned flag, const struct account *account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_APPS_FLAGGED);
+    struct row row = ROW_BEGIN(store, STATEMENT_APPS_FLAGGED, AS_NUMBER(flag));
     struct app app;
     int admits = 0, more = 0;
-    row_put_number(&row, flag);
     while (admits == 0 && (more = next_app(&row, &app, err)) == 1)
         admits = store_app_admits(store, &app, account, err);
     row_end(&row);
@@ -145,9 +135,10 @@ int store_any_app_admits(struct store *store, unsigned flag, const struct accoun
 int store_app_unverified(struct store *store, const struct app_settings *settings, unsigned most,
                          int *with_address, struct err *err) {
     bool everyone = (settings->flags & APP_EVERYONE) != 0;
-    struct row row = row_begin(store, everyone ? STATEMENT_UNVERIFIED : STATEMENT_UNVERIFIED_MEMBERS);
-    row_put_natural(&row, most);
-    if (!everyone) row_put_bytes(&row, settings->groups, settings->group_count * sizeof *settings->groups);
+    struct row row =
+        everyone ? ROW_BEGIN(store, STATEMENT_UNVERIFIED, AS_NATURAL(most))
+                 : ROW_BEGIN(store, STATEMENT_UNVERIFIED_MEMBERS, AS_NATURAL(most),
+                             AS_BYTES(settings->groups, settings->group_count * sizeof *settings->groups));
     int count = row_next(&row, err);
     *with_address = count == 1 ? (int)row_number(&row, 1) : 0;
     if (count == 1) count = (int)row_number(&row, 0);
@@ -186,7 +177,7 @@ static void note_app(struct answer *answer, const struct change *change, const c
 
 static enum outcome has_room(struct store *store, struct answer *answer, struct err *err) {
     static_assert(APPS_MOST == 1000, "the refusal names the limit");
-    struct row row = row_begin(store, STATEMENT_APPS_COUNT);
+    struct row row = ROW_BEGIN(store, STATEMENT_APPS_COUNT);
     int found = row_next(&row, err);
     bool full = found == 1 && row_natural(&row, 0) >= APPS_MOST;
     row_end(&row);
@@ -202,15 +193,10 @@ enum outcome apply_app_add(struct store *store, const struct change *change, str
     if (outcome == OUTCOME_DONE) outcome = meet_settings(store, change, &flags, answer, err);
     if (outcome == OUTCOME_DONE) outcome = has_room(store, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    struct row row = row_begin(store, STATEMENT_APP_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_id(&row, &change->uuid);
-    row_put_text(&row, change->label);
-    row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, flags);
-    row_put_bytes(&row, change->value.ptr, change->value.len);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_APP_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
+                  AS_TEXT(change->label), AS_DIGEST(&change->token), AS_NUMBER(change->at_ms),
+                  AS_NUMBER(flags), AS_BYTES(change->value.ptr, change->value.len)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0)
         return refuse_with(answer, OUTCOME_TAKEN,
                            "an application with this name exists, ignoring case; choose another name");
@@ -223,38 +209,29 @@ static int update_app(struct store *store, const struct change *change, const st
     bool secret = change->kind == CHANGE_APP_SECRET;
     // A site's backend has seen the site's app passwords, so they must never open a host, or the reverse.
     if (!secret && ((flags ^ app->settings.flags) & APP_UNIX) != 0 &&
-        store_run_with_id(store, STATEMENT_CREDENTIALS_OF_APP_DROP, &app->uuid, err) != 0)
+        STORE_RUN(store, STATEMENT_CREDENTIALS_OF_APP_DROP, err, AS_ID(&app->uuid)) != 0)
         return -1;
-    struct row row = row_begin(store, secret ? STATEMENT_APP_SECRET : STATEMENT_APP_MODIFY);
-    row_put_natural(&row, app->created);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, change->at_ms);
-    if (secret) {
-        row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
-    } else {
-        row_put_number(&row, flags);
-        row_put_bytes(&row, change->value.ptr, change->value.len);
-    }
-    return row_run(&row, err);
+    if (secret)
+        return STORE_RUN(store, STATEMENT_APP_SECRET, err, AS_NATURAL(app->created),
+                         AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms),
+                         AS_DIGEST(&change->token));
+    return STORE_RUN(store, STATEMENT_APP_MODIFY, err, AS_NATURAL(app->created),
+                     AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms), AS_NUMBER(flags),
+                     AS_BYTES(change->value.ptr, change->value.len));
 }
 
 static int delete_app(struct store *store, const struct app *app, struct err *err) {
-    struct row grants = row_begin(store, STATEMENT_GRANTS_OF_APP_END);
-    row_put_id(&grants, &app->uuid);
+    struct row grants = ROW_BEGIN(store, STATEMENT_GRANTS_OF_APP_END, AS_ID(&app->uuid));
     if (sessions_drop(store, &grants, err) != 0) return -1;
-    if (store_run_with_id(store, STATEMENT_CREDENTIALS_OF_APP_DROP, &app->uuid, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_APP_DELETE);
-    row_put_natural(&row, app->created);
-    return row_run(&row, err);
+    if (STORE_RUN(store, STATEMENT_CREDENTIALS_OF_APP_DROP, err, AS_ID(&app->uuid)) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_APP_DELETE, err, AS_NATURAL(app->created));
 }
 
 static int retire_secret(struct store *store, const struct app *app, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_RETIRED_SECRET_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_text(&row, app->name);
-    row_put_bytes(&row, app->secret.bytes, sizeof app->secret.bytes);
-    if (row_run(&row, err) != 0) return -1;
-    return run_with_number(store, STATEMENT_RETIRED_SECRETS_TRIM, RETIRED_SECRETS_MOST, err);
+    if (STORE_RUN(store, STATEMENT_RETIRED_SECRET_ADD, err, AS_NATURAL(store->meta.clock + 1),
+                  AS_TEXT(app->name), AS_DIGEST(&app->secret)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_RETIRED_SECRETS_TRIM, err, AS_NUMBER(RETIRED_SECRETS_MOST));
 }
 
 enum outcome apply_app_change(struct store *store, const struct change *change, struct answer *answer,
@@ -284,9 +261,8 @@ enum outcome apply_app_change(struct store *store, const struct change *change, 
 
 int store_token_users(struct store *store, const struct uuid *token, struct token_users *users,
                       struct err *err) {
-    struct row row = row_begin(store, STATEMENT_TOKEN_SCOPE);
+    struct row row = ROW_BEGIN(store, STATEMENT_TOKEN_SCOPE, AS_ID(token));
     *users = (struct token_users){0};
-    row_put_id(&row, token);
     int found = row_next(&row, err);
     if (found == 1 && sqlite3_column_type(row.statement, 0) != SQLITE_NULL) {
         users->everyone = sqlite3_column_type(row.statement, 1) == SQLITE_NULL;
@@ -306,13 +282,9 @@ int store_token_acts_for(struct store *store, const struct uuid *token, const st
 }
 
 int token_users_follow(struct store *store, const struct change *change, struct err *err) {
-    bool adds = change->kind != CHANGE_TOKEN_REVOKE;
-    if (adds && !change->signin.act_for_everyone && uuid_is_nil(&change->signin.act_for)) return 0;
-    struct row row = row_begin(store, adds ? STATEMENT_TOKEN_SCOPE_ADD : STATEMENT_TOKEN_SCOPE_DROP);
-    row_put_id(&row, &change->uuid);
-    if (adds && change->signin.act_for_everyone)
-        row_put_nothing(&row);
-    else if (adds)
-        row_put_id(&row, &change->signin.act_for);
-    return row_run(&row, err);
+    if (change->kind == CHANGE_TOKEN_REVOKE)
+        return STORE_RUN(store, STATEMENT_TOKEN_SCOPE_DROP, err, AS_ID(&change->uuid));
+    if (!change->signin.act_for_everyone && uuid_is_nil(&change->signin.act_for)) return 0;
+    return STORE_RUN(store, STATEMENT_TOKEN_SCOPE_ADD, err, AS_ID(&change->uuid),
+                     change->signin.act_for_everyone ? AS_NULL : AS_ID(&change->signin.act_for));
 }

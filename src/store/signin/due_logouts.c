@@ -5,18 +5,11 @@
 #include "store/signin/signin_private.h"
 #include "wire/app.h"
 
-static struct row begin_with_key(struct store *store, enum statement which, const struct logout_key *key) {
-    struct row row = row_begin_with_id(store, which, &key->app);
-    row_put_number(&row, key->at_ms);
-    row_put_id(&row, &key->account);
-    row_put_id(&row, &key->sid);
-    return row;
-}
+#define AS_KEY(key) AS_ID(&(key)->app), AS_NUMBER((key)->at_ms), AS_ID(&(key)->account), AS_ID(&(key)->sid)
 
 int store_next_logout_app(struct store *store, struct uuid *app, int64_t *newest_ms, struct err *err) {
     const struct uuid previous = *app;
-    struct row row = row_begin(store, STATEMENT_DUE_LOGOUT_APP);
-    row_put_uuid(&row, &previous);
+    struct row row = ROW_BEGIN(store, STATEMENT_DUE_LOGOUT_APP, AS_ID_OR_NULL(&previous));
     int found = row_next(&row, err);
     if (found == 1) {
         *newest_ms = row_number(&row, 1);
@@ -28,7 +21,7 @@ int store_next_logout_app(struct store *store, struct uuid *app, int64_t *newest
 
 static int next_key(struct store *store, enum statement which, struct logout_key *key, struct err *err) {
     const struct logout_key previous = *key;
-    struct row row = begin_with_key(store, which, &previous);
+    struct row row = ROW_BEGIN(store, which, AS_KEY(&previous));
     int found = row_next(&row, err);
     if (found == 1) {
         key->at_ms = row_number(&row, 0);
@@ -47,12 +40,12 @@ int store_next_overdue_logout(struct store *store, struct logout_key *key, struc
 }
 
 int store_logout_is_due(struct store *store, const struct logout_key *key, struct err *err) {
-    struct row row = begin_with_key(store, STATEMENT_DUE_LOGOUT, key);
+    struct row row = ROW_BEGIN(store, STATEMENT_DUE_LOGOUT, AS_KEY(key));
     return row_exists(&row, err);
 }
 
 int store_has_logout_urls(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LOGOUT_URLS_ANY);
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUT_URLS_ANY);
     return row_exists(&row, err);
 }
 
@@ -60,7 +53,7 @@ int store_logout_failures(struct store *store,
                           void (*each)(const char *app, const struct send_cursor *status, bool waiting,
                                        void *context),
                           void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LOGOUT_FAILURES);
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUT_FAILURES);
     int more;
     while ((more = row_next(&row, err)) == 1) {
         char name[APP_NAME_MAX + 1];
@@ -89,8 +82,7 @@ enum outcome apply_logouts_finish(struct store *store, const struct change *chan
     for (struct coder coder = {.left = change->value}; coder.left.len > 0;) {
         struct logout_key key = {0};
         logout_key_code(&coder, &key);
-        struct row row = begin_with_key(store, STATEMENT_DUE_LOGOUT_DELETE, &key);
-        if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+        if (STORE_RUN(store, STATEMENT_DUE_LOGOUT_DELETE, err, AS_KEY(&key)) != 0) return OUTCOME_FAILED;
     }
     return OUTCOME_DONE;
 }

@@ -17,7 +17,7 @@ struct former_login {
 static int may_have_former(struct store *store, struct err *err) {
     if (!store->writer || sqlite3_get_autocommit(store->db)) return 1;
     if (store->former_logins == FORMER_LOGINS_UNKNOWN) {
-        struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_ANY);
+        struct row row = ROW_BEGIN(store, STATEMENT_FORMER_LOGIN_ANY);
         int found = row_next(&row, err);
         row_end(&row);
         if (found < 0) return -1;
@@ -29,8 +29,7 @@ static int may_have_former(struct store *store, struct err *err) {
 static int find_former(struct store *store, const char *fold, struct former_login *former, struct err *err) {
     int found = may_have_former(store, err);
     if (found != 1) return found;
-    struct row row = row_begin(store, STATEMENT_FORMER_LOGIN);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_FORMER_LOGIN, AS_TEXT(fold));
     found = row_next(&row, err);
     if (found == 1 &&
         (!row_text(&row, 0, former->login, sizeof former->login) || !row_id(&row, 1, &former->account)))
@@ -79,19 +78,13 @@ int former_login_keep(struct store *store, const struct change *change, const st
     int guarded = store_has_apps(store, err);
     if (guarded <= 0) return guarded;
     store->former_logins = FORMER_LOGINS_SOME;
-    struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_text(&row, fold);
-    row_put_text(&row, account->login);
-    row_put_id(&row, &account->uuid);
-    row_put_number(&row, change->at_ms);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_FORMER_LOGIN_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_TEXT(fold),
+                     AS_TEXT(account->login), AS_ID(&account->uuid), AS_NUMBER(change->at_ms));
 }
 
 int former_login_drop(struct store *store, const char *fold, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_DROP);
-    row_put_text(&row, fold);
-    return row_run(&row, err) != 0 ? -1 : sqlite3_changes(store->db);
+    int rc = STORE_RUN(store, STATEMENT_FORMER_LOGIN_DROP, err, AS_TEXT(fold));
+    return rc != 0 ? -1 : sqlite3_changes(store->db);
 }
 
 enum outcome apply_login_release(struct store *store, const struct change *change, struct answer *answer,

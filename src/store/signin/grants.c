@@ -12,8 +12,7 @@
 // They have their own table, so that a replay fails however the session or grant has ended in the meantime.
 
 int store_was_used(struct store *store, const struct uuid *id, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_USED);
-    row_put_id(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_USED, AS_ID(id));
     return row_exists(&row, err);
 }
 
@@ -26,18 +25,12 @@ enum outcome once_meet(struct store *store, const struct uuid *id, struct answer
 
 int once_note(struct store *store, const struct uuid *id, struct err *err) {
     if (uuid_is_nil(id)) return 0;
-    struct row row = row_begin(store, STATEMENT_USED_ADD);
-    row_put_id(&row, id);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_USED_ADD, err, AS_ID(id));
 }
 
 int once_age(struct store *store, struct err *err) {
-    struct row over = row_begin(store, STATEMENT_USED_OVER);
-    row_put_number(&over, store->meta.elapsed_ms);
-    if (row_run(&over, err) != 0) return -1;
-    struct row begin = row_begin(store, STATEMENT_USED_BEGIN);
-    row_put_number(&begin, store->meta.elapsed_ms + SINGLE_USE_MS);
-    return row_run(&begin, err);
+    if (STORE_RUN(store, STATEMENT_USED_OVER, err, AS_NUMBER(store->meta.elapsed_ms)) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_USED_BEGIN, err, AS_NUMBER(store->meta.elapsed_ms + SINGLE_USE_MS));
 }
 
 // --- lookups -----------------------------------------------------------------------------------------------
@@ -63,8 +56,7 @@ static int next_grant(struct row *row, struct grant *grant, struct account *acco
 
 int store_grant(struct store *store, const struct uuid *id, struct grant *grant, struct account *account,
                 struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GRANT);
-    row_put_id(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_GRANT, AS_ID(id));
     int found = next_grant(&row, grant, account, err);
     row_end(&row);
     return found;
@@ -72,11 +64,10 @@ int store_grant(struct store *store, const struct uuid *id, struct grant *grant,
 
 int store_grants(struct store *store, const struct uuid *account,
                  bool (*each)(const struct grant *grant, void *context), void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GRANTS);
+    struct row row = ROW_BEGIN(store, STATEMENT_GRANTS, AS_ID(account));
     struct grant grant;
     struct account owner;
     int count = 0, more;
-    row_put_id(&row, account);
     while ((more = next_grant(&row, &grant, &owner, err)) == 1) {
         count++;
         if (!each(&grant, context)) break;
@@ -94,19 +85,13 @@ int store_session(struct store *store, const struct uuid *id, struct stored_sess
 // --- changes -----------------------------------------------------------------------------------------------
 
 int grants_sign_out(struct store *store, const struct uuid *session, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GRANTS_SIGN_OUT);
-    row_put_id(&row, session);
-    row_put_number(&row, SCOPE_OFFLINE);
+    struct row row = ROW_BEGIN(store, STATEMENT_GRANTS_SIGN_OUT, AS_ID(session), AS_NUMBER(SCOPE_OFFLINE));
     return sessions_drop(store, &row, err);
 }
 
 int grants_inherit(struct store *store, const struct uuid *from, const struct uuid *to, uint64_t account,
                    struct err *err) {
-    struct row row = row_begin(store, STATEMENT_GRANTS_INHERIT);
-    row_put_id(&row, from);
-    row_put_id(&row, to);
-    row_put_natural(&row, account);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_GRANTS_INHERIT, err, AS_ID(from), AS_ID(to), AS_NATURAL(account));
 }
 
 // Returns 1 if the browser session that the code came from may still sign in to the application, 0 if not, and
@@ -126,11 +111,9 @@ static int authorizes(struct store *store, const struct change *change, struct s
 
 static int evict(struct store *store, const struct change *change, uint64_t account, struct err *err) {
     struct row row =
-        row_begin(store, change->signin.lifetimes ? STATEMENT_SITE_GRANTS_EVICT : STATEMENT_GRANTS_MOST);
-    row_put_natural(&row, account);
-    row_put_id(&row, &change->signin.app);
-    row_put_id(&row, &change->uuid);
-    row_put_number(&row, ACCOUNT_GRANTS_MOST - 1);
+        ROW_BEGIN(store, change->signin.lifetimes ? STATEMENT_SITE_GRANTS_EVICT : STATEMENT_GRANTS_MOST,
+                  AS_NATURAL(account), AS_ID(&change->signin.app), AS_ID(&change->uuid),
+                  AS_NUMBER(ACCOUNT_GRANTS_MOST - 1));
     return sessions_drop(store, &row, err);
 }
 
@@ -146,22 +129,13 @@ enum outcome apply_grant_add(struct store *store, const struct change *change, s
     // A grant has no cookie. Its `secret` is the padded ID, which is the digest of no known token.
     struct secret_digest secret = {0};
     memcpy(secret.bytes, change->uuid.bytes, sizeof change->uuid.bytes);
-    struct row row = row_begin(store, STATEMENT_GRANT_ADD);
-    row_put_id(&row, &change->uuid);
-    row_put_bytes(&row, secret.bytes, sizeof secret.bytes);
-    row_put_number(&row, SESSION_GRANT);
-    row_put_natural(&row, answer->account.created);
-    row_put_text(&row, app.name);
-    row_put_text(&row, change->created_from);
-    row_put_number(&row, change->at_ms);
-    row_put_natural(&row, change->lasts_ms);
-    row_put_id(&row, &app.uuid);
-    row_put_id(&row, &session.id);
-    row_put_number(&row, change->signin.scopes);
-    row_put_number(&row, session.factors);
-    row_put_number(&row, session.made_ms);
-    row_put_number(&row, change->signin.lifetimes);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_GRANT_ADD, err, AS_ID(&change->uuid), AS_DIGEST(&secret),
+                  AS_NUMBER(SESSION_GRANT), AS_NATURAL(answer->account.created), AS_TEXT(app.name),
+                  AS_TEXT(change->created_from), AS_NUMBER(change->at_ms), AS_NATURAL(change->lasts_ms),
+                  AS_ID(&app.uuid), AS_ID(&session.id), AS_NUMBER(change->signin.scopes),
+                  AS_NUMBER(session.factors), AS_NUMBER(session.made_ms),
+                  AS_NUMBER(change->signin.lifetimes)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
     // The change has the address of the application or its proxy, so the event takes that of the browser's sign-in.
@@ -184,12 +158,10 @@ enum outcome apply_grant_refresh(struct store *store, const struct change *chang
     int found = store_grant(store, &change->uuid, &grant, &answer->account, err);
     if (found != 1) return outcome_of(found, OUTCOME_ABSENT);
     if (grant.generation != change->signin.generation) return OUTCOME_VERSION;
-    struct row row = row_begin(store, STATEMENT_GRANT_REFRESH);
-    row_put_id(&row, &change->uuid);
-    row_put_natural(&row, grant.generation + change->signin.rotates);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, change->extension.keeps_spent);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_GRANT_REFRESH, err, AS_ID(&change->uuid),
+                  AS_NATURAL(grant.generation + change->signin.rotates), AS_NUMBER(change->at_ms),
+                  AS_NUMBER(change->extension.keeps_spent)) != 0)
+        return OUTCOME_FAILED;
     struct app app;
     found = store_app(store, &grant.app, &app, err);
     if (found == 1) found = logouts_record(store, change, &app, &answer->account, err);

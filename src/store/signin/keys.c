@@ -7,9 +7,8 @@
 
 int store_keys(struct store *store, int64_t now_ms, bool (*each)(const struct stored_key *key, void *context),
                void *context, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_KEYS);
+    struct row row = ROW_BEGIN(store, STATEMENT_KEYS, AS_NUMBER(now_ms));
     int count = 0, more;
-    row_put_number(&row, now_ms);
     while ((more = row_next(&row, err)) == 1) {
         struct stored_key key = {.kind = (enum key_kind)row_number(&row, 1),
                                  .created = row_natural(&row, 2),
@@ -41,18 +40,14 @@ static bool count_key(const struct stored_key *key, void *context) {
 
 static int withdraw(struct store *store, enum key_kind kind, uint64_t revision, int64_t at_ms,
                     struct err *err) {
-    struct row row = row_begin(store, STATEMENT_KEYS_WITHDRAW);
-    row_put_number(&row, kind);
-    row_put_natural(&row, revision);
-    row_put_number(&row, at_ms);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_KEYS_WITHDRAW, err, AS_NUMBER(kind), AS_NATURAL(revision),
+                     AS_NUMBER(at_ms));
 }
 
 // Deletes the keys that are withdrawn, so that a node whose clock is behind cannot use them.
 static enum outcome purge(struct store *store, const struct change *change, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_KEYS_PURGE);
-    row_put_number(&row, change->at_ms);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_KEYS_PURGE, err, AS_NUMBER(change->at_ms));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 static int add_key(struct store *store, const struct change *change, enum key_kind kind, struct str bytes,
@@ -60,14 +55,9 @@ static int add_key(struct store *store, const struct change *change, enum key_ki
     const struct signin_fields *signin = &change->signin;
     if (!signin->unless_present && withdraw(store, kind, store->meta.clock, signin->withdraw_ms, err) != 0)
         return -1;
-    struct row row = row_begin(store, STATEMENT_KEY_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, kind);
-    row_put_id(&row, &change->uuid);
-    row_put_number(&row, signin->signs_from_ms);
-    row_put_number(&row, INT64_MAX);
-    row_put_bytes(&row, bytes.ptr, bytes.len);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_KEY_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_NUMBER(kind),
+                     AS_ID(&change->uuid), AS_NUMBER(signin->signs_from_ms), AS_NUMBER(INT64_MAX),
+                     AS_BYTES(bytes.ptr, bytes.len));
 }
 
 enum outcome apply_keys_add(struct store *store, const struct change *change, struct answer *answer,

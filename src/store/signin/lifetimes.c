@@ -66,15 +66,11 @@ int lifetimes_follow_setting(struct store *store, const struct change *change, s
     struct session_lifetimes lifetimes;
     if (!change->signin.lifetimes) return 0;
     if (store_lifetimes(store, &lifetimes, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_SESSIONS_SHORTEN);
-    row_put_number(&row, lifetimes.length_ms);
-    row_put_number(&row, lifetimes.keep_ms);
-    row_put_number(&row, lifetimes.max_ms);
-    row_put_number(&row, SESSION_BROWSER);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, EXTENSIONS_PER_KEEP);
-    if (row_run(&row, err) != 0) return -1;
-    return store_run(store, STATEMENT_SITE_GRANTS_SHORTEN, err);
+    if (STORE_RUN(store, STATEMENT_SESSIONS_SHORTEN, err, AS_NUMBER(lifetimes.length_ms),
+                  AS_NUMBER(lifetimes.keep_ms), AS_NUMBER(lifetimes.max_ms), AS_NUMBER(SESSION_BROWSER),
+                  AS_NUMBER(change->at_ms), AS_NUMBER(EXTENSIONS_PER_KEEP)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_SITE_GRANTS_SHORTEN, err);
 }
 
 // --- sessions ----------------------------------------------------------------------------------------------
@@ -97,9 +93,7 @@ int lifetime_start(struct store *store, const struct change *change, struct stor
 }
 
 int site_grants_follow(struct store *store, const struct uuid *session, int64_t now_ms, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_SITE_GRANTS_FOLLOW, session);
-    row_put_number(&row, now_ms);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SITE_GRANTS_FOLLOW, err, AS_ID(session), AS_NUMBER(now_ms));
 }
 
 enum outcome apply_session_extend(struct store *store, const struct change *change, struct answer *answer,
@@ -111,11 +105,9 @@ enum outcome apply_session_extend(struct store *store, const struct change *chan
     if (change->at_ms >= session_ends_at(&session)) return OUTCOME_ABSENT;
     if (change->at_ms < session_extends_at(&session)) return OUTCOME_VERSION;
     if (store_lifetimes(store, &lifetimes, err) != 0) return OUTCOME_FAILED;
-    struct row row = row_begin_with_id(store, STATEMENT_SESSION_EXTEND, &change->uuid);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, shorter(change->at_ms - session.made_ms + lifetimes.keep_ms, lifetimes.max_ms));
-    row_put_number(&row, lifetimes.keep_ms);
-    return row_run(&row, err) == 0 && site_grants_follow(store, &change->uuid, change->at_ms, err) == 0
-               ? OUTCOME_DONE
-               : OUTCOME_FAILED;
+    int64_t lasts_ms = shorter(change->at_ms - session.made_ms + lifetimes.keep_ms, lifetimes.max_ms);
+    if (STORE_RUN(store, STATEMENT_SESSION_EXTEND, err, AS_ID(&change->uuid), AS_NUMBER(change->at_ms),
+                  AS_NUMBER(lasts_ms), AS_NUMBER(lifetimes.keep_ms)) != 0)
+        return OUTCOME_FAILED;
+    return site_grants_follow(store, &change->uuid, change->at_ms, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -19,9 +19,7 @@
 
 int links_end(struct store *store, uint64_t account, struct err *err) {
     if (store->meta.sessions == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_LINKS_END);
-    row_put_natural(&row, account);
-    row_put_number(&row, SESSION_LINK);
+    struct row row = ROW_BEGIN(store, STATEMENT_LINKS_END, AS_NATURAL(account), AS_NUMBER(SESSION_LINK));
     return sessions_drop(store, &row, err);
 }
 
@@ -29,9 +27,7 @@ int links_revoke(struct store *store, const struct uuid *issuer, struct err *err
     char text[UUID_TEXT_SIZE];
     if (store->meta.sessions == 0) return 0;
     uuid_format(issuer, text);
-    struct row row = row_begin(store, STATEMENT_LINKS_REVOKE);
-    row_put_text(&row, text);
-    row_put_number(&row, SESSION_LINK);
+    struct row row = ROW_BEGIN(store, STATEMENT_LINKS_REVOKE, AS_TEXT(text), AS_NUMBER(SESSION_LINK));
     return sessions_drop(store, &row, err);
 }
 
@@ -39,14 +35,13 @@ int links_follow(struct store *store, const struct change *change, const struct 
                  const struct account *after, struct err *err) {
     if (after != NULL &&
         (strcmp(after->email, before->email) != 0 || (before->verified && !after->verified))) {
-        struct row row = row_begin(store, STATEMENT_LINKS_MAILED_END);
-        row_put_natural(&row, before->created);
+        struct row row = ROW_BEGIN(store, STATEMENT_LINKS_MAILED_END, AS_NATURAL(before->created));
         if (sessions_drop(store, &row, err) != 0) return -1;
     }
     bool revoked = after == NULL || !after->admin || (after->disabled && !before->disabled) ||
                    after->credential_version != before->credential_version;
     if (before->admin && revoked &&
-        store_run_with_id(store, STATEMENT_SIGNUPS_REVOKE, &before->uuid, err) != 0)
+        STORE_RUN(store, STATEMENT_SIGNUPS_REVOKE, err, AS_ID(&before->uuid)) != 0)
         return -1;
     if (!change->strict) return 0;
     if (after != NULL && ((after->admin && !before->admin) || strcmp(after->email, before->email) != 0) &&
@@ -86,11 +81,9 @@ enum outcome link_permit(struct store *store, const struct change *change, const
                            TRANSLATABLE("the account's e-mail address has changed; try again"));
     if (!link_is_forgotten_password(change)) return OUTCOME_DONE;
     if (!account->verified || account->admin) return OUTCOME_FORBIDDEN;
-    struct row row = row_begin(store, STATEMENT_LINK_RECENT);
-    row_put_natural(&row, account->created);
-    row_put_text(&row, LINK_BY_MAIL);
-    row_put_number(&row, change->at_ms - LINK_BY_MAIL_PAUSE_MS);
-    row_put_number(&row, SESSION_LINK);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_LINK_RECENT, AS_NATURAL(account->created), AS_TEXT(LINK_BY_MAIL),
+                  AS_NUMBER(change->at_ms - LINK_BY_MAIL_PAUSE_MS), AS_NUMBER(SESSION_LINK));
     int recent = row_exists(&row, err);
     return outcome_of(recent < 0 ? -1 : !recent, OUTCOME_TAKEN);
 }
@@ -126,9 +119,7 @@ int link_spend(struct store *store, const struct change *change, const struct li
     if (!use->verifies) return 0;
     if (session_delete(store, &change->link, err) != 0) return -1;
     // The address stays unverified if another account has verified it.
-    struct row row = row_begin(store, STATEMENT_ADDRESS_VERIFY);
-    row_put_natural(&row, account->created);
-    if (row_run(&row, err) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_ADDRESS_VERIFY, err, AS_NATURAL(account->created)) != 0) return -1;
     account->verified = sqlite3_changes(store->db) > 0;
     return 0;
 }

@@ -7,31 +7,18 @@
 
 #define EXPIRY_ROWS_MAX 1000 // One tick removes at most this many rows, so that other writes do not wait.
 
+#define AS_SELECTION(selection)                                                                              \
+    AS_ID(&(selection)->account), AS_ID_OR_NULL(&(selection)->app), AS_ID_OR_NULL(&(selection)->sid)
+
 static bool has_url(const struct app *app) {
     return app->settings.backchannel_logout[0] != '\0';
-}
-
-static struct row begin_with_selection(struct store *store, enum statement which,
-                                       const struct logout_selection *selection) {
-    struct row row = row_begin_with_id(store, which, &selection->account);
-    row_put_uuid(&row, &selection->app);
-    row_put_uuid(&row, &selection->sid);
-    return row;
-}
-
-// Binds `at_ms` and `until_ms` as the last two parameters, and runs the statement.
-static int run_with_times(struct row *row, const struct change *change, int64_t lasts_ms, struct err *err) {
-    row_put_number(row, change->at_ms);
-    row_put_number(row, row->store->meta.elapsed_ms + lasts_ms);
-    return row_run(row, err);
 }
 
 // --- lookups -----------------------------------------------------------------------------------------------
 
 int store_logouts_of(struct store *store, const struct uuid *account, const struct uuid *app,
                      struct logout_counts *counts, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_LOGOUTS_COUNT, account);
-    row_put_id(&row, app);
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUTS_COUNT, AS_ID(account), AS_ID(app));
     int found = row_next(&row, err);
     if (found == 1)
         *counts = (struct logout_counts){(unsigned)row_natural(&row, 0), (unsigned)row_natural(&row, 1)};
@@ -40,12 +27,12 @@ int store_logouts_of(struct store *store, const struct uuid *account, const stru
 }
 
 int store_has_open_logouts(struct store *store, const struct logout_selection *selection, struct err *err) {
-    struct row row = begin_with_selection(store, STATEMENT_LOGOUTS_OPEN, selection);
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUTS_OPEN, AS_SELECTION(selection));
     return row_exists(&row, err);
 }
 
 int store_has_logouts(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LOGOUTS_ANY);
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUTS_ANY);
     return row_exists(&row, err);
 }
 
@@ -54,8 +41,7 @@ int store_has_logouts(struct store *store, struct err *err) {
 static int next_id(struct store *store, enum statement which, const struct uuid *key, struct uuid *id,
                    struct err *err) {
     const struct uuid after = *id;
-    struct row row = row_begin_with_id(store, which, key);
-    row_put_id(&row, &after);
+    struct row row = ROW_BEGIN(store, which, AS_ID(key), AS_ID(&after));
     int found = row_next(&row, err);
     if (found == 1 && !row_id(&row, 0, id)) found = row_damaged(&row, err);
     row_end(&row);
@@ -66,9 +52,8 @@ static int next_id(struct store *store, enum statement which, const struct uuid 
 
 static int record_grants(struct store *store, const struct change *change, enum statement which,
                          struct err *err) {
-    struct row row = row_begin_with_id(store, which, &change->uuid);
-    row_put_number(&row, SCOPE_OFFLINE);
-    return run_with_times(&row, change, LOGOUT_OPEN_MS, err);
+    return STORE_RUN(store, which, err, AS_ID(&change->uuid), AS_NUMBER(SCOPE_OFFLINE),
+                     AS_NUMBER(change->at_ms), AS_NUMBER(store->meta.elapsed_ms + LOGOUT_OPEN_MS));
 }
 
 int logouts_record(struct store *store, const struct change *change, const struct app *app,
@@ -81,17 +66,15 @@ int logouts_record(struct store *store, const struct change *change, const struc
         store_logouts_of(store, &account->uuid, &app->uuid, &counts, err) != 0)
         return -1;
     if (counts.open + counts.due <= LOGOUTS_MOST) return 0;
-    struct row row = row_begin_with_id(store, STATEMENT_LOGOUT_EVICT, &account->uuid);
-    row_put_id(&row, &app->uuid);
-    row_put_natural(&row, account->created);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_LOGOUT_EVICT, err, AS_ID(&account->uuid), AS_ID(&app->uuid),
+                     AS_NATURAL(account->created));
 }
 
 int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err) {
     if (cleanup_is_suspended(store, CLEANUP_LOGOUTS)) return 1;
     int found = store_has_logouts(store, err);
-    if (found == 1 &&
-        run_with_numbers(store, STATEMENT_LOGOUTS_EXPIRE, elapsed_ms, EXPIRY_ROWS_MAX, err) != 0)
+    if (found == 1 && STORE_RUN(store, STATEMENT_LOGOUTS_EXPIRE, err, AS_NUMBER(elapsed_ms),
+                                AS_NUMBER(EXPIRY_ROWS_MAX)) != 0)
         found = -1;
     return cleanup_result(store, CLEANUP_LOGOUTS, found);
 }
@@ -100,17 +83,15 @@ int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err) {
 
 int logouts_mark(struct store *store, const struct change *change, struct logout_selection selection,
                  struct err *err) {
-    struct row row = begin_with_selection(store, STATEMENT_LOGOUTS_MARK, &selection);
-    return run_with_times(&row, change, LOGOUT_RETRY_MS, err);
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK, err, AS_SELECTION(&selection), AS_NUMBER(change->at_ms),
+                     AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
 }
 
 int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,
                            struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LOGOUTS_MARK_PASSKEY);
-    row_put_natural(&row, account);
-    row_put_number(&row, FACTOR_PASSKEY);
-    row_put_id(&row, &change->member);
-    return run_with_times(&row, change, LOGOUT_RETRY_MS, err);
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_PASSKEY, err, AS_NATURAL(account),
+                     AS_NUMBER(FACTOR_PASSKEY), AS_ID(&change->member), AS_NUMBER(change->at_ms),
+                     AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
 }
 
 static int check_admission(struct store *store, const struct change *change, const struct app *app,
@@ -169,7 +150,7 @@ int logouts_follow_app(struct store *store, const struct change *change, const s
     int found = store_app(store, &before->uuid, &app, err);
     if (found < 0) return -1;
     if (found == 0 || !has_url(&app))
-        return has_url(before) ? store_run_with_id(store, STATEMENT_LOGOUTS_OF_APP_DROP, &before->uuid, err)
+        return has_url(before) ? STORE_RUN(store, STATEMENT_LOGOUTS_OF_APP_DROP, err, AS_ID(&before->uuid))
                                : 0;
     if (has_url(before) && admit_same_users(&before->settings, &app.settings)) return 0;
     if (!has_url(before) && record_grants(store, change, STATEMENT_LOGOUTS_OF_APP_RECORD, err) != 0)

@@ -12,16 +12,10 @@ static_assert(PUSH_SUBSCRIPTIONS_MAX >= ACCOUNT_SESSIONS_MOST, "every session mu
 
 const struct uuid push_cursor_id = {{'p', 'u', 's', 'h'}};
 
-static struct row begin_with_id(struct store *store, enum statement which, const struct uuid *id) {
-    struct row row = row_begin(store, which);
-    row_put_id(&row, id);
-    return row;
-}
-
 // --- reading ------------------------------------------------------------------------------------------------
 
 int store_push_key(struct store *store, struct push_key *key, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PUSH_KEY);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_KEY);
     int found = row_next(&row, err);
     if (found == 1 && !row_bytes(&row, 0, key, sizeof *key)) found = row_damaged(&row, err);
     row_end(&row);
@@ -29,7 +23,7 @@ int store_push_key(struct store *store, struct push_key *key, struct err *err) {
 }
 
 int store_push_any(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PUSH_ANY);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_ANY);
     return row_exists(&row, err);
 }
 
@@ -50,7 +44,7 @@ static int next_subscription(struct row *row, struct push_subscription *subscrip
 
 static int find(struct store *store, enum statement which, const struct uuid *id,
                 struct push_subscription *subscription, struct err *err) {
-    struct row row = begin_with_id(store, which, id);
+    struct row row = ROW_BEGIN(store, which, AS_ID(id));
     int found = next_subscription(&row, subscription, err);
     row_end(&row);
     return found;
@@ -69,7 +63,7 @@ int store_push_of_session(struct store *store, const struct uuid *session,
 int store_push_of_account(struct store *store, const struct uuid *account,
                           bool (*each)(const struct push_subscription *subscription, void *context),
                           void *context, struct err *err) {
-    struct row row = begin_with_id(store, STATEMENT_PUSH_OF_ACCOUNT, account);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_OF_ACCOUNT, AS_ID(account));
     struct push_subscription subscription;
     int count = 0, more;
     while ((more = next_subscription(&row, &subscription, err)) == 1) {
@@ -81,22 +75,20 @@ int store_push_of_account(struct store *store, const struct uuid *account,
 }
 
 int store_push_accounts_in_room(struct store *store, int64_t room, struct buf *accounts, struct err *err) {
-    struct row row =
-        row_begin(store, room == ROOM_GENERAL ? STATEMENT_PUSH_ACCOUNTS : STATEMENT_PUSH_ACCOUNTS_OF_MEMBERS);
-    if (room != ROOM_GENERAL) row_put_number(&row, room);
+    struct row row = room == ROOM_GENERAL
+                         ? ROW_BEGIN(store, STATEMENT_PUSH_ACCOUNTS)
+                         : ROW_BEGIN(store, STATEMENT_PUSH_ACCOUNTS_OF_MEMBERS, AS_NUMBER(room));
     return row_append_uuids(&row, accounts, err);
 }
 
 int store_push_accounts_wanting_all(struct store *store, const struct uuid *room, struct buf *accounts,
                                     struct err *err) {
-    struct row row = begin_with_id(store, STATEMENT_PUSH_ACCOUNTS_OF_LEVEL, room);
-    row_put_number(&row, NOTIFY_ALL);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_ACCOUNTS_OF_LEVEL, AS_ID(room), AS_NUMBER(NOTIFY_ALL));
     return row_append_uuids(&row, accounts, err);
 }
 
 int store_push_next_removed(struct store *store, uint64_t *position, struct uuid *id, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PUSH_REMOVED);
-    row_put_natural(&row, *position);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_REMOVED, AS_NATURAL(*position));
     int found = row_next(&row, err);
     if (found == 1 && !row_id(&row, 0, id)) found = row_damaged(&row, err);
     if (found == 1) *position = row_natural(&row, 1);
@@ -115,8 +107,7 @@ static enum outcome change_row(struct row *row, enum outcome otherwise, struct e
 enum outcome apply_push_key(struct store *store, const struct change *change, struct answer *answer,
                             struct err *err) {
     (void)answer;
-    struct row row = row_begin(store, STATEMENT_PUSH_KEY_ADD);
-    row_put_bytes(&row, change->value.ptr, change->value.len);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_KEY_ADD, AS_BYTES(change->value.ptr, change->value.len));
     return change_row(&row, OUTCOME_TAKEN, err);
 }
 
@@ -129,20 +120,14 @@ static int start_cursor(struct store *store, struct err *err) {
 
 static int add_subscription(struct store *store, const struct uuid *id, uint64_t account,
                             const struct push_device *device, struct err *err) {
-    struct row replace = begin_with_id(store, STATEMENT_PUSH_REPLACE, &device->session);
-    row_put_text(&replace, device->endpoint);
-    if (row_run(&replace, err) != 0) return -1;
-    struct row add = begin_with_id(store, STATEMENT_PUSH_ADD, id);
-    row_put_natural(&add, account);
-    row_put_id(&add, &device->session);
-    row_put_text(&add, device->endpoint);
-    row_put_bytes(&add, device->public_key, sizeof device->public_key);
-    row_put_bytes(&add, device->auth, sizeof device->auth);
-    if (row_run(&add, err) != 0) return -1;
-    struct row trim = row_begin(store, STATEMENT_PUSH_TRIM);
-    row_put_natural(&trim, account);
-    row_put_number(&trim, PUSH_SUBSCRIPTIONS_MAX);
-    return row_run(&trim, err);
+    if (STORE_RUN(store, STATEMENT_PUSH_REPLACE, err, AS_ID(&device->session), AS_TEXT(device->endpoint)) !=
+        0)
+        return -1;
+    if (STORE_RUN(store, STATEMENT_PUSH_ADD, err, AS_ID(id), AS_NATURAL(account), AS_ID(&device->session),
+                  AS_TEXT(device->endpoint), AS_BYTES(device->public_key, sizeof device->public_key),
+                  AS_BYTES(device->auth, sizeof device->auth)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_PUSH_TRIM, err, AS_NATURAL(account), AS_NUMBER(PUSH_SUBSCRIPTIONS_MAX));
 }
 
 enum outcome apply_push_subscribe(struct store *store, const struct change *change, struct answer *answer,
@@ -155,7 +140,7 @@ enum outcome apply_push_subscribe(struct store *store, const struct change *chan
     assert(valid); // change_decode has checked the value.
     int found = session_by_id(store, &device.session, &session, &account, err);
     if (found != 1 || session.kind != SESSION_BROWSER) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
-    struct row used = begin_with_id(store, STATEMENT_PUSH_ID_USED, &change->uuid);
+    struct row used = ROW_BEGIN(store, STATEMENT_PUSH_ID_USED, AS_ID(&change->uuid));
     found = row_exists(&used, err);
     if (found != 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_TAKEN;
     return start_cursor(store, err) == 0 &&
@@ -167,38 +152,31 @@ enum outcome apply_push_subscribe(struct store *store, const struct change *chan
 enum outcome apply_push_remove(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     (void)answer;
-    struct row row = begin_with_id(store, STATEMENT_PUSH_REMOVE, &change->uuid);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_REMOVE, AS_ID(&change->uuid));
     return change_row(&row, OUTCOME_ABSENT, err);
 }
 
 enum outcome apply_push_remind(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     (void)answer;
-    struct row row = begin_with_id(store, STATEMENT_PUSH_REMIND, &change->uuid);
-    row_put_number(&row, change->at_ms);
+    struct row row = ROW_BEGIN(store, STATEMENT_PUSH_REMIND, AS_ID(&change->uuid), AS_NUMBER(change->at_ms));
     return change_row(&row, OUTCOME_ABSENT, err);
 }
 
 // --- following sessions and accounts ------------------------------------------------------------------------
 
 int push_lapse_expired(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PUSH_LAPSE);
-    row_put_number(&row, store->meta.elapsed_ms);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_PUSH_LAPSE, err, AS_NUMBER(store->meta.elapsed_ms));
 }
 
 int push_lapse_all(struct store *store, struct err *err) {
-    return store_run(store, STATEMENT_PUSH_LAPSE_ALL, err);
+    return STORE_RUN(store, STATEMENT_PUSH_LAPSE_ALL, err);
 }
 
 int push_inherit(struct store *store, const struct uuid *from, const struct uuid *to, struct err *err) {
-    struct row row = begin_with_id(store, STATEMENT_PUSH_INHERIT, from);
-    row_put_id(&row, to);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_PUSH_INHERIT, err, AS_ID(from), AS_ID(to));
 }
 
 int push_drop_account(struct store *store, uint64_t account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PUSH_DROP_ACCOUNT);
-    row_put_natural(&row, account);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_PUSH_DROP_ACCOUNT, err, AS_NATURAL(account));
 }

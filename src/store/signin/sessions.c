@@ -31,8 +31,7 @@ static bool copy_session(struct row *row, struct stored_session *session, struct
 
 int store_find_session(struct store *store, const struct secret_digest *secret,
                        struct stored_session *session, struct account *account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SESSION);
-    row_put_bytes(&row, secret->bytes, sizeof secret->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSION, AS_DIGEST(secret));
     int found = row_next(&row, err);
     if (found == 1 && !copy_session(&row, session, account)) found = row_damaged(&row, err);
     row_end(&row);
@@ -50,17 +49,16 @@ static int read_session(struct row row, struct stored_session *session, struct a
 
 int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,
                   struct account *account, struct err *err) {
-    return read_session(row_begin_with_id(store, STATEMENT_SESSION_BY_ID, id), session, account, err);
+    return read_session(ROW_BEGIN(store, STATEMENT_SESSION_BY_ID, AS_ID(id)), session, account, err);
 }
 
 int store_session_by_sid(struct store *store, const struct uuid *sid, struct stored_session *session,
                          struct account *account, struct err *err) {
-    return read_session(row_begin_with_id(store, STATEMENT_SESSION_BY_SID, sid), session, account, err);
+    return read_session(ROW_BEGIN(store, STATEMENT_SESSION_BY_SID, AS_ID(sid)), session, account, err);
 }
 
 int session_owner(struct store *store, const struct uuid *id, bool *of_admin, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SESSION_OWNER);
-    row_put_bytes(&row, id->bytes, sizeof id->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSION_OWNER, AS_ID(id));
     int found = row_next(&row, err);
     *of_admin = found == 1 && row_number(&row, 0);
     row_end(&row);
@@ -70,11 +68,10 @@ int session_owner(struct store *store, const struct uuid *id, bool *of_admin, st
 int store_sessions(struct store *store, const struct uuid *account,
                    bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SESSIONS);
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSIONS, AS_ID(account));
     struct stored_session session;
     struct account owner;
     int count = 0, more;
-    row_put_bytes(&row, account->bytes, sizeof account->bytes);
     while ((more = row_next(&row, err)) == 1) {
         if (!copy_session(&row, &session, &owner)) {
             more = row_damaged(&row, err);
@@ -96,8 +93,7 @@ int sessions_drop(struct store *store, struct row *row, struct err *err) {
 }
 
 int session_delete(struct store *store, const struct uuid *id, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SESSION_END);
-    row_put_id(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSION_END, AS_ID(id));
     return sessions_drop(store, &row, err);
 }
 
@@ -107,68 +103,54 @@ int sessions_end(struct store *store, const struct change *change, const struct 
         logouts_mark(store, change, (struct logout_selection){.account = account->uuid}, err) != 0)
         return -1;
     if (store->meta.sessions == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_SESSIONS_END);
-    row_put_natural(&row, account->created);
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSIONS_END, AS_NATURAL(account->created));
     return sessions_drop(store, &row, err);
 }
 
 int sessions_age(struct store *store, struct err *err) {
     if (push_lapse_expired(store, err) != 0) return -1;
-    struct row over = row_begin(store, STATEMENT_SESSIONS_OVER);
-    row_put_number(&over, store->meta.elapsed_ms);
+    struct row over = ROW_BEGIN(store, STATEMENT_SESSIONS_OVER, AS_NUMBER(store->meta.elapsed_ms));
     if (sessions_drop(store, &over, err) != 0 || once_age(store, err) != 0) return -1;
-    struct row begin = row_begin(store, STATEMENT_SESSIONS_BEGIN);
-    row_put_number(&begin, store->meta.elapsed_ms);
-    return row_run(&begin, err);
+    return STORE_RUN(store, STATEMENT_SESSIONS_BEGIN, err, AS_NUMBER(store->meta.elapsed_ms));
 }
 
 int sessions_forget(struct store *store, struct err *err) {
     if (push_lapse_all(store, err) != 0) return -1;
     store->changed |= store->meta.sessions > 0;
     store->meta.sessions = 0;
-    return store_run(store, STATEMENT_SESSIONS_FORGET, err);
+    return STORE_RUN(store, STATEMENT_SESSIONS_FORGET, err);
 }
 
 // --- changes ----------------------------------------------------------------------------------------------
 
 static int keep_few(struct store *store, uint64_t account, const struct change *change, struct err *err) {
     bool only_one = (change->strict && change->session == SESSION_LINK) || change->session == SESSION_VERIFY;
+    int64_t most = only_one ? 1 : ACCOUNT_SESSIONS_MOST;
     struct row row =
-        row_begin(store, change->signin.lifetimes ? STATEMENT_SESSIONS_EVICT : STATEMENT_SESSIONS_MOST);
-    row_put_natural(&row, account);
-    row_put_number(&row, change->session);
-    row_put_number(&row, only_one ? 1 : ACCOUNT_SESSIONS_MOST);
-    if (change->signin.lifetimes) {
-        row_put_id(&row, &change->uuid);
-        row_put_number(&row, change->at_ms);
-    }
+        change->signin.lifetimes
+            ? ROW_BEGIN(store, STATEMENT_SESSIONS_EVICT, AS_NATURAL(account), AS_NUMBER(change->session),
+                        AS_NUMBER(most), AS_ID(&change->uuid), AS_NUMBER(change->at_ms))
+            : ROW_BEGIN(store, STATEMENT_SESSIONS_MOST, AS_NATURAL(account), AS_NUMBER(change->session),
+                        AS_NUMBER(most));
     return sessions_drop(store, &row, err);
 }
 
 // Anybody can request a "forgot password" link, so it replaces only links of its own sort and never an admin's.
 static int keep_one_reset(struct store *store, uint64_t account, const struct change *change,
                           struct err *err) {
-    struct row row = row_begin(store, STATEMENT_LINKS_OTHERS_END);
-    row_put_natural(&row, account);
-    row_put_text(&row, LINK_BY_MAIL);
-    row_put_number(&row, SESSION_LINK);
-    row_put_id(&row, &change->uuid);
+    struct row row = ROW_BEGIN(store, STATEMENT_LINKS_OTHERS_END, AS_NATURAL(account), AS_TEXT(LINK_BY_MAIL),
+                               AS_NUMBER(SESSION_LINK), AS_ID(&change->uuid));
     return sessions_drop(store, &row, err);
 }
 
 int session_note(struct store *store, const struct uuid *id, unsigned factors, const char *mailed_to,
                  struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SESSION_DETAILS);
-    row_put_id(&row, id);
-    row_put_number(&row, factors);
-    row_put_fold(&row, mailed_to);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SESSION_DETAILS, err, AS_ID(id), AS_NUMBER(factors),
+                     AS_TEXT_OR_NULL(mailed_to));
 }
 
 static int set_sid(struct store *store, const struct uuid *id, const struct uuid *sid, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_SESSION_SID, id);
-    row_put_id(&row, sid);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SESSION_SID, err, AS_ID(id), AS_ID(sid));
 }
 
 static int log_out_session(struct store *store, const struct change *change,
@@ -252,18 +234,12 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (outcome != OUTCOME_DONE) return outcome;
     if (lifetime_start(store, change, &session, err) != 0) return OUTCOME_FAILED;
     bool forgotten = link_is_forgotten_password(change);
-    struct row row = row_begin(store, STATEMENT_SESSION_ADD);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
-    row_put_number(&row, change->session);
-    row_put_natural(&row, account.created);
-    row_put_text(&row, forgotten ? LINK_BY_MAIL : change->label);
-    row_put_text(&row, change->created_from);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, session.lasts_ms);
-    row_put_number(&row, session.kept);
-    row_put_number(&row, session.keep_ms);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_SESSION_ADD, err, AS_ID(&change->uuid), AS_DIGEST(&change->token),
+                  AS_NUMBER(change->session), AS_NATURAL(account.created),
+                  AS_TEXT(forgotten ? LINK_BY_MAIL : change->label), AS_TEXT(change->created_from),
+                  AS_NUMBER(change->at_ms), AS_NUMBER(session.lasts_ms), AS_NUMBER(session.kept),
+                  AS_NUMBER(session.keep_ms)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
     if (record_session(store, change, &account, err) != 0) return OUTCOME_FAILED;

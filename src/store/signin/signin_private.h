@@ -22,10 +22,6 @@ static inline enum outcome outcome_of(int found, enum outcome otherwise) {
     return found > 0 ? OUTCOME_DONE : otherwise;
 }
 
-static inline void row_put_id(struct row *row, const struct uuid *id) {
-    row_put_bytes(row, id->bytes, sizeof id->bytes);
-}
-
 static inline bool row_id(struct row *row, int column, struct uuid *id) {
     return row_bytes(row, column, id->bytes, sizeof id->bytes);
 }

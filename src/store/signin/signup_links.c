@@ -2,10 +2,6 @@
 #include "store/signin/apps.h"
 #include "store/signin/signups_private.h"
 
-void row_put_groups(struct row *row, const struct signup_groups *groups) {
-    row_put_bytes(row, groups->uuids, groups->count * sizeof *groups->uuids);
-}
-
 bool row_groups(struct row *row, int column, struct signup_groups *groups) {
     groups->count = (unsigned)((size_t)sqlite3_column_bytes(row->statement, column) / sizeof *groups->uuids);
     return groups->count == 0 ||
@@ -14,8 +10,7 @@ bool row_groups(struct row *row, int column, struct signup_groups *groups) {
 }
 
 int signup_count_at(struct store *store, enum statement which, int64_t now_ms, struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, now_ms);
+    struct row row = ROW_BEGIN(store, which, AS_NUMBER(now_ms));
     int count = row_next(&row, err) == 1 ? (int)row_number(&row, 0) : -1;
     row_end(&row);
     return count;
@@ -47,7 +42,7 @@ static int next_link(struct row *row, struct signup_link *link, struct err *err)
 }
 
 int store_signup(struct store *store, const struct uuid *id, struct signup_link *link, struct err *err) {
-    struct row row = row_begin_with_id(store, STATEMENT_SIGNUP, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP, AS_ID(id));
     int found = next_link(&row, link, err);
     row_end(&row);
     return found;
@@ -55,8 +50,7 @@ int store_signup(struct store *store, const struct uuid *id, struct signup_link 
 
 int store_find_signup(struct store *store, const struct secret_digest *secret, struct signup_link *link,
                       struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_BY_SECRET);
-    row_put_bytes(&row, secret->bytes, sizeof secret->bytes);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_BY_SECRET, AS_DIGEST(secret));
     int found = next_link(&row, link, err);
     row_end(&row);
     return found;
@@ -67,9 +61,7 @@ int store_signups(struct store *store, uint64_t after, unsigned limit,
                   struct err *err) {
     struct signup_link link;
     int count = 0, more;
-    struct row row = row_begin(store, STATEMENT_SIGNUPS);
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUPS, AS_NATURAL(after), AS_NATURAL(limit));
     while ((more = next_link(&row, &link, err)) == 1) {
         count++;
         if (!each(&link, context)) break;
@@ -98,29 +90,23 @@ enum outcome apply_signup_add(struct store *store, const struct change *change, 
     if (active >= SIGNUP_LINKS_MAX)
         return answer_refuse(answer, OUTCOME_FULL,
                              "the limit is 1000 active sign-up links; delete a link first");
-    struct row row = row_begin(store, STATEMENT_SIGNUP_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_id(&row, &change->uuid);
-    row_put_bytes(&row, terms.secret.bytes, sizeof terms.secret.bytes);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, terms.expires_ms);
-    row_put_natural(&row, terms.uses);
-    row_put_natural(&row, terms.approval);
-    row_put_groups(&row, &terms.groups);
-    row_put_uuid(&row, uuid_is_nil(&change->person) ? &change->admin : &change->person);
-    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_SIGNUP_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
+                  AS_DIGEST(&terms.secret), AS_NUMBER(change->at_ms), AS_NUMBER(terms.expires_ms),
+                  AS_NATURAL(terms.uses), AS_NATURAL(terms.approval), AS_GROUPS(&terms.groups),
+                  AS_ID_OR_NULL(uuid_is_nil(&change->person) ? &change->admin : &change->person)) != 0)
+        return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
-    row = row_begin(store, STATEMENT_SIGNUPS_TRIM);
-    row_put_number(&row, change->at_ms);
-    row_put_number(&row, SIGNUP_LINKS_MAX);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    return STORE_RUN(store, STATEMENT_SIGNUPS_TRIM, err, AS_NUMBER(change->at_ms),
+                     AS_NUMBER(SIGNUP_LINKS_MAX)) == 0
+               ? OUTCOME_DONE
+               : OUTCOME_FAILED;
 }
 
 enum outcome apply_signup_delete(struct store *store, const struct change *change, struct answer *answer,
                                  struct err *err) {
     (void)answer;
     if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
-    if (store_run_with_id(store, STATEMENT_SIGNUP_DELETE, &change->uuid, err) != 0) return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_SIGNUP_DELETE, err, AS_ID(&change->uuid)) != 0) return OUTCOME_FAILED;
     return outcome_of(sqlite3_changes(store->db), OUTCOME_ABSENT);
 }
 
@@ -128,5 +114,5 @@ enum outcome apply_signups_end(struct store *store, const struct change *change,
                                struct err *err) {
     (void)answer;
     if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
-    return store_run(store, STATEMENT_SIGNUPS_END, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    return STORE_RUN(store, STATEMENT_SIGNUPS_END, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -38,24 +38,19 @@ static int read_request(struct row row, struct signup_request *request, struct c
 
 int store_signup_request(struct store *store, const struct uuid *id, int64_t now_ms,
                          struct signup_request *request, struct credential *password, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST);
-    row_put_number(&row, now_ms);
-    row_put_id(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_REQUEST, AS_NUMBER(now_ms), AS_ID(id));
     return read_request(row, request, password, err);
 }
 
 int store_signup_password(struct store *store, const char *fold, int64_t now_ms, struct credential *password,
                           struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_NAMED);
-    row_put_number(&row, now_ms);
-    row_put_text(&row, fold);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_REQUEST_NAMED, AS_NUMBER(now_ms), AS_TEXT(fold));
     return read_request(row, &(struct signup_request){0}, password, err);
 }
 
 int store_newest_signup_request(struct store *store, int64_t now_ms, struct signup_request *request,
                                 struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_NEWEST);
-    row_put_number(&row, now_ms);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_REQUEST_NEWEST, AS_NUMBER(now_ms));
     return read_request(row, request, NULL, err);
 }
 
@@ -64,10 +59,8 @@ int store_signup_requests(struct store *store, int64_t now_ms, uint64_t after, u
                           struct err *err) {
     struct signup_request request;
     int count = 0, more;
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS);
-    row_put_number(&row, now_ms);
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_SIGNUP_REQUESTS, AS_NUMBER(now_ms), AS_NATURAL(after), AS_NATURAL(limit));
     while ((more = next_request(&row, &request, err)) == 1) {
         count++;
         if (!each(&request, context)) break;
@@ -82,18 +75,12 @@ int store_count_signup_requests(struct store *store, int64_t now_ms, struct err 
 
 // --- expiry ------------------------------------------------------------------------------------------------
 
-static int run_at(struct store *store, enum statement which, int64_t ms, struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_number(&row, ms);
-    return row_run(&row, err);
-}
-
 int signup_requests_expire(struct store *store, int64_t now_ms, struct err *err) {
-    return run_at(store, STATEMENT_SIGNUP_REQUESTS_EXPIRE, now_ms, err);
+    return STORE_RUN(store, STATEMENT_SIGNUP_REQUESTS_EXPIRE, err, AS_NUMBER(now_ms));
 }
 
 int store_has_signup_requests(struct store *store, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_ANY);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_REQUESTS_ANY);
     return row_exists(&row, err);
 }
 
@@ -101,19 +88,19 @@ int store_choose_signup_ageing(struct store *store, bool by_elapsed_time, struct
     store->ages_signups = by_elapsed_time;
     if (!by_elapsed_time || cleanup_is_suspended(store, CLEANUP_SIGNUPS)) return 0;
     // The update creates a temporary table even without a match, which is too expensive for every batch.
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_OLDER);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_REQUESTS_OLDER);
     int rc = row_exists(&row, err);
-    if (rc == 1) rc = store_run(store, STATEMENT_SIGNUP_REQUESTS_ADOPT, err);
+    if (rc == 1) rc = STORE_RUN(store, STATEMENT_SIGNUP_REQUESTS_ADOPT, err);
     return cleanup_result(store, CLEANUP_SIGNUPS, rc);
 }
 
 int signup_requests_age(struct store *store, int64_t elapsed_ms, struct err *err) {
     if (cleanup_is_suspended(store, CLEANUP_SIGNUPS)) return 0;
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUESTS_AGEING);
+    struct row row = ROW_BEGIN(store, STATEMENT_SIGNUP_REQUESTS_AGEING);
     int found = row_exists(&row, err);
-    if (found == 1 &&
-        (run_at(store, STATEMENT_SIGNUP_REQUESTS_BEGIN, elapsed_ms + SIGNUP_REQUEST_MS, err) != 0 ||
-         run_at(store, STATEMENT_SIGNUP_REQUESTS_OVER, elapsed_ms, err) != 0))
+    if (found == 1 && (STORE_RUN(store, STATEMENT_SIGNUP_REQUESTS_BEGIN, err,
+                                 AS_NUMBER(elapsed_ms + SIGNUP_REQUEST_MS)) != 0 ||
+                       STORE_RUN(store, STATEMENT_SIGNUP_REQUESTS_OVER, err, AS_NUMBER(elapsed_ms)) != 0))
         found = -1;
     return cleanup_result(store, CLEANUP_SIGNUPS, found);
 }
@@ -229,22 +216,14 @@ enum outcome store_check_signup(struct store *store, const struct change *use, s
 static enum outcome add_request(struct store *store, const struct signup_request *request,
                                 const struct change *use, struct err *err) {
     if (signup_requests_expire(store, use->at_ms, err) != 0) return OUTCOME_FAILED;
-    struct row row = row_begin(store, STATEMENT_SIGNUP_REQUEST_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_id(&row, &request->id);
-    row_put_id(&row, &request->link);
-    row_put_number(&row, request->created_ms);
-    row_put_groups(&row, &request->groups);
-    row_put_text(&row, request->login.name);
-    row_put_text(&row, request->login.fold);
-    row_put_text(&row, request->name);
-    row_put_text(&row, request->email.text);
-    row_put_text(&row, request->email.fold);
-    row_put_text(&row, request->created_from);
-    row_put_bytes(&row, use->secret_key.bytes, sizeof use->secret_key.bytes);
-    row_put_text(&row, use->secret_hash);
-    row_put_number(&row, store->ages_signups);
-    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_SIGNUP_REQUEST_ADD, err, AS_NATURAL(store->meta.clock + 1),
+                       AS_ID(&request->id), AS_ID(&request->link), AS_NUMBER(request->created_ms),
+                       AS_GROUPS(&request->groups), AS_TEXT(request->login.name),
+                       AS_TEXT(request->login.fold), AS_TEXT(request->name), AS_TEXT(request->email.text),
+                       AS_TEXT(request->email.fold), AS_TEXT(request->created_from),
+                       AS_BYTES(use->secret_key.bytes, sizeof use->secret_key.bytes),
+                       AS_TEXT(use->secret_hash), AS_NUMBER(store->ages_signups));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 static void name_request(const struct signup_request *request, struct answer *answer) {
@@ -263,8 +242,8 @@ enum outcome apply_signup_use(struct store *store, const struct change *change, 
                     : create_account(store, &request, &change->secret_key, change->secret_hash, change,
                                      answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    return store_run_with_id(store, STATEMENT_SIGNUP_SPEND, &request.link, err) == 0 ? OUTCOME_DONE
-                                                                                     : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_SIGNUP_SPEND, err, AS_ID(&request.link));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 // --- approving and rejecting -------------------------------------------------------------------------------
@@ -283,7 +262,6 @@ enum outcome apply_signup_decision(struct store *store, const struct change *cha
         outcome = create_account(store, &request, &password.key, password.hash, change, answer, err);
     secret_wipe(&password, sizeof password);
     if (outcome != OUTCOME_DONE) return outcome;
-    return store_run_with_id(store, STATEMENT_SIGNUP_REQUEST_DELETE, &change->uuid, err) == 0
-               ? OUTCOME_DONE
-               : OUTCOME_FAILED;
+    int rc = STORE_RUN(store, STATEMENT_SIGNUP_REQUEST_DELETE, err, AS_ID(&change->uuid));
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

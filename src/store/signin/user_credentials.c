@@ -46,34 +46,29 @@ static int take_credential(struct row *row, struct stored_credential *credential
 
 int store_find_credential(struct store *store, enum credential_kind kind, const struct secret_digest *lookup,
                           struct stored_credential *credential, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIAL_FIND);
-    row_put_bytes(&row, lookup->bytes, sizeof lookup->bytes);
-    row_put_number(&row, kind);
+    struct row row = ROW_BEGIN(store, STATEMENT_CREDENTIAL_FIND, AS_DIGEST(lookup), AS_NUMBER(kind));
     return take_credential(&row, credential, err);
 }
 
 int store_credential(struct store *store, const struct uuid *id, struct stored_credential *credential,
                      struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIAL);
-    row_put_id(&row, id);
+    struct row row = ROW_BEGIN(store, STATEMENT_CREDENTIAL, AS_ID(id));
     return take_credential(&row, credential, err);
 }
 
 int store_totp(struct store *store, const struct uuid *account, struct stored_credential *credential,
                struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIAL_OF_KIND);
-    row_put_id(&row, account);
-    row_put_number(&row, CREDENTIAL_TOTP);
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_CREDENTIAL_OF_KIND, AS_ID(account), AS_NUMBER(CREDENTIAL_TOTP));
     return take_credential(&row, credential, err);
 }
 
 int store_credentials(struct store *store, const struct uuid *account,
                       bool (*each)(const struct stored_credential *credential, void *context), void *context,
                       struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIALS);
+    struct row row = ROW_BEGIN(store, STATEMENT_CREDENTIALS, AS_ID(account));
     struct stored_credential credential;
     int count = 0, more;
-    row_put_id(&row, account);
     while ((more = next_credential(&row, &credential, err)) == 1) {
         count++;
         if (!each(&credential, context)) break;
@@ -89,10 +84,9 @@ struct credential_counts {
 
 static int count_credentials(struct store *store, const struct uuid *account,
                              struct credential_counts *counts, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIAL_KINDS);
+    struct row row = ROW_BEGIN(store, STATEMENT_CREDENTIAL_KINDS, AS_ID(account));
     int more;
     *counts = (struct credential_counts){0};
-    row_put_id(&row, account);
     while ((more = row_next(&row, err)) == 1) {
         uint64_t kind = row_natural(&row, 0);
         unsigned count = (unsigned)row_natural(&row, 1);
@@ -139,13 +133,10 @@ enum outcome factor_meet(struct store *store, const struct change *change, struc
 
 int passkey_note_use(struct store *store, const struct change *change, struct err *err) {
     if (!change->revised || (change->signin.factors & FACTOR_PASSKEY) == 0) return 0;
-    struct row session = row_begin(store, STATEMENT_SESSION_PASSKEY);
-    row_put_id(&session, &change->uuid);
-    row_put_id(&session, &change->signin.passkey);
-    if (row_run(&session, err) != 0) return -1;
-    struct row resume = row_begin(store, STATEMENT_PASSKEY_RESUME);
-    row_put_id(&resume, &change->signin.passkey);
-    return row_run(&resume, err);
+    if (STORE_RUN(store, STATEMENT_SESSION_PASSKEY, err, AS_ID(&change->uuid),
+                  AS_ID(&change->signin.passkey)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_PASSKEY_RESUME, err, AS_ID(&change->signin.passkey));
 }
 
 // --- removing ----------------------------------------------------------------------------------------------
@@ -153,11 +144,8 @@ int passkey_note_use(struct store *store, const struct change *change, struct er
 // Removes the account's credentials of these kinds, except for those whose IDs are in `spared`.
 static int drop_kinds(struct store *store, uint64_t account, unsigned kinds, struct str spared,
                       struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIALS_DROP);
-    row_put_natural(&row, account);
-    row_put_number(&row, kinds);
-    row_put_bytes(&row, spared.ptr, spared.len);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_CREDENTIALS_DROP, err, AS_NATURAL(account), AS_NUMBER(kinds),
+                     AS_BYTES(spared.ptr, spared.len));
 }
 
 int credentials_drop_all(struct store *store, uint64_t account, struct err *err) {
@@ -169,10 +157,8 @@ static bool merges_suspension(const struct change *change) {
 }
 
 static int suspend_passkeys(struct store *store, uint64_t account, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PASSKEYS_SUSPEND);
-    row_put_natural(&row, account);
-    row_put_number(&row, CREDENTIAL_PASSKEY);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_PASSKEYS_SUSPEND, err, AS_NATURAL(account),
+                     AS_NUMBER(CREDENTIAL_PASSKEY));
 }
 
 // Adds an event to the account's history for each credential that is about to be removed: those of `kinds` whose ID
@@ -181,7 +167,7 @@ static int suspend_passkeys(struct store *store, uint64_t account, struct err *e
 static int record_removals(struct store *store, const struct change *change, const struct account *account,
                            unsigned kinds, struct str ids, bool listed, struct err *err) {
     if (!change->extension.recorded) return 0;
-    struct row row = row_begin_with_id(store, STATEMENT_CREDENTIALS, &account->uuid);
+    struct row row = ROW_BEGIN(store, STATEMENT_CREDENTIALS, AS_ID(&account->uuid));
     struct stored_credential credential;
     int more, rc = 0;
     while (rc == 0 && (more = next_credential(&row, &credential, err)) == 1) {
@@ -220,16 +206,13 @@ static int revoke_sign_ins(struct store *store, const struct change *change, uin
     if (!change->revised) return 0;
     if (removed & FACTOR_PASSKEY) {
         if (logouts_follow_passkey(store, change, account, err) != 0) return -1;
-        struct row row = row_begin(store, STATEMENT_PASSKEY_SESSIONS_END);
-        row_put_natural(&row, account);
-        row_put_number(&row, FACTOR_PASSKEY);
+        struct row row =
+            ROW_BEGIN(store, STATEMENT_PASSKEY_SESSIONS_END, AS_NATURAL(account), AS_NUMBER(FACTOR_PASSKEY));
         if (sessions_drop(store, &row, err) != 0) return -1;
     }
     if ((removed & FACTOR_TOTP) == 0) return 0;
-    struct row row = row_begin(store, STATEMENT_SESSIONS_LOSE_FACTORS);
-    row_put_natural(&row, account);
-    row_put_number(&row, FACTORS_CODE);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_SESSIONS_LOSE_FACTORS, err, AS_NATURAL(account),
+                     AS_NUMBER(FACTORS_CODE));
 }
 
 // Finds the change's account, which it stores in the answer, and checks the credential version.
@@ -264,10 +247,9 @@ enum outcome apply_credential_remove(struct store *store, const struct change *c
         record_removals(store, change, &answer->account, KINDS_ALL, change->value, true, err) != 0)
         return OUTCOME_FAILED;
     for (size_t at = 0; at + sizeof(struct uuid) <= change->value.len; at += sizeof(struct uuid)) {
-        struct row row = row_begin(store, STATEMENT_CREDENTIAL_DROP);
-        row_put_natural(&row, answer->account.created);
-        row_put_bytes(&row, change->value.ptr + at, sizeof(struct uuid));
-        if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+        if (STORE_RUN(store, STATEMENT_CREDENTIAL_DROP, err, AS_NATURAL(answer->account.created),
+                      AS_BYTES(change->value.ptr + at, sizeof(struct uuid))) != 0)
+            return OUTCOME_FAILED;
     }
     if (count_credentials(store, &change->member, &after, err) != 0) return OUTCOME_FAILED;
     if (after.all == before.all && !merges_suspension(change)) return OUTCOME_ABSENT;
@@ -309,16 +291,10 @@ struct new_credential {
 
 static int insert(struct store *store, const struct change *change, uint64_t account,
                   const struct new_credential *credential, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_CREDENTIAL_ADD);
-    row_put_id(&row, &credential->id);
-    row_put_natural(&row, account);
-    row_put_number(&row, credential->kind);
-    row_put_text(&row, credential->label);
-    row_put_bytes(&row, credential->lookup.bytes, sizeof credential->lookup.bytes);
-    row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, change->at_ms);
-    row_put_bytes(&row, credential->data.ptr, credential->data.len);
-    return row_run(&row, err);
+    return STORE_RUN(store, STATEMENT_CREDENTIAL_ADD, err, AS_ID(&credential->id), AS_NATURAL(account),
+                     AS_NUMBER(credential->kind), AS_TEXT(credential->label), AS_DIGEST(&credential->lookup),
+                     AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms),
+                     AS_BYTES(credential->data.ptr, credential->data.len));
 }
 
 // The ID of a recovery code derives from its digest, so that it stays the same in a merge.
@@ -345,13 +321,12 @@ static int end_password_access(struct store *store, const struct change *change,
     if (found == 1 && store->cache) cache_forget(store->cache, holding.fold, store->meta.clock + 1);
     secret_wipe(&holding, sizeof holding);
     if (found < 0) return -1;
-    struct row version = row_begin(store, STATEMENT_CREDENTIAL_VERSION);
-    row_put_natural(&version, answer->account.created);
-    row_put_natural(&version, ++answer->account.credential_version);
-    if (row_run(&version, err) != 0) return -1;
-    struct row others = row_begin(store, STATEMENT_SESSIONS_END_OTHERS);
-    row_put_natural(&others, answer->account.created);
-    row_put_id(&others, &change->signin.session);
+    answer->account.credential_version++;
+    if (STORE_RUN(store, STATEMENT_CREDENTIAL_VERSION, err, AS_NATURAL(answer->account.created),
+                  AS_NATURAL(answer->account.credential_version)) != 0)
+        return -1;
+    struct row others = ROW_BEGIN(store, STATEMENT_SESSIONS_END_OTHERS, AS_NATURAL(answer->account.created),
+                                  AS_ID(&change->signin.session));
     if (sessions_drop(store, &others, err) != 0 ||
         logouts_mark(store, change, (struct logout_selection){.account = change->member}, err) != 0)
         return -1;
