@@ -29,6 +29,7 @@
 #include "daemon/membership.h"
 #include "daemon/option.h"
 #include "daemon/reload.h"
+#include "daemon/start_check.h"
 #include "daemon/startup.h"
 #include "daemon/systemd.h"
 #include "http/ops/startup_responder.h"
@@ -37,6 +38,7 @@
 #include "net/inherited_sockets.h"
 #include "serve/input_budget.h"
 #include "serve/workers.h"
+#include "store/backup/reset.h"
 #include "store/damage.h"
 #include "store/directory/cache.h"
 #include "store/directory/directory.h"
@@ -85,6 +87,7 @@ struct daemon {
     struct timer
         *tick; // resumes a stalled log, checks the certificate and the workers, and updates the status line
     struct startup startup;
+    struct data_lock lock;
     bool started, reload_pending, stopping;
 };
 
@@ -386,13 +389,18 @@ static int open_cache(struct daemon *daemon, struct err *err) {
 static int open_proposer(void *context, struct err *err) {
     struct daemon *daemon = context;
     const char *data = daemon->config->data;
-    if (rooms_import_prepare(data, err) != 0 || file_volume_watch(data, err) != 0) return -1;
-    if (membership_open(daemon->config, &daemon->member, err) != 0) return -1;
+    struct buf token = {0};
+    bool is_open = start_check(daemon->config, &daemon->lock, &token, err) == 0 &&
+                   rooms_import_prepare(data, err) == 0 && file_volume_watch(data, err) == 0 &&
+                   membership_open(daemon->config, token.data, &daemon->member, err) == 0;
+    buf_wipe(&token);
+    if (!is_open) return -1;
     if (daemon->member) full_disk_use_witnesses(member_find_witness, daemon->member);
     daemon->proposer = daemon->member ? proposer_open_ordered(data, daemon->cache, daemon->mailbox,
                                                               member_order, daemon->member, err)
                                       : proposer_open(data, daemon->cache, daemon->mailbox, err);
     if (!daemon->proposer) return -1;
+    data_clear_markers(data);
     if (!daemon->member) store_recall_damage(data);
     daemon->repair = file_repair_open(data, daemon->proposer, daemon->member ? member_file_peers : NULL,
                                       daemon->member, err);
@@ -467,6 +475,7 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
     }
     daemon->config = config;
     daemon->machine = machine;
+    daemon->lock.fd = -1;
     systemd_meet();
     if (make_parents(config, err) == 0 && (daemon->loop = loop_open(err)) &&
         (daemon->mailbox = mailbox_open(daemon->loop, daemon, err)) && watch_signals(daemon, err) == 0 &&
@@ -543,5 +552,6 @@ void daemon_close(struct daemon *daemon) {
     for (size_t i = 0; i < WATCHED; i++) signal_close(daemon->signals[i]);
     mailbox_close(daemon->mailbox);
     loop_close(daemon->loop);
+    start_check_unlock(daemon->config, &daemon->lock);
     free(daemon);
 }

@@ -1,69 +1,20 @@
 // Runs the server as a cluster node. See membership.h.
 #include "daemon/membership.h"
 
-#include "base/atomic_file.h"
-#include "base/byte_order_mark.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/secret.h"
 #include "base/startup_step.h"
-#include "base/user_name.h"
 #include "cluster/members/member.h"
 #include "daemon/discovery.h"
+#include "daemon/start_check.h"
 #include "http/server.h"
 #include "net/tls.h"
 #include "stream/stream.h"
 #include "tree/cluster_peers.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-#define TOKEN_MOST 4096u
-
-static int read_input(struct buf *token, struct err *err) {
-    while (token->len < TOKEN_MOST) {
-        if (buf_reserve(token, 1024) != 0) return err_set(err, ERR_MEMORY, "out of memory");
-        ssize_t got = read(STDIN_FILENO, token->data + token->len, 1024);
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return err_system(err, errno, "cannot read the join token from standard input");
-        if (got == 0) break;
-        token->len += (size_t)got;
-    }
-    return 0;
-}
-
-// A file that root has copied to the machine belongs to root, and is often in root's home directory.
-static int read_file(const char *file, struct buf *token, struct err *err) {
-    char user[USER_NAME_SIZE];
-    if (atomic_file_read(file, true, token, err) == 0) return 0;
-    if (access(file, R_OK) == 0 || errno != EACCES) return -1;
-    (void)user_name(geteuid(), user);
-    return err_set(err, ERR_SYSTEM,
-                   "cannot open %s: Permission denied; keep the join token in a folder that the server can "
-                   "read, such as /etc/herald, and run chown %s on the file",
-                   file, user);
-}
-
-// Reads the join token without a byte order mark or trailing whitespace. It is empty if none is configured.
-static int read_token(const struct config *config, struct buf *token, struct err *err) {
-    const char *file = config->cluster.join_file;
-    int rc = 0;
-    if (config->cluster.join[0])
-        rc = buf_append_text(token, config->cluster.join);
-    else if (strcmp(file, "-") == 0)
-        rc = read_input(token, err);
-    else if (file[0])
-        rc = read_file(file, token, err);
-    if (rc != 0 && err->code == ERR_ABSENT && member_is_there(config->data))
-        // The node has already joined the cluster, so its join token file may have been deleted.
-        rc = 0;
-    if (rc == 0) rc = byte_order_mark_strip(token, "the join token", err);
-    while (token->len > 0 && strchr(" \t\r\n", token->data[token->len - 1])) token->len--;
-    return rc == 0 && buf_append(token, "", 1) == 0 ? 0 : -1;
-}
 
 bool membership_is_node(const struct config *config) {
     return config->cluster.address[0] || config->cluster.join[0] || config->cluster.join_file[0] ||
@@ -81,29 +32,24 @@ static bool strands_proxy(const struct config *config) {
            !address_is_wildcard(http) && config_has_local_proxy(config);
 }
 
-int membership_open(const struct config *config, struct member **member, struct err *err) {
+int membership_open(const struct config *config, const char *token, struct member **member, struct err *err) {
     static const unsigned voters[] = {[VOTERS_1] = 1, [VOTERS_2] = 2, [VOTERS_3] = 3, [VOTERS_5] = 5};
-    struct buf token = {0};
     *member = NULL;
-    if (member_check_left(config->data, err) != 0) return -1;
     if (!membership_is_node(config)) return 0;
     startup_step_set("connecting to the cluster");
-    int rc = read_token(config, &token, err);
-    if (rc == 0) {
-        struct member_settings settings = {.data = config->data,
-                                           .address = config->cluster.address,
-                                           .token = token.data,
-                                           .url = config->http.address,
-                                           .etcd = config->cluster.etcd,
-                                           .discovers = config->cluster.discover == DISCOVER_YES,
-                                           .strands_proxy = strands_proxy(config),
-                                           .survive_ms = config->cluster.survive_ms,
-                                           .policy = {.voters = voters[config->cluster.voters],
-                                                      .replace_after_ms = config->cluster.replace_after_ms},
-                                           .version = HERALD_VERSION};
-        *member = member_open(&settings, err);
-    }
-    buf_wipe(&token);
+    struct member_settings settings = {.data = config->data,
+                                       .address = config->cluster.address,
+                                       .token = token,
+                                       .url = config->http.address,
+                                       .etcd = config->cluster.etcd,
+                                       .discovers = config->cluster.discover == DISCOVER_YES,
+                                       .strands_proxy = strands_proxy(config),
+                                       .survive_ms = config->cluster.survive_ms,
+                                       .policy = {.voters = voters[config->cluster.voters],
+                                                  .replace_after_ms = config->cluster.replace_after_ms},
+                                       .version = HERALD_VERSION};
+    *member = member_open(&settings, err);
+    if (!*member && token[0] && membership_awaits_admission(config)) start_check_log_remedies(config);
     return *member ? 0 : -1;
 }
 

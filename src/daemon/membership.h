@@ -14,8 +14,8 @@ struct stream;
 // Returns whether the server runs as a node. A single server becomes a node only by a restart.
 bool membership_is_node(const struct config *config);
 // Starts the node and waits until its database is available. Sets *member to NULL for a standalone server.
-// Returns -1 and sets `err` on failure.
-int membership_open(const struct config *config, struct member **member, struct err *err);
+// `token` comes from start_check. Returns -1 and sets `err` on failure.
+int membership_open(const struct config *config, const char *token, struct member **member, struct err *err);
 // Returns true if this machine has a join token and the cluster has not admitted it yet.
 bool membership_awaits_admission(const struct config *config);
 // Opens the port for traffic between nodes, and publishes this node's addresses to the cluster.

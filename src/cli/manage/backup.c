@@ -385,6 +385,7 @@ const struct cli_row restore_command = {
         "reconfiguration.\n"
         "A backup that was taken with backup_files = shared needs its folder files-NODE-EPOCH beside FILE.",
     .manual = "An existing directory keeps its owner. It also keeps its uploaded files, which root gives to "
-              "that owner. The command reports how many files are still missing. The restored server is "
-              "standalone, even if the backup came from a cluster node.",
+              "that owner. The command reports how many files are still missing. The restored server "
+              "belongs to no cluster, even if the backup came from a node. With the option `cluster`, it "
+              "creates a new cluster, also if its `join_file` is missing or empty.",
 };

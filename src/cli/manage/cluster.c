@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/two_nodes.h"
 #include "cli/manage/cluster_events.h"
+#include "cli/manage/cluster_reset.h"
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/transfer.h"
@@ -17,6 +18,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -117,9 +119,22 @@ static enum exits print_token(const struct args *args, struct parser *parser, co
     return outcome;
 }
 
+static enum exits token_here(const struct args *args) {
+    struct control_response response = {0};
+    enum exits outcome = control_command(args, "cluster_token", &response);
+    if (outcome == EXIT_DONE)
+        outcome = print_token(args, response.parser, value_member(response.value, "result"));
+    control_response_fini(&response);
+    return outcome;
+}
+
 static enum exits token(struct api *api) {
     struct ask ask;
     const struct value *answer;
+    // The socket also works without an HTTP port, and where a saved admin token may not create join tokens.
+    if (!api->local.active && control_is_chosen(api->args) && getenv("HERALD_TOKEN") == NULL &&
+        control_is_reachable(api->args))
+        return token_here(api->args);
     api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
     ask.changes = true;
     enum exits outcome = exchange_send(api, &ask, &answer);
@@ -250,15 +265,6 @@ static enum exits recover_conflicts(struct args *args) {
 
 // --- dispatch ---------------------------------------------------------------------------------------------
 
-static enum exits token_here(const struct args *args) {
-    struct control_response response = {0};
-    enum exits outcome = control_command(args, "cluster_token", &response);
-    if (outcome == EXIT_DONE)
-        outcome = print_token(args, response.parser, value_member(response.value, "result"));
-    control_response_fini(&response);
-    return outcome;
-}
-
 static enum exits run_action(struct api *api) {
     const struct args *args = api->args;
     if (args->data != NULL && !api->local.active) // Released versions accept the option, so it is no error.
@@ -292,6 +298,17 @@ static const struct cli_row subcommands[] = {
     {"leave", "", 0, 0, "remove the node that receives the request", .action = leave, .one_node = true,
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
      .manual = "When the last node leaves, the cluster ends, and that node restarts as a standalone server."},
+    {"reset", "", 0, 0, "set a stopped server's data aside, to join or restore", .run = cluster_reset_run,
+     .options = "--data",
+     .more =
+         "It moves the database and the cluster membership into the folder reset-TIME of the data directory, "
+         "and deletes nothing. The server then starts only with a join token or a restored backup.",
+     .manual =
+         "Run it as the server's user or as root, and repeat it if it was interrupted. The public messages "
+         "and "
+         "the server ID move too. Uploaded files and the TLS key stay. The server deletes the uploads that "
+         "only the old database names after 30 days. To start a new, empty server instead, delete the file "
+         "`was_reset`. To undo the reset, also move the folder's contents back."},
     {"recover", "", 0, 0, "restart the cluster after quorum is lost for good", .run = recover_run,
      .options = "--data --yes",
      .more = "Run it on a surviving node. Without --yes, it only shows which changes may be lost.\n"

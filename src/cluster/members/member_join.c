@@ -10,11 +10,13 @@
 #include "cluster/members/member_token.h"
 #include "net/tls_authority.h"
 #include "net/tls_certificate.h"
+#include "store/backup/reset.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define JOIN_MS 20000u // time allowed for admission
 
@@ -76,8 +78,9 @@ static int refused(struct member *member, const char *address, unsigned status, 
 }
 
 // Polls one node until it admits or refuses this machine. After ERR_BUSY, another node is worth trying.
+// Sets *is_known if the cluster has accepted the request.
 static int ask_one(struct member *member, const char *address, const struct member_papers *papers,
-                   struct str question, struct err *err) {
+                   struct str question, bool *is_known, struct err *err) {
     struct member_client *ask = member_client_open(address, papers, err);
     uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
     unsigned status = 0;
@@ -85,6 +88,7 @@ static int ask_one(struct member *member, const char *address, const struct memb
     while (rc == 0 && status != 200) {
         struct buf answer = {0};
         rc = member_client_ask(ask, "POST", "/cluster/1/join", question, 65536, &answer, &status, NULL, err);
+        *is_known |= rc == 0 && (status == 200 || status == 202);
         if (rc == 0 && status == 200) rc = take_welcome(member, buf_str(&answer), err);
         if (rc == 0 && status != 200 && status != 202)
             rc = refused(member, address, status, buf_str(&answer), err);
@@ -110,7 +114,7 @@ static int detect_address(struct member *member, const char *address, const stru
 }
 
 static int ask_with_token(struct member *member, const char *address, const struct token *token,
-                          struct err *err) {
+                          bool *is_known, struct err *err) {
     struct member_papers papers = member_papers(member);
     char question[ROSTER_ADDRESS + 16];
     papers.authority = NULL; // the CA certificate is not known yet
@@ -118,13 +122,13 @@ static int ask_with_token(struct member *member, const char *address, const stru
     bool has_address = member->state.detected || (member->settings.address && member->settings.address[0]);
     if (!has_address && detect_address(member, address, &papers, err) != 0) return -1;
     (void)snprintf(question, sizeof question, "{\"address\":\"%s\"}", member->address);
-    return ask_one(member, address, &papers, str_of(question), err);
+    return ask_one(member, address, &papers, str_of(question), is_known, err);
 }
 
-static int ask_all(struct member *member, const struct token *token, struct err *err) {
+static int ask_all(struct member *member, const struct token *token, bool *is_known, struct err *err) {
     uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
     for (size_t i = 0;; i = (i + 1) % token->count) { // a new token may not be on every node
-        if (ask_with_token(member, token->addresses[i], token, err) == 0) return 0;
+        if (ask_with_token(member, token->addresses[i], token, is_known, err) == 0) return 0;
         if (err->code != ERR_BUSY || clock_monotonic_ms() > end_ms) return -1;
         member_pause(100);
     }
@@ -141,18 +145,19 @@ int member_ask_in_again(struct member *member, const char *address, uint64_t epo
                    member->state.name, member->state.rank);
     member->state.count = 0;
     member->state.votes = false;
-    return ask_one(member, address, &papers, str_of(question), err);
+    return ask_one(member, address, &papers, str_of(question), &(bool){false}, err);
 }
 
 static int has_accounts(struct member *member, struct err *err) {
     uint64_t accounts = 0;
+    if (!data_has(member->data, STORE_FILE)) return 0;
     struct store *store = store_open_writer(member->data, err);
     int rc = store ? store_count(store, &accounts, err) : -1;
     store_close(store);
     if (rc != 0 || accounts == 0) return rc;
     return err_set(err, ERR_EXISTS,
                    "%s has %" PRIu64 " accounts that do not belong to the cluster: save them with "
-                   "herald user export, and join with an empty --data",
+                   "herald user export, and run herald cluster reset before you join",
                    member->data, accounts);
 }
 
@@ -163,7 +168,7 @@ static int check_etcd(struct member *member, struct err *err) {
     return 0;
 }
 
-int member_join(struct member *member, struct err *err) {
+static int ask_for_admission(struct member *member, bool *is_known, struct err *err) {
     struct token token;
     if (has_accounts(member, err) != 0 || token_read(str_of(member->settings.token), &token, err) != 0)
         return -1;
@@ -171,12 +176,23 @@ int member_join(struct member *member, struct err *err) {
         tls_authority_of_token((struct str){(const char *)token.secret, sizeof token.secret}, err);
     struct tls_certificate *own = guest ? tls_guest_papers(member->home, guest, err) : NULL;
     if (own && member->settings.discovers) member_call(member, &token);
-    int rc = own ? ask_all(member, &token, err) : -1;
-    if (rc == 0) rc = check_etcd(member, err);
+    int rc = own ? ask_all(member, &token, is_known, err) : -1;
     tls_certificate_close(own);
     tls_certificate_close(guest);
     secret_wipe(&token, sizeof token);
-    if (rc != 0) return -1;
+    return rc;
+}
+
+int member_join(struct member *member, struct err *err) {
+    // The cluster recognizes a request by this machine's key, so a retry with a used token needs the same key.
+    bool is_known = data_has(member->home, TLS_NODE_KEY_FILE);
+    int rc = ask_for_admission(member, &is_known, err);
+    if (rc != 0 && !is_known) {
+        (void)unlink(member->papers[1]);
+        (void)unlink(member->papers[2]);
+        (void)rmdir(member->home);
+    }
+    if (rc != 0 || check_etcd(member, err) != 0) return -1;
     (void)str_copy(str_of(member->address), member->state.address, sizeof member->state.address);
     if (member_make_papers(member, err) != 0 || member_place(member, err) != 0 ||
         state_write(member->home, &member->state, err) != 0)

@@ -400,7 +400,7 @@ int member_check_left(const char *data, struct err *err) {
     if (access(path, F_OK) != 0) return 0;
     return err_set(err, ERR_INVALID,
                    "this server has left its cluster, so its data may be stale: "
-                   "join again with an empty --data, or remove %s/cluster to run "
+                   "run herald cluster reset and join again, or remove %s/cluster to run "
                    "it as a single server with this data",
                    data);
 }
@@ -411,11 +411,12 @@ bool member_is_there(const char *data) {
     return access(path, F_OK) == 0;
 }
 
-// Opening the store creates the data directory and checks its permissions. etcd needs an absolute path.
-static int enter(struct member *member, struct err *err) {
+// Opening the store creates the data directory and checks its permissions. A joining machine gets its database only
+// after its admission, because an empty database would be in the way of a restore. etcd needs an absolute path.
+static int enter(struct member *member, bool joins, struct err *err) {
     static const char *const files[] = {TLS_AUTHORITY_FILE, TLS_NODE_FILE, TLS_NODE_KEY_FILE};
-    struct store *store = store_open_writer(member->settings.data, err);
-    if (!store) return -1;
+    struct store *store = joins ? NULL : store_open_writer(member->settings.data, err);
+    if (joins ? atomic_file_directory(member->settings.data, err) != 0 : !store) return -1;
     store_close(store);
     char *whole = realpath(member->settings.data, NULL);
     bool fits = whole && str_copy(str_of(whole), member->data, sizeof member->data);
@@ -442,13 +443,14 @@ static void choose_address(struct member *member) {
 
 int member_start(struct member *member, struct err *err) {
     const struct member_settings *settings = &member->settings;
-    bool founds = !member_is_there(settings->data) && !(settings->token && settings->token[0]);
+    bool is_new = !member_is_there(settings->data), has_token = settings->token && settings->token[0];
     choose_address(member);
     if (member_check_address(member, err) != 0) return -1;
-    if (founds && member_check_etcd(member, err) != 0) return -1; // fail before creating any files
-    if (enter(member, err) != 0 || state_read(member->home, member->parser, &member->state, err) != 0)
+    if (is_new && !has_token && member_check_etcd(member, err) != 0)
+        return -1; // fail before creating any files
+    if (enter(member, is_new && has_token, err) != 0 ||
+        state_read(member->home, member->parser, &member->state, err) != 0)
         return -1;
     if (member->state.id[0]) return come_back(member, err);
-    return member->settings.token && member->settings.token[0] ? member_join(member, err)
-                                                               : found(member, err);
+    return has_token ? member_join(member, err) : found(member, err);
 }

@@ -30,9 +30,8 @@ static int out_of_memory(struct err *err) {
 }
 
 static int damaged(const char *home, const char *name, struct err *err) {
-    return err_set(err, ERR_INVALID,
-                   "%s/%s is damaged: move %s away and join again (that directory holds no accounts)", home,
-                   name, home);
+    return err_set(err, ERR_INVALID, "%s/%s is damaged: run herald cluster reset, and join again", home,
+                   name);
 }
 
 static int print_of(const uint8_t secret[STATE_SECRET_SIZE], char print[TLS_FINGERPRINT_SIZE],

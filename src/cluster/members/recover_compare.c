@@ -197,7 +197,7 @@ static void tell_split(struct member *member, size_t own) {
     if (other < roster->count)
         (void)snprintf(text, sizeof text,
                        "the databases of %s and %s " DISPUTED ": remove the "
-                       "node with the wrong data (herald cluster remove), then join it again",
+                       "node with the wrong data (herald cluster remove), then reset it and join it again",
                        roster->members[own].name, roster->members[other].name);
     else
         (void)snprintf(text, sizeof text,

@@ -84,7 +84,7 @@ static void look(struct member *member, const char *before, struct elsewhere *se
 static int say(const char *name, const char *place, struct err *err) {
     return err_set(err, ERR_EXISTS,
                    "this node%s%s%s is already running at %s, and this is a copy of "
-                   "its data: to add a node, use an empty --data and a new join "
+                   "its data: to add a node, run herald cluster reset and use a new join "
                    "token; to move the node, stop it there first",
                    name[0] ? " (" : "", name, name[0] ? ")" : "", place);
 }
@@ -149,7 +149,7 @@ static void tell_twin(struct member *member, uint64_t now_ms) {
     if (member->asked.twin_ms > 0 && now_ms - member->asked.twin_ms < TELL_MS)
         (void)snprintf(text, sizeof text,
                        "a copy of this node's data was started at %s and was refused: a "
-                       "new node needs an empty --data and a join token",
+                       "new node needs herald cluster reset and a join token",
                        member->asked.twin);
     pthread_mutex_unlock(&member->mutex);
     if (member_trouble(member, TROUBLE_TWIN, text) && text[0]) log_warn(L_MSG(text));
@@ -186,10 +186,9 @@ bool member_has_twin(struct member *member) {
 // --- a database that belongs to another cluster ------------------------------------------------------------
 
 int member_refuse_old(const struct member *member, const char *address, struct err *err) {
-    char line[4 * sizeof member->data + 64];
-    (void)snprintf(line, sizeof line, "mkdir %s/before && mv %s/state.db* %s/cluster %s/before", member->data,
-                   member->data, member->data, member->data);
-    log_error(L_MSG("to join the other cluster, move this server's data away, then start "
+    char line[sizeof member->data + 64];
+    (void)snprintf(line, sizeof line, "herald cluster reset --data '%s'", member->data);
+    log_error(L_MSG("to join the other cluster, stop this server and set its data aside, then start "
                     "it with --join-file and a token from that cluster: a copy of its "
                     "cluster.token, or the output of herald cluster token"),
               L_STR("type", line));

@@ -84,8 +84,8 @@ static bool permit_join(struct call *call) {
     if (store_has_apps(worker_store(call->worker), NULL) == 0) return true;
     call_problem(
         call, PROBLEM_FORBIDDEN,
-        "an admin token cannot create join tokens once an application exists; sign in as an admin, or use "
-        "--data on a node's machine",
+        "an admin token cannot create join tokens once an application exists; sign in as an admin, or run "
+        "herald cluster token on a node's machine",
         "Authorization");
     return false;
 }

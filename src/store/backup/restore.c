@@ -4,6 +4,7 @@
 
 #include "base/atomic_file.h"
 #include "store/backup/image.h"
+#include "store/backup/reset.h"
 #include "store/internal.h"
 #include "store/journal.h"
 #include "store/messages/messages.h"
@@ -37,19 +38,31 @@ struct restoring {
 
 // --- the data directory ------------------------------------------------------------------------------------
 
-// Fails if the directory has any database file. SQLite would apply a leftover write-ahead log to the restored
-// database.
-static int check_empty(const struct restoring *restoring, struct err *err) {
-    static const char *const files[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm", "cluster"};
-    const char *directory = restoring->how->directory;
+static bool has_any(const struct restoring *restoring, const char *const *names, const char **found) {
     struct stat stat;
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-        if (fstatat(restoring->directory, files[i], &stat, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
-            continue;
+    for (; (*found = *names) != NULL; names++)
+        if (fstatat(restoring->directory, *names, &stat, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT)
+            return true;
+    return false;
+}
+
+// Fails if the directory has a membership or any database file. SQLite would apply a leftover write-ahead log to the
+// restored database. A folder `cluster` without a membership remains from a join that was interrupted.
+static int check_empty(const struct restoring *restoring, struct err *err) {
+    static const char *const membership[] = {"cluster/member.json", "cluster/left.json", NULL};
+    static const char *const database[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm", RESET_UNFINISHED,
+                                           NULL};
+    const char *directory = restoring->how->directory, *found;
+    if (has_any(restoring, membership, &found))
         return err_set(err, ERR_EXISTS,
-                       "%s already contains a database (%s): choose another directory, or move %s out of it",
-                       directory, files[i], i < 3 ? STORE_FILE "*" : files[i]);
-    }
+                       "%s belongs to a cluster node: to restore the cluster, first stop every node and run "
+                       "herald cluster reset on each",
+                       directory);
+    if (has_any(restoring, database, &found))
+        return err_set(err, ERR_EXISTS,
+                       "%s already contains a database (%s): choose another directory, or move the database "
+                       "aside with herald cluster reset",
+                       directory, found);
     return 0;
 }
 
@@ -78,7 +91,9 @@ static int enter(struct restoring *restoring, struct err *err) {
     (void)snprintf(restoring->roll, sizeof restoring->roll, "%s/" STORE_FILE, restoring->home);
     if (atomic_file_directory(directory, err) != 0) return -1;
     restoring->directory = store_enter(directory, &restoring->lock, err);
-    if (restoring->directory < 0 || check_empty(restoring, err) != 0) return -1;
+    if (restoring->directory < 0 || data_lock_for_command(restoring->directory, directory, err) != 0 ||
+        check_empty(restoring, err) != 0)
+        return -1;
     restoring->files = (struct restore_files){
         .how = restoring->how, .directory = restoring->directory, .folder = -1, .staged = -1};
     clear(restoring);
@@ -368,7 +383,10 @@ static int settle(const struct restoring *restoring, struct err *err) {
     for (size_t i = 0; i < STORE_PAPERS && restored->papers && !restored->stay; i++)
         if (move(restoring, store_papers[i], err) != 0) return -1;
     restored->has_wrong_owner = !restore_owner_set(restoring->directory);
-    if (give(restoring, "lock", err) != 0 || move(restoring, STORE_FILE, err) != 0) return -1;
+    if (give(restoring, "lock", err) != 0 ||
+        data_mark_restored(restoring->directory, restoring->how->directory, restored->epoch, err) != 0 ||
+        move(restoring, STORE_FILE, err) != 0)
+        return -1;
     if (fsync(restoring->directory) == 0) return 0;
     return err_system(err, errno, "cannot sync the data directory %s", restoring->how->directory);
 }

@@ -3,6 +3,7 @@
 
 #include "base/size_text.h"
 #include "store/backup/image.h"
+#include "store/backup/reset.h"
 #include "store/internal.h"
 
 #include <errno.h>
@@ -49,7 +50,8 @@ static int enter(struct shrinking *shrinking, struct err *err) {
     if (shrinking->directory < 0 && err->code == ERR_BUSY)
         return err_set(err, ERR_BUSY, "a server is using the data directory %s: stop the server first",
                        directory);
-    if (shrinking->directory < 0) return -1;
+    if (shrinking->directory < 0 || data_lock_for_command(shrinking->directory, directory, err) != 0)
+        return -1;
     shrink_remove_copy(shrinking->directory);
     return 0;
 }

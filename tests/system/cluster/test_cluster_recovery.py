@@ -112,8 +112,9 @@ def test_who_was_in_the_cluster_before_does_not_go_on_beside_the_one_that_was_fo
         done = run(**options)
         assert done.returncode == 1 and f"{cluster.options[0]['cluster']} is in another cluster" in done.stderr, done
         line = re.search(r'type="([^"]*)"', done.stderr)[1]
-        subprocess.run(line, shell=True, check=True)
-        assert (data / "before" / "state.db").exists()
+        subprocess.run(line, shell=True, check=True, env={"PATH": str(binary().parent)})
+        assert list(data.glob("reset-*/state.db"))
+        assert "has set this server's data aside" in run(**cluster.options[number]).stderr  # as when systemd retries
         cluster.back(number, join_file=file)
     cluster.members[0] = first
     cluster.await_voters(3)

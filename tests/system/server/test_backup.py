@@ -508,4 +508,4 @@ def test_root_restores_for_whom_the_directory_belongs_to(backup, home, tmp_path)
     os.chown(data, 4711, 4712)
     assert herald_run(home, "restore", file, "--data", data).returncode == 0
     assert {(path.name, path.stat().st_uid, path.stat().st_gid) for path in data.iterdir()} == \
-        {("lock", 4711, 4712), ("state.db", 4711, 4712)}
+        {("lock", 4711, 4712), ("restored", 4711, 4712), ("state.db", 4711, 4712)}

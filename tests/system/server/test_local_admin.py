@@ -375,7 +375,7 @@ def test_the_cluster_commands_need_no_credentials(shell, start, tmp_path):
     standby, = (cluster.members[number] for number in range(2) if cluster.role(number) == "standby")
     assert shell(f"cluster leave --data {standby.directory}", HERALD_DATA="/mnt").stderr == ""
     assert standby.wait_exit() == 0
-    assert shell.unused("cluster") == {"events", "recover"}
+    assert shell.unused("cluster") == {"events", "recover", "reset"}
 
 
 @pytest.mark.long

@@ -43,13 +43,14 @@ def test_the_commands_use_the_configured_directory(host, start, home, tmp_path):
     assert "/#link=" in herald("admin", "link") and "problems: none" in herald("status")
     herald("app", "list")
     herald("unix", "list")
-    for words in ["shrink"], ["restore", "-"]:
+    for words in ["shrink"], ["restore", "-"], ["cluster", "reset"]:
         assert "systemctl stop herald.socket herald" in herald(*words, status=REFUSED)
     server.stop()
     assert f"{server.directory}: the database had" in herald("shrink")
     save(host.conf, f"data = {tmp_path}/restored\n")
     assert "systemctl start herald" in herald("restore", server.directory / "state.db")
     assert (tmp_path / "restored/state.db").exists()
+    assert f"to {tmp_path}/restored/reset-" in herald("cluster", "reset")
     assert "systemctl" not in herald("restore", server.directory / "state.db", "--data", "/var/lib/herald")
 
 

@@ -210,20 +210,20 @@ static void what_is_damaged_is_refused_with_what_to_do(void **state) {
         for (size_t len = 0; len + 1 < whole.len; len++) { // only the newline may be missing, of JSON
             assert_int_equal(__real_atomic_file_write(paths[i], 0600, (struct str){whole.data, len}, NULL),
                              0);
-            assert_refused(place, ERR_INVALID, "is damaged: move ");
+            assert_refused(place, ERR_INVALID, "is damaged: run herald cluster reset");
         }
         buf_free(&whole);
     }
     write_state(place, &wanted);
     assert_int_equal(unlink(place->secret), 0);
-    assert_refused(place, ERR_INVALID, "/secret is damaged: move ");
+    assert_refused(place, ERR_INVALID, "/secret is damaged: run herald cluster reset");
     const struct state other = example(8); // a secret of another cluster
     write_state(place, &other);
     struct buf foreign = {0};
     assert_int_equal(atomic_file_read(place->secret, true, &foreign, NULL), 0);
     write_state(place, &wanted);
     assert_int_equal(__real_atomic_file_write(place->secret, 0600, buf_str(&foreign), NULL), 0);
-    assert_refused(place, ERR_INVALID, "/secret is damaged: move ");
+    assert_refused(place, ERR_INVALID, "/secret is damaged: run herald cluster reset");
     buf_free(&foreign);
 }
 
@@ -252,7 +252,7 @@ static void what_does_not_fit_is_damaged(void **state) {
                                     at + strlen(changes[i][0])),
                          0);
         assert_int_equal(__real_atomic_file_write(place->member, 0600, buf_str(&text), NULL), 0);
-        assert_refused(place, ERR_INVALID, "is damaged: move ");
+        assert_refused(place, ERR_INVALID, "is damaged: run herald cluster reset");
         buf_free(&text);
     }
     buf_free(&whole);

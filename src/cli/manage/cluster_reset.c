@@ -1,0 +1,48 @@
+// `herald cluster reset`. See cluster_reset.h.
+#include "cli/manage/cluster_reset.h"
+
+#include "base/clock.h"
+#include "cli/local/place.h"
+#include "cli/manage/control.h"
+#include "store/backup/reset.h"
+
+static void report(const struct args *args, const char *directory, const char *folder) {
+    if (folder[0] == '\0') {
+        say("%s has no data to set aside", directory);
+    } else {
+        say("moved this server's database and cluster membership to %s/%s", directory, folder);
+        say("that folder keeps messages and accounts that are deleted later, so remove it when you no longer "
+            "need it");
+        say("uploaded files stay in %s/files; the server deletes those that only the old database names "
+            "after "
+            "30 days",
+            directory);
+    }
+    say("to join a cluster, run herald cluster token on one of its nodes, save the token in this server's "
+        "join_file, and start the server");
+    control_hint(args, "to restore a backup instead", "restore FILE");
+}
+
+enum exits cluster_reset_run(struct args *args) {
+    char usual[PLACE_MAX] = "", folder[RESET_FOLDER_SIZE];
+    const char *directory = args->data != NULL ? args->data : usual;
+    struct err err = {0};
+    // Ignoring these options would reset another server than the one that the admin named.
+    if (args->servers_given || args->user != NULL || args->token_file != NULL) {
+        say("herald cluster reset changes a data directory on this machine, and takes no server or "
+            "credentials; run it on the node's machine");
+        return EXIT_USAGE;
+    }
+    if ((args->data == NULL && place_data(0, usual, &err) != 0) ||
+        store_reset(directory, clock_wall_ms(), folder, &err) != 0) {
+        place_say_failure(directory, &err);
+        return EXIT_REFUSED;
+    }
+    if (args->data == NULL && folder[0] == '\0' && control_needs_sudo()) {
+        say("%s has no data to set aside; for the installed service, run: sudo herald cluster reset",
+            directory);
+        return EXIT_DONE;
+    }
+    report(args, directory, folder);
+    return EXIT_DONE;
+}

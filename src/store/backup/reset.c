@@ -1,0 +1,199 @@
+// Sets a stopped server's data aside. See reset.h.
+//
+// Root runs this code in a directory that the server's user controls, so it follows no link below that directory.
+#include "store/backup/reset.h"
+
+#include "base/atomic_file.h"
+#include "base/clock.h"
+#include "store/store.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define EPOCH_TEXT_SIZE 24
+
+// The server ID goes, because a cloned machine would otherwise join with the ID of its original. The ring buffer and the
+// list of neighbours belong to that ID, and describe the old database's users.
+static const char *const moved[] = {"cluster",         STORE_FILE, STORE_FILE "-wal",
+                                    STORE_FILE "-shm", "damaged",  RESTORE_MARKER,
+                                    "server.id",       "reel",     "neighbours"};
+#define MOVED_COUNT (sizeof moved / sizeof *moved)
+
+// --- locks ---------------------------------------------------------------------------------------------------
+
+// Other errors mean that the file system has no such locks. DATA/lock then still protects the database.
+static bool is_locked(int fd, int kind) {
+    return flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+static int refuse_running(const char *directory, struct err *err) {
+    return err_set(err, ERR_BUSY, "a server is using the data directory %s: stop the server first",
+                   directory);
+}
+
+int data_lock_for_server(int fd, const char *directory, struct err *err) {
+    if (!is_locked(fd, LOCK_SH)) return 0;
+    return err_set(
+        err, ERR_BUSY,
+        "a restore, reset or shrink is using the data directory %s: start the server when it has finished",
+        directory);
+}
+
+int data_lock_for_command(int fd, const char *directory, struct err *err) {
+    return is_locked(fd, LOCK_EX) ? refuse_running(directory, err) : 0;
+}
+
+// --- markers -------------------------------------------------------------------------------------------------
+
+static bool has_entry(int fd, const char *name) {
+    struct stat entry;
+    return fstatat(fd, name, &entry, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+static bool join_path(const char *directory, const char *name, char path[PATH_MAX]) {
+    return snprintf(path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
+}
+
+bool data_has(const char *directory, const char *name) {
+    char path[PATH_MAX];
+    return join_path(directory, name, path) && has_entry(AT_FDCWD, path);
+}
+
+static int give_to_owner(int directory_fd, int fd) {
+    struct stat owner;
+    if (geteuid() != 0) return 0;
+    return fstat(directory_fd, &owner) == 0 ? fchown(fd, owner.st_uid, owner.st_gid) : -1;
+}
+
+static int write_marker(int fd, const char *directory, const char *name, const char *text, struct err *err) {
+    (void)unlinkat(fd, name, 0);
+    int file = openat(fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool is_written = file >= 0 && give_to_owner(fd, file) == 0 &&
+                      atomic_file_write_all(file, str_of(text)) == 0 && fsync(file) == 0 && fsync(fd) == 0;
+    int rc = is_written ? 0 : err_system(err, errno, "cannot write %s/%s", directory, name);
+    if (file >= 0) close(file);
+    return rc;
+}
+
+static const char *epoch_text(uint64_t epoch, char text[EPOCH_TEXT_SIZE]) {
+    (void)snprintf(text, EPOCH_TEXT_SIZE, "%" PRIu64 "\n", epoch);
+    return text;
+}
+
+int data_mark_restored(int fd, const char *directory, uint64_t epoch, struct err *err) {
+    char text[EPOCH_TEXT_SIZE];
+    return write_marker(fd, directory, RESTORE_MARKER, epoch_text(epoch, text), err);
+}
+
+// The epoch shows whether the database has been replaced by hand since the restore.
+int data_is_restored(const char *directory, struct err *err) {
+    char path[PATH_MAX], text[EPOCH_TEXT_SIZE];
+    struct buf marker = {0};
+    struct store_meta meta;
+    if (!data_has(directory, RESTORE_MARKER) || !data_has(directory, STORE_FILE)) return 0;
+    (void)join_path(directory, RESTORE_MARKER, path);
+    struct store *store = store_open_writer(directory, err); // Unlike a reader, it migrates an older schema.
+    int rc = -1;
+    if (store != NULL && store_meta(store, &meta, err) == 0 &&
+        atomic_file_read(path, false, &marker, err) == 0)
+        rc = str_equal_text(buf_str(&marker), epoch_text(meta.epoch, text));
+    store_close(store);
+    buf_free(&marker);
+    return rc;
+}
+
+void data_clear_markers(const char *directory) {
+    static const char *const markers[] = {RESET_MARKER, RESTORE_MARKER};
+    char path[PATH_MAX];
+    for (size_t i = 0; i < sizeof markers / sizeof *markers; i++)
+        if (join_path(directory, markers[i], path) && unlink(path) == 0) (void)atomic_file_sync_name(path);
+}
+
+// --- the reset -----------------------------------------------------------------------------------------------
+
+static int open_lock(int fd, const char *name) {
+    return openat(fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+}
+
+// The kernel kills etcd together with its server, but a slow disk can delay that exit. etcd locks its database.
+static int check_etcd(int fd, const char *directory, struct err *err) {
+    int file = open_lock(fd, "cluster/etcd/member/snap/db");
+    bool runs = file >= 0 && is_locked(file, LOCK_SH);
+    if (file >= 0) close(file);
+    if (!runs) return 0;
+    return err_set(err, ERR_BUSY,
+                   "an etcd is still using %s/cluster/etcd: stop it, or wait until it has exited", directory);
+}
+
+static bool has_data(int fd) {
+    for (size_t i = 0; i < MOVED_COUNT; i++)
+        if (has_entry(fd, moved[i])) return true;
+    return has_entry(fd, RESET_UNFINISHED);
+}
+
+static int move_entries(int fd, int folder, const char *directory, struct err *err) {
+    for (size_t i = 0; i < MOVED_COUNT; i++) {
+        if (!has_entry(fd, moved[i])) continue;
+        if (has_entry(folder, moved[i]))
+            return err_set(err, ERR_EXISTS,
+                           "an unfinished reset has already moved another %s: rename %s/" RESET_UNFINISHED
+                           ", and repeat the command",
+                           moved[i], directory);
+        if (renameat(fd, moved[i], folder, moved[i]) != 0)
+            return err_system(err, errno, "cannot move %s/%s", directory, moved[i]);
+    }
+    return fsync(folder) == 0 && fsync(fd) == 0 ? 0 : err_system(err, errno, "cannot sync %s", directory);
+}
+
+// The folder has a fixed name until it is complete, so that a repeat keeps the database with its write-ahead log.
+static int fill_folder(int fd, const char *directory, struct err *err) {
+    int folder = mkdirat(fd, RESET_UNFINISHED, 0700) == 0 || errno == EEXIST
+                     ? openat(fd, RESET_UNFINISHED, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+                     : -1;
+    if (folder < 0) return err_system(err, errno, "cannot create %s/" RESET_UNFINISHED, directory);
+    int rc = give_to_owner(fd, folder);
+    if (rc != 0) (void)err_system(err, errno, "cannot change the owner of %s/" RESET_UNFINISHED, directory);
+    if (rc == 0) rc = write_marker(fd, directory, RESET_MARKER, "", err);
+    if (rc == 0) rc = move_entries(fd, folder, directory, err);
+    close(folder);
+    return rc;
+}
+
+static int name_folder(int fd, const char *directory, int64_t now_ms, char folder[RESET_FOLDER_SIZE],
+                       struct err *err) {
+    char time[CLOCK_RFC3339_SIZE];
+    do {
+        clock_rfc3339(now_ms, time);
+        (void)snprintf(folder, RESET_FOLDER_SIZE, "reset-%.4s%.2s%.2sT%.2s%.2s%.2sZ", time, time + 5,
+                       time + 8, time + 11, time + 14, time + 17);
+        now_ms += 1000;
+    } while (has_entry(fd, folder));
+    if (renameat(fd, RESET_UNFINISHED, fd, folder) == 0 && fsync(fd) == 0) return 0;
+    return err_system(err, errno, "cannot create %s/%s", directory, folder);
+}
+
+int store_reset(const char *directory, int64_t now_ms, char folder[RESET_FOLDER_SIZE], struct err *err) {
+    folder[0] = '\0';
+    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT) return 0;
+    if (fd < 0)
+        return err_system(err, errno, "%scannot open the data directory %s",
+                          errno == EACCES ? "run this command as the server's user or with sudo: " : "",
+                          directory);
+    int lock = open_lock(fd, "lock"); // A server of an earlier release locks only this file.
+    int rc = data_lock_for_command(fd, directory, err);
+    if (rc == 0 && lock >= 0) rc = data_lock_for_command(lock, directory, err);
+    if (rc == 0) rc = check_etcd(fd, directory, err);
+    if (rc == 0 && has_data(fd))
+        rc = fill_folder(fd, directory, err) == 0 ? name_folder(fd, directory, now_ms, folder, err) : -1;
+    if (lock >= 0) close(lock);
+    close(fd);
+    return rc;
+}

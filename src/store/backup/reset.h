@@ -1,0 +1,41 @@
+// Sets a stopped server's data aside, and records what a reset or a restore has left in a data directory.
+//
+//   DATA/resetting    the folder of an unfinished reset; no server starts while it exists
+//   DATA/reset-TIME   the folder of a finished reset
+//   DATA/was_reset    exists from a reset until the next successful start
+//   DATA/restored     exists from a restore until the next successful start, and holds the database's epoch
+//
+// daemon/start_check.h decides from these files whether a server may start.
+#pragma once
+
+#include "base/err.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define RESET_UNFINISHED  "resetting"
+#define RESET_MARKER      "was_reset"
+#define RESTORE_MARKER    "restored"
+#define RESET_FOLDER_SIZE 48
+
+// Moves the database, the cluster membership and the public messages into a new folder of `directory`, and writes
+// that folder's name to `folder`. The name is empty if there was nothing to move, or no directory. Run by root, it gives
+// what it creates to the directory's owner. Repeating the call completes a reset that failed or was killed.
+// Fails with ERR_BUSY if a server or its etcd is using the directory.
+int store_reset(const char *directory, int64_t now_ms, char folder[RESET_FOLDER_SIZE], struct err *err);
+
+// A starting server opens and closes its database several times, so DATA/lock does not show that it runs. A server
+// therefore holds a shared lock on the directory itself, and a command that needs a stopped server an exclusive lock.
+// The lock lasts until `fd` is closed. Both functions fail with ERR_BUSY.
+int data_lock_for_server(int fd, const char *directory, struct err *err);
+int data_lock_for_command(int fd, const char *directory, struct err *err);
+
+// Returns true if `directory` has an entry with this name.
+bool data_has(const char *directory, const char *name);
+// Creates RESTORE_MARKER in the open directory `fd`, for the restored database with this epoch.
+int data_mark_restored(int fd, const char *directory, uint64_t epoch, struct err *err);
+// Returns 1 if a restore has produced the directory's database and no server has used it since, 0 if not, or -1.
+// No writer may have the database open.
+int data_is_restored(const char *directory, struct err *err);
+// Removes both markers.
+void data_clear_markers(const char *directory);
