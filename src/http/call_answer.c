@@ -23,6 +23,11 @@ void call_fresh(struct call *call) {
     buf_truncate(&call->worker->header, 0);
 }
 
+struct json_writer call_begin_json(struct call *call) {
+    call_fresh(call);
+    return json_begin(&call->worker->body);
+}
+
 // Tokens are opaque, so a client cannot otherwise notice that its new token belongs to another user.
 static void put_account(struct call *call) {
     char uuid[UUID_TEXT_SIZE];
@@ -67,10 +72,7 @@ void call_saw(struct call *call, uint64_t version) {
 bool call_saw_all(struct call *call) {
     struct store_meta meta;
     struct err err;
-    if (store_meta(call->worker->store, &meta, &err) != 0) {
-        call_broken(call, &err);
-        return false;
-    }
+    if (store_meta(call->worker->store, &meta, &err) != 0) return call_fail(call, &err);
     call->saw = true;
     call->seen = meta.clock;
     return true;
@@ -87,6 +89,11 @@ void call_reply(struct call *call, unsigned status, const char *type) {
 void call_json(struct call *call, unsigned status) {
     if (buf_append_text(&call->worker->body, "\n") != 0) call->conn->doomed = true;
     call_reply(call, status, "application/json");
+}
+
+void call_send_json(struct call *call, unsigned status, struct json_writer *json) {
+    if (json_end(json) != 0) call->conn->doomed = true;
+    call_json(call, status);
 }
 
 // Detects a request from a script in a browser. Such a request gets no Basic challenge, because the browser

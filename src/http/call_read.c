@@ -17,8 +17,7 @@ bool call_header(struct call *call, const char *name, bool *found, struct str *v
     int count = http_header(call->request, name, value);
     *found = count != 0;
     if (count >= 0) return true;
-    call_problem(call, PROBLEM_HEADER, "the header appears more than once; send it once", name);
-    return false;
+    return call_refuse(call, PROBLEM_HEADER, "the header appears more than once; send it once", name);
 }
 
 struct str call_header_text(const struct call *call, const char *name) {
@@ -35,15 +34,12 @@ bool call_parameter(struct call *call, const char *name, bool *found, struct str
         return true; // most requests have one parameter, and are asked for several
     while (http_parameter(&query, &at, &encoded)) {
         if (!str_equal_text(at, name)) continue;
-        if (*found) {
-            call_problem(call, PROBLEM_PARAMETER, "the parameter appears more than once; send it once", name);
-            return false;
-        }
+        if (*found)
+            return call_refuse(call, PROBLEM_PARAMETER, "the parameter appears more than once; send it once",
+                               name);
         *found = true;
-        if (http_decode(encoded, &call->worker->text, &err) != 0) {
-            call_problem(call, PROBLEM_PARAMETER, err.text, name);
-            return false;
-        }
+        if (http_decode(encoded, &call->worker->text, &err) != 0)
+            return call_refuse(call, PROBLEM_PARAMETER, err.text, name);
         *value = buf_str(&call->worker->text);
     }
     return true;
@@ -65,8 +61,7 @@ bool call_switch(struct call *call, const char *name, bool *on) {
     if (!call_parameter(call, name, &found, &value)) return false;
     *on = found && str_equal_text(value, "true");
     if (!found || *on || str_equal_text(value, "false")) return true;
-    call_problem(call, PROBLEM_PARAMETER, "the value must be true or false", name);
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "the value must be true or false", name);
 }
 
 bool call_limit(struct call *call, unsigned *limit) {
@@ -74,11 +69,8 @@ bool call_limit(struct call *call, unsigned *limit) {
     bool found;
     uint64_t number = CALL_PAGE_DEFAULT;
     if (!call_parameter(call, "limit", &found, &value)) return false;
-    if (found &&
-        (value.len == 0 || !text_parse_u64(value, &number) || number < 1 || number > CALL_PAGE_MAX)) {
-        call_problem(call, PROBLEM_PARAMETER, "limit must be an integer from 1 to 1000", "limit");
-        return false;
-    }
+    if (found && (value.len == 0 || !text_parse_u64(value, &number) || number < 1 || number > CALL_PAGE_MAX))
+        return call_refuse(call, PROBLEM_PARAMETER, "limit must be an integer from 1 to 1000", "limit");
     *limit = (unsigned)number;
     return true;
 }
@@ -132,18 +124,14 @@ bool call_if_match(struct call *call, struct change *change) {
         !call_header(call, "If-None-Match", &refuses, &none))
         return false;
     bool any = found && str_equal_text(value, "*");
-    if (found && !any && !read_latest(value, &change->expected)) {
-        call_problem(call, PROBLEM_HEADER,
-                     "If-Match must be * or an ETag from a response, including its quotes", "If-Match");
-        return false;
-    }
-    if (refuses && (!makes || found || !str_equal_text(none, "*"))) {
-        call_problem(call, PROBLEM_HEADER,
-                     makes ? "If-None-Match must be * and cannot be combined with If-Match"
-                           : "this request supports only If-Match; omit If-None-Match",
-                     "If-None-Match");
-        return false;
-    }
+    if (found && !any && !read_latest(value, &change->expected))
+        return call_refuse(call, PROBLEM_HEADER,
+                           "If-Match must be * or an ETag from a response, including its quotes", "If-Match");
+    if (refuses && (!makes || found || !str_equal_text(none, "*")))
+        return call_refuse(call, PROBLEM_HEADER,
+                           makes ? "If-None-Match must be * and cannot be combined with If-Match"
+                                 : "this request supports only If-Match; omit If-None-Match",
+                           "If-None-Match");
     call->edit->replaces = any && makes; // other changes are refused anyway where there is nothing
     change->expects = (found && !any) || refuses || call->edit->replaces;
     if (refuses) change->expected = 0;
@@ -175,8 +163,7 @@ static bool check_target(struct call *call) {
             return true;
         problem = session ? PROBLEM_NO_SESSION : PROBLEM_NO_IDENTITY;
     }
-    call_problem(call, problem, "the ID in the path is not a valid UUID", NULL);
-    return false;
+    return call_refuse(call, problem, "the ID in the path is not a valid UUID", NULL);
 }
 
 // What jQuery and Ext JS put behind an address so that no cache answers. It means nothing here.
@@ -210,11 +197,9 @@ static bool check_concern(struct call *call) {
     bool found;
     if (!call_header(call, "Herald-Consistency", &found, &value)) return false;
     if (found && !str_equal_text(value, "local") && !str_equal_text(value, "causal") &&
-        !str_equal_text(value, "linearizable")) {
-        call_problem(call, PROBLEM_HEADER, "Herald-Consistency must be local, causal or linearizable",
-                     "Herald-Consistency");
-        return false;
-    }
+        !str_equal_text(value, "linearizable"))
+        return call_refuse(call, PROBLEM_HEADER, "Herald-Consistency must be local, causal or linearizable",
+                           "Herald-Consistency");
     call->linearizable = found && str_equal_text(value, "linearizable");
     return true;
 }
@@ -224,10 +209,9 @@ static bool check_part(struct call *call) {
     struct str value;
     if (call->route->takes == TAKES_NOTHING || http_header(call->request, "Content-Range", &value) == 0)
         return true;
-    call_problem(call, PROBLEM_HEADER,
-                 "partial updates are not supported; send the whole value without Content-Range",
-                 "Content-Range");
-    return false;
+    return call_refuse(call, PROBLEM_HEADER,
+                       "partial updates are not supported; send the whole value without Content-Range",
+                       "Content-Range");
 }
 
 bool call_check(struct call *call) {
@@ -254,22 +238,19 @@ bool call_read_clock(struct call *call) {
     bool found;
     if (!call_header(call, "Herald-Clock", &found, &value)) return false;
     if (!found) return true;
-    if (!call_parse_clock(value, &epoch, &call->clock)) {
-        call_problem(call, PROBLEM_HEADER,
-                     "Herald-Clock must be a value from a response: EPOCH.CLOCK, such as 1.42",
-                     "Herald-Clock");
-        return false;
-    }
+    if (!call_parse_clock(value, &epoch, &call->clock))
+        return call_refuse(call, PROBLEM_HEADER,
+                           "Herald-Clock must be a value from a response: EPOCH.CLOCK, such as 1.42",
+                           "Herald-Clock");
     if (epoch == ours) return true;
     if (epoch < ours) { // of what there was before a backup was restored: it does not come back
         call->clock = 0;
         return true;
     }
-    call_problem(
+    return call_refuse(
         call, PROBLEM_CLOCK,
         "this Herald-Clock is from another database epoch and will never be reached; omit the header",
         "Herald-Clock");
-    return false;
 }
 
 // --- herald-Write-Concern: how many members shall have a change on their disks before it is answered -------
@@ -301,21 +282,19 @@ bool call_read_concern(struct call *call) {
     if (!call_header(call, "Herald-Write-Concern", &found, &value)) return false;
     if (!found) return true;
     struct member_view *view = member != NULL ? malloc(sizeof *view) : NULL;
-    if (member != NULL && view == NULL) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (member != NULL && view == NULL)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     if (view != NULL) member_look(member, view);
     bool read = read_count(call, value, view);
     free(view);
     if (!read)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_HEADER,
             member != NULL
                 ? "the write concern must be majority, all, or a number up to the number of nodes"
                 : "the write concern must be majority, all, or a number up to the number of nodes (1)",
             "Herald-Write-Concern");
-    return read;
+    return true;
 }
 
 // --- members of a body -------------------------------------------------------------------------------------
@@ -336,11 +315,9 @@ static const char *fault_of(const struct field *field, const struct value *value
 bool fields_read(struct call *call, struct field *fields, size_t count) {
     struct err err;
     const struct value *body = value_read(call->worker->parser, call->request->body, &err), *value;
-    if (body == NULL || value_kind(body) != VALUE_OBJECT) {
-        call_problem(call, PROBLEM_JSON, body == NULL ? err.text : "the body must be a single JSON object",
-                     NULL);
-        return false;
-    }
+    if (body == NULL || value_kind(body) != VALUE_OBJECT)
+        return call_refuse(call, PROBLEM_JSON,
+                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
     struct value_walk walk = value_walk(body);
     while ((value = value_next(&walk)) != NULL) {
         struct field *field = find(fields, count, walk.name);
@@ -349,15 +326,13 @@ bool fields_read(struct call *call, struct field *fields, size_t count) {
             char name[64];
             str_copy(walk.name, name, sizeof name); // of theirs only as much as names it
             if (!text_is_utf8(str_of(name))) name[0] = '\0';
-            call_problem(call, PROBLEM_FIELD, fault, field != NULL ? field->name : name);
-            return false;
+            return call_refuse(call, PROBLEM_FIELD, fault, field != NULL ? field->name : name);
         }
         field->value = value;
     }
     for (size_t i = 0; i < count; i++) {
         if (!fields[i].required || fields[i].value != NULL) continue;
-        call_problem(call, PROBLEM_FIELD, "a required field is missing", fields[i].name);
-        return false;
+        return call_refuse(call, PROBLEM_FIELD, "a required field is missing", fields[i].name);
     }
     return true;
 }

@@ -10,15 +10,12 @@ bool list_page_begin(struct call *call, const char *name, struct list_page *page
     bool resumes;
     *page = (struct list_page){0};
     if (!call_limit(call, &page->limit) || !call_parameter(call, "after", &resumes, &after)) return false;
-    if (resumes && !cursor_parse(after, &page->last)) {
-        call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
-                     "after");
-        return false;
-    }
+    if (resumes && !cursor_parse(after, &page->last))
+        return call_refuse(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
+                           "after");
     (void)worker_store(call->worker);
     if (!call_saw_all(call)) return false;
-    call_fresh(call);
-    page->json = json_begin(&call->worker->body);
+    page->json = call_begin_json(call);
     json_begin_array(&page->json, name);
     return true;
 }
@@ -31,16 +28,11 @@ void list_page_end(struct list_page *page, bool full) {
     buf_free(&cursor);
 }
 
-void list_page_send(struct call *call, struct list_page *page) {
-    if (json_end(&page->json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
-}
-
 void list_page_finish(struct call *call, struct list_page *page, int count, const struct err *err) {
     if (count < 0) {
         call_broken(call, err);
         return;
     }
     list_page_end(page, (unsigned)count == page->limit);
-    list_page_send(call, page);
+    call_send_json(call, 200, &page->json);
 }

@@ -15,7 +15,5 @@ struct list_page {
 bool list_page_begin(struct call *call, const char *name, struct list_page *page);
 // Closes the array and writes `next`, which is null unless the page is `full`. Further fields may follow.
 void list_page_end(struct list_page *page, bool full);
-// Sends the response.
-void list_page_send(struct call *call, struct list_page *page);
-// Calls the previous two functions for a list of `count` entries, or responds with an error if `count` is -1.
+// Calls list_page_end and call_send_json for a list of `count` entries, or responds with an error if `count` is -1.
 void list_page_finish(struct call *call, struct list_page *page, int count, const struct err *err);

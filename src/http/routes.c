@@ -472,10 +472,8 @@ static size_t body_limit(const struct conn *conn) {
 
 static enum step_result step_admit_body(struct call *call) {
     struct conn *conn = call->conn;
-    if (call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
-        return STEP_OVER;
-    }
+    if (call->worker->draining)
+        return step_refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
     steps_forget(conn);
     conn->checked = true;
     conn_admit(conn, body_limit(conn));
@@ -484,8 +482,8 @@ static enum step_result step_admit_body(struct call *call) {
 
 // The route's own steps check the credentials again, because they may be revoked while the body arrives.
 static const struct step before_body_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),      STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_admit_body),
+    STEPS_AUTHORIZE,
+    STEP(step_admit_body),
 };
 static const struct step before_webhook_body_steps[] = {STEP(step_started), STEP(incoming_step_authenticate),
                                                         STEP(step_admit_body)};

@@ -38,8 +38,8 @@ static step_function step_learn_privacy, step_who_or_retry, step_tell, step_impo
 static const struct step public_steps[] = {STEP(step_look)};
 
 static const struct step read_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_look),
+    STEPS_AUTHORIZE,
+    STEP(step_look),
 };
 
 // These are for public routes that show less on a private server.
@@ -64,9 +64,10 @@ static const struct step write_steps[] = {
 };
 
 const struct step authenticated_write_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),
-    STEP(step_session), STEP(step_who),     STEP(step_may),
-    STEP(step_change),  STEP(step_propose), STEP_GOTO(write_result_steps),
+    STEPS_AUTHORIZE,
+    STEP(step_change),
+    STEP(step_propose),
+    STEP_GOTO(write_result_steps),
 };
 
 static const struct step import_row_steps[] = {
@@ -75,8 +76,8 @@ static const struct step import_row_steps[] = {
 };
 
 const struct step import_steps[] = {
-    STEP(step_request), STEP(step_started),          STEP(step_clock), STEP(step_session), STEP(step_who),
-    STEP(step_may),     STEP_GOTO(import_row_steps),
+    STEPS_AUTHORIZE,
+    STEP_GOTO(import_row_steps),
 };
 
 // --- running the steps ------------------------------------------------------------------------------------
@@ -186,8 +187,7 @@ static enum step_result refuse_without_quorum(struct call *call) {
     char lost[ROSTER_TROUBLE] = "";
     struct member *member = call->worker->server->member;
     bool known = member != NULL && member_say_trouble(member, lost);
-    call_problem(call, PROBLEM_STORAGE, known ? lost : REFUSAL_NO_RESPONSE, NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_STORAGE, known ? lost : REFUSAL_NO_RESPONSE, NULL);
 }
 
 // Submits a barrier, which writes to the replicated log only if it asks for copies. When the barrier completes, this
@@ -208,8 +208,7 @@ static enum step_result be_certain(struct call *call) {
     if (is_stopping(call)) return STEP_OVER;
     if (call->timed_out && steps_lack_quorum(call)) return refuse_without_quorum(call);
     if (submit_barrier(call, 0, on_marked)) return STEP_WAITING;
-    call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 // A node that is starting does not know which credentials were revoked while it was down. A request with
@@ -231,8 +230,7 @@ enum step_result step_started(struct call *call) {
     if (!call->timed_out && submit_barrier(call, 0, on_marked)) return STEP_WAITING;
     bool has_joined = proposer_revision(call->worker->proposer, NULL) > 0;
     if (!authenticates && call->route->who != WHO_CREATOR && has_joined) return STEP_DONE;
-    call_problem(call, PROBLEM_BUSY, REFUSAL_STARTING, NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY, REFUSAL_STARTING, NULL);
 }
 
 // Waits like step_started, but never fails, so that a node can be monitored while it starts. Jumps if the metrics
@@ -269,9 +267,9 @@ enum step_result step_clock(struct call *call) {
     }
     if (!call_reaches(call, call->clock)) return STEP_WAITING;
     if (proposer_clock(call->worker->proposer) >= call->clock) return STEP_DONE;
-    call_problem(call, PROBLEM_CLOCK,
-                 "this node has not reached that Herald-Clock yet; try again, or use another node", NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_CLOCK,
+                       "this node has not reached that Herald-Clock yet; try again, or use another node",
+                       NULL);
 }
 
 void steps_clock(struct http_worker *worker) {
@@ -314,8 +312,7 @@ bool steps_catch_up(struct call *call) {
 enum step_result steps_confirm_absence(struct call *call) {
     if (steps_catch_up(call)) return STEP_WAITING;
     if (!may_be_stale(call)) return STEP_DONE;
-    call_problem(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
 }
 
 // Authenticates by session cookie. If the other nodes are unreachable, a user whose session has not been
@@ -348,10 +345,7 @@ enum step_result step_repeat(struct call *call) {
     credentials_scope(call, &request->scope);
     int found = store_repeat(worker_store(call->worker), request, &answer, &err);
     if (found == 0) return STEP_DONE;
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     call->edit->proposal.answer = answer;
     return STEP_JUMP;
 }
@@ -368,11 +362,10 @@ static enum step_result ask(struct call *call, enum request_kind kind, struct st
     struct http_worker *worker = call->worker;
     if (is_stopping(call)) return STEP_OVER;
     struct request *request = request_new(kind, &call->conn->from, login, secret);
-    if (request == NULL) {
-        call_problem(call, PROBLEM_BUSY,
-                     "the server has no memory left for credentials of this length; try again later", NULL);
-        return STEP_OVER;
-    }
+    if (request == NULL)
+        return step_refuse(call, PROBLEM_BUSY,
+                           "the server has no memory left for credentials of this length; try again later",
+                           NULL);
     request->opens_session = call->route->who == WHO_SIGNS_IN;
     request->recheck = call->conn->checked;
     call->asked_us = timing_now_us();
@@ -493,14 +486,12 @@ enum step_result step_hash(struct call *call) {
         edit->job = (struct job){.home = call->worker->mailbox, .work = hash_work, .mail.deliver = on_hashed};
         call->asked_us = timing_now_us();
         if (desk_hash(call->worker->server->on.desk, &edit->job)) return STEP_WAITING;
-        call_problem(call, PROBLEM_BUSY, REFUSAL_HASH_QUEUE, NULL);
-        return STEP_OVER;
+        return step_refuse(call, PROBLEM_BUSY, REFUSAL_HASH_QUEUE, NULL);
     }
     metrics_time(&call->worker->metrics, METRICS_HASH, timing_now_us() - call->asked_us);
     if (edit->hashed) return STEP_DONE;
-    call_problem(call, PROBLEM_BUSY, "the password could not be hashed; nothing was changed, try again",
-                 NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY, "the password could not be hashed; nothing was changed, try again",
+                       NULL);
 }
 
 static void on_proposed(struct proposal *proposal, void *context) {

@@ -4,7 +4,8 @@
 // with its own flow names its own list (route.steps), which can mix its own steps with those declared here:
 //
 //   const struct step example_steps[] = {
-//       STEP(step_request),                // Continues with the next row.
+//       STEPS_AUTHORIZE,                   // Stands for the six steps from step_request to step_may.
+//       STEP(step_change),                 // Continues with the next row.
 //       STEP_OR(step_choose, other_steps), // Continues with other_steps if step_choose returns STEP_JUMP.
 //       STEP_GOTO(write_result_steps),     // Always continues there.
 //   };
@@ -54,6 +55,11 @@ step_function step_propose;   // Submits call->edit and waits for its outcome. I
 step_function step_copies;    // Waits for the nodes that Herald-Write-Concern requires.
 step_function step_audit;     // Writes the audit line of call->edit.
 step_function step_look;      // Responds through route->handle.
+
+// The rows with which most lists begin. They authenticate the client, and check that it may use the route.
+#define STEPS_AUTHORIZE                                                                                      \
+    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session), STEP(step_who),            \
+        STEP(step_may)
 
 extern const struct step prepared_write_steps[]; // The standard steps of a write that follow step_change.
 // Authenticates before it calls `prepare`, and does not look up an Idempotency-Key.

@@ -35,13 +35,11 @@ static uint64_t take(const struct call *call, struct uuid id) {
 
 enum step_result write_limit_apply(struct call *call) {
     struct edit *edit = call->edit;
-    if (edit->retry_after_ms > 0) {
-        call_problem_wait(
+    if (edit->retry_after_ms > 0)
+        return step_refuse_wait(
             call, PROBLEM_WAIT,
             TRANSLATABLE("this client has made too many changes; wait a minute, and send fewer at once"),
             edit->retry_after_ms);
-        return STEP_OVER;
-    }
     if (edit->counted || !is_limited(call)) return STEP_DONE;
     edit->counted = true;
     if (take(call, call->account.uuid) == 0) return STEP_DONE;

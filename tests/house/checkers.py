@@ -113,8 +113,13 @@ def tidy() -> Iterator[Fault]:
     yield from dict.fromkeys(faults)  # no duplicates
 
 
-# A header lists the functions that free a `struct call` in a section with this title.
-RESPONDERS = re.compile(r"^// --- .* frees the call.*\n((?:.+\n)+)", re.M)
+# A header lists the functions that free a `struct call` in a section with this title, which ends at the next title.
+RESPONDERS = re.compile(r"^// --- .* frees the call.*\n((?:(?!// --- ).*\n)+)", re.M)
+RESPONDER = re.compile(r"^(static inline )?(?:void|bool|enum step_result) (\w+)\(struct call \*", re.M)
+FREES = "__typeof__(NAME) NAME __attribute__((ownership_takes(malloc, 1)));\n"
+# An attribute cannot follow a function's definition. The macro also lets the analyzer see the function's result.
+INLINE_FREES = ("#include <stdlib.h>\n"
+                "#define NAME(call, ...) ({ __auto_type result_ = NAME(call, __VA_ARGS__); free(call); result_; })\n")
 ANALYZER = ["clang", "-fsyntax-only", "-D_GNU_SOURCE", '-DHERALD_VERSION=""', f"-I{ROOT / 'src'}", f"-I{ROOT / 'include'}"]
 for word in ("-analyze", "-analyzer-checker=core,unix.Malloc", "-analyzer-config",
              "max-nodes=10000,unix.DynamicMemoryModeling:Optimistic=true"):
@@ -122,17 +127,17 @@ for word in ("-analyze", "-analyzer-checker=core,unix.Malloc", "-analyzer-config
 
 
 @functools.cache
-def _responders() -> dict[str, pathlib.Path]:
-    """Returns the functions that free the call, each with its header."""
-    return {name: path for path in files(["src/http"], ".h") for section in RESPONDERS.findall(path.read_text(encoding="utf-8"))
-            for name in re.findall(r"^(?:void|enum step_result) (\w+)\(struct call \*", section, re.M)}
+def _responders() -> dict[str, str]:
+    """Returns the functions that free the call, each with the C code that tells the analyzer so."""
+    return {name: f'#include "{path}"\n' + (INLINE_FREES if inline else FREES).replace("NAME", name)
+            for path in files(["src/http"], ".h") for section in RESPONDERS.findall(path.read_text(encoding="utf-8"))
+            for inline, name in RESPONDER.findall(section)}
 
 
 def _uses_of_freed_call(path: pathlib.Path) -> list[Fault]:
     """Declares to clang's analyzer that the responding functions free their first argument, and analyzes the file."""
     text = path.read_text(encoding="utf-8")
-    declarations = "".join(f'#include "{header}"\n__typeof__({name}) {name} __attribute__((ownership_takes(malloc, 1)));\n'
-                           for name, header in _responders().items() if f"{name}(" in text)
+    declarations = "".join(code for name, code in _responders().items() if f"{name}(" in text)
     if not declarations or (stamp := _stamp(path).with_suffix(".calls")).exists():
         return []
     with tempfile.NamedTemporaryFile("w", suffix=".h", buffering=1) as header:
@@ -155,6 +160,22 @@ def freed_calls() -> Iterator[Fault]:
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for found in pool.map(_uses_of_freed_call, filter(is_named, files(["src/http"], ".c"))):
             yield from found
+
+
+FUNCTION = re.compile(r"^\w[^;{}=]*\) \{\n(?:(?!\}).*\n)*", re.M)
+REFUSAL = re.compile(r"\b(call|step)_(refuse|refuse_wait|fail)\(")
+
+
+def refusal_results() -> Iterator[Fault]:
+    """Only steps use step_refuse and its relatives, and no step uses call_refuse. C converts their results without a warning, and
+    both conversions report success."""
+    for path in files(["src/http"], ".c"):
+        text = path.read_text(encoding="utf-8")
+        for function in FUNCTION.finditer(text):
+            prefix = "step" if re.match(r"(?:static )?enum step_result\b", function[0]) else "call"
+            for use in REFUSAL.finditer(text, *function.span()):
+                if use[1] != prefix:
+                    yield path, text.count("\n", 0, use.start()) + 1, f"the result would mean success: use {prefix}_{use[2]}"
 
 
 # --- Python -----------------------------------------------------------------------------------------------------
@@ -199,4 +220,4 @@ def shellcheck() -> Iterator[Fault]:
 
 
 # The analyzers come last because only they can use every core, which matters once the other stages of scripts/test have finished.
-ALL = [exemptions, flake8, mypy, shellcheck, freed_calls, tidy]
+ALL = [exemptions, flake8, mypy, shellcheck, refusal_results, freed_calls, tidy]

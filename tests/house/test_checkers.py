@@ -69,11 +69,41 @@ def test_a_listed_file_that_has_moved_is_reported(older_script):
     assert "there is no file scripts/run" in text
 
 
-@pytest.mark.parametrize("result, faulty_lines", [("call->kept != NULL", [4]), ("false", [])])
-def test_using_a_call_after_its_response_is_reported(result, faulty_lines, tmp_path, monkeypatch):
+@pytest.mark.parametrize("response", [
+    "call_json(call, 200)", "call_send_json(call, 200, NULL)",
+    'call_refuse(call, PROBLEM_FIELD, "", NULL)', 'call_refuse_wait(call, PROBLEM_WAIT, "", 1)', "call_fail(call, NULL)",
+    'step_refuse(call, PROBLEM_FIELD, "", NULL)', 'step_refuse_wait(call, PROBLEM_WAIT, "", 1)', "step_fail(call, NULL)",
+], ids=lambda response: response.partition("(")[0])
+def test_using_a_call_after_its_response_is_reported(response, tmp_path, monkeypatch):
     monkeypatch.setattr(checkers, "_stamp", lambda path: tmp_path / "stamp")
     path = tmp_path / "route.c"
-    path.write_text('#include "http/call_answer.h"\nbool route(struct call *call) {\n'
-                    f"    call_json(call, 200);\n    return {result};\n}}\n")
+    path.write_text('#include "http/call_answer.h"\n'
+                    f"bool faulty(struct call *call) {{\n    {response};\n    return call->kept != NULL;\n}}\n"
+                    f"bool good(struct call *call) {{\n    {response};\n    return false;\n}}\n")
+
+    assert [line for _, line, _ in checkers._uses_of_freed_call(path)] == [4]
+
+
+@pytest.mark.parametrize("condition, faulty_lines", [("!permit(call)", []), ("permit(call)", [7])])
+def test_the_result_of_a_refusal_decides_whether_the_call_may_be_used(condition, faulty_lines, tmp_path, monkeypatch):
+    monkeypatch.setattr(checkers, "_stamp", lambda path: tmp_path / "stamp")
+    path = tmp_path / "route.c"
+    path.write_text('#include "http/call_answer.h"\n'
+                    "static bool permit(struct call *call) {\n    return call->certain || call_fail(call, NULL);\n}\n"
+                    f"bool route(struct call *call) {{\n    if ({condition}) return false;\n    return call->kept != NULL;\n}}\n")
 
     assert [line for _, line, _ in checkers._uses_of_freed_call(path)] == faulty_lines
+
+
+@pytest.mark.parametrize("result, function, remedy", [
+    ("bool", "call_refuse", None), ("static enum step_result", "step_refuse", None),
+    ("static bool", "step_fail", "call_fail"), ("enum step_result", "call_refuse", "step_refuse"),
+    ("static enum step_result", "call_refuse_wait", "step_refuse_wait"),
+])
+def test_a_refusal_whose_result_would_mean_success_is_reported(result, function, remedy, tmp_path, monkeypatch):
+    path = tmp_path / "route.c"
+    path.write_text("static void first(void) {\n}\n\n"
+                    f"{result} route(struct call *call,\n        int count) {{\n    return {function}(call);\n}}\n")
+    monkeypatch.setattr(checkers, "files", lambda *arguments: [path])
+
+    assert [(line, text.split()[-1]) for _, line, text in checkers.refusal_results()] == ([(6, remedy)] if remedy else [])

@@ -32,9 +32,8 @@ static void respond_app(struct call *call, unsigned status, const struct app *ap
     struct json_writer json = json_begin(&call->worker->body);
     call_put_tag(call, app->version);
     app_write(&json, &server, app, secret);
-    if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = secret[0] != '\0';
-    call_json(call, status);
+    call_send_json(call, status, &json);
 }
 
 // --- reading -----------------------------------------------------------------------------------------------
@@ -44,14 +43,12 @@ static void list_apps(struct call *call) {
     struct app_server server = describe_server(call, issuer);
     struct err err;
     if (!call_saw_all(call)) return;
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     if (app_write_all(&json, &server, &err) != 0) {
         call_broken(call, &err);
         return;
     }
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 static void get_app(struct call *call) {
@@ -138,12 +135,11 @@ static void free_edit(void *edit) {
 // A new redirect URI could collect an admin's sign-in, so neither a token nor an unattended browser may add one.
 static bool permit_change(struct call *call) {
     if (call->asker != ASKER_ADMIN) return permit_recent(call);
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FORBIDDEN,
         "an admin token cannot change applications; sign in as an admin, or use --data on the server's "
         "machine",
         "Authorization");
-    return false;
 }
 
 // The claim's name is copied into `claim`, because reading the next parameter overwrites it.
@@ -152,11 +148,9 @@ static bool read_rule_selection(struct call *call, struct app_request *request,
     struct str name;
     bool found;
     if (!call_parameter(call, "claim", &found, &name)) return false;
-    if (!found || !str_copy(name, claim, APP_CLAIM_NAME_MAX + 1)) {
-        call_problem(call, PROBLEM_PARAMETER,
-                     "name the claim whose rules are to be removed, as in ?claim=roles", "claim");
-        return false;
-    }
+    if (!found || !str_copy(name, claim, APP_CLAIM_NAME_MAX + 1))
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "name the claim whose rules are to be removed, as in ?claim=roles", "claim");
     request->claim = str_of(claim);
     return call_parameter(call, "group", &request->has_group, &request->group);
 }
@@ -173,10 +167,7 @@ static bool build_change(struct call *call, enum app_operation operation) {
     if (operation == APP_REMOVE_RULES && !read_rule_selection(call, &request, claim)) return false;
     if (call->route->takes != TAKES_NOTHING) {
         request.body = value_read(request.parser, call->request->body, &err);
-        if (request.body == NULL) {
-            call_problem(call, PROBLEM_JSON, err.text, NULL);
-            return false;
-        }
+        if (request.body == NULL) return call_refuse(call, PROBLEM_JSON, err.text, NULL);
     }
     if (app_prepare(&server, &request, call->kept, change, &refusal)) return true;
     respond_refusal(call, &refusal);
@@ -190,8 +181,7 @@ static bool begin_app_write(struct call *call, enum change_kind kind) {
     call->kept = calloc(1, sizeof(struct app_edit));
     call->forget = free_edit;
     if (call->kept != NULL) return true;
-    call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return false;
+    return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 static bool prepare(struct call *call, enum change_kind kind) {
@@ -233,8 +223,7 @@ static bool release_login(struct call *call) {
     if (http_decode(call->conn->params[0], text, &err) == 0 &&
         login_parse(buf_str(text), &call->edit->proposal.change.login, &err) == 0)
         return true;
-    call_problem(call, PROBLEM_PARAMETER, err.text, "login");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, err.text, "login");
 }
 
 static enum step_result step_propose_until_current(struct call *call) {
@@ -248,12 +237,13 @@ static enum step_result step_propose_until_current(struct call *call) {
 
 // Unlike the standard steps, these authenticate first, because validating the body reveals what exists.
 static const struct step app_write_steps[] = {
-    STEP(step_request),    STEP(step_started),
-    STEP(step_clock),      STEP(step_session),
-    STEP(step_who),        STEP(step_may),
-    STEP(step_current),    STEP(step_change),
-    STEP(step_first_keys), STEP(step_propose_until_current),
-    STEP(step_copies),     STEP(step_audit),
+    STEPS_AUTHORIZE,
+    STEP(step_current),
+    STEP(step_change),
+    STEP(step_first_keys),
+    STEP(step_propose_until_current),
+    STEP(step_copies),
+    STEP(step_audit),
     STEP(step_respond),
 };
 

@@ -46,7 +46,7 @@ static void list_events(struct call *call) {
     if (listing.count == 0 && !features_require_level(call, BATCH_HISTORY)) return;
     call->secret = true;
     list_page_end(&listing.page, listing.count > listing.page.limit);
-    list_page_send(call, &listing.page);
+    call_send_json(call, 200, &listing.page.json);
 }
 
 static const struct route routes[] = {

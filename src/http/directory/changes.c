@@ -100,11 +100,9 @@ static bool take_since(struct call *call, uint64_t *clock, const char **field) {
     *clock = proposer_clock(call->worker->proposer);
     if (!follow_since(call, &since, field)) return false;
     if (*field == NULL) return true;
-    if (!call_parse_clock(since, &epoch, clock)) {
-        call_problem(call, strcmp(*field, "Last-Event-ID") == 0 ? PROBLEM_HEADER : PROBLEM_PARAMETER,
-                     "the position must be EPOCH.CLOCK, such as 1.42, or a plain CLOCK number", *field);
-        return false;
-    }
+    if (!call_parse_clock(since, &epoch, clock))
+        return call_refuse(call, strcmp(*field, "Last-Event-ID") == 0 ? PROBLEM_HEADER : PROBLEM_PARAMETER,
+                           "the position must be EPOCH.CLOCK, such as 1.42, or a plain CLOCK number", *field);
     bool others = call->worker->server->member != NULL; // who may be in a later epoch already
     if (epoch == ours && !call_reaches(call, *clock)) return false;
     if (epoch > ours && others && !call_reaches(call, UINT64_MAX)) return false;

@@ -28,19 +28,16 @@ bool edit_key(struct call *call, struct str *key) {
     if (!call->route->relayed && !call_header(call, "Idempotency-Key", &found, key)) return false;
     if (!found) *key = (struct str){0};
     if (!found || is_key(*key)) return true;
-    call_problem(call, PROBLEM_HEADER, "Idempotency-Key must be 1 to 255 printable ASCII characters",
-                 "Idempotency-Key");
-    return false;
+    return call_refuse(call, PROBLEM_HEADER, "Idempotency-Key must be 1 to 255 printable ASCII characters",
+                       "Idempotency-Key");
 }
 
 bool edit_new(struct call *call, enum change_kind kind) {
     struct str key;
     if (!edit_key(call, &key)) return false;
     call->edit = calloc(1, sizeof *call->edit);
-    if (call->edit == NULL) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (call->edit == NULL)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     struct change *change = &call->edit->proposal.change;
     call->edit->call = call;
     change->kind = kind;
@@ -56,17 +53,13 @@ void edit_secret(struct edit *edit, struct str secret) {
 }
 
 bool edit_password(struct call *call, struct str secret) {
-    if (secret.len == 0 || secret.len > SECRET_MAX) {
-        call_problem(call, PROBLEM_FIELD,
-                     TRANSLATABLE("the password must be 1 to 1024 bytes long, or null for no password"),
-                     "password");
-        return false;
-    }
+    if (secret.len == 0 || secret.len > SECRET_MAX)
+        return call_refuse(call, PROBLEM_FIELD,
+                           TRANSLATABLE("the password must be 1 to 1024 bytes long, or null for no password"),
+                           "password");
     struct err err;
-    if (policy_check_password(secret, call->worker->settings.password_min, &err) != 0) {
-        call_problem(call, PROBLEM_FIELD, err.text, "password");
-        return false;
-    }
+    if (policy_check_password(secret, call->worker->settings.password_min, &err) != 0)
+        return call_refuse(call, PROBLEM_FIELD, err.text, "password");
     edit_secret(call->edit, secret);
     return true;
 }
@@ -153,10 +146,7 @@ enum step_result edit_settle(struct call *call) {
     change->verified = false;
     if (edit->pinned) change->expects = edit->pinned = false;
     int found = store_find_uuid(worker_store(call->worker), &change->uuid, &account, NULL, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     bool lags = found == 0 || (change->expects && change->expected > account.version);
     if (lags && edit->proposal.done == NULL && steps_catch_up(call)) return STEP_WAITING;
     if (found == 0) return STEP_DONE;

@@ -54,24 +54,21 @@ static enum step_result step_begin(struct call *call) {
 static enum step_result step_check_user(struct call *call) {
     const struct erasure *erasure = call->kept;
     if (erasure->job.result == 0 || uuid_is_nil(&call->target))
-        call_problem(call, PROBLEM_NO_IDENTITY, "no current or deleted account has this UUID", NULL);
-    else if (erasure->account.admin)
-        call_problem(call, PROBLEM_FORBIDDEN, ERASURE_OF_ADMIN, NULL);
-    else
-        return call->route->method == METHOD_POST ? STEP_JUMP : STEP_DONE;
-    return STEP_OVER;
+        return step_refuse(call, PROBLEM_NO_IDENTITY, "no current or deleted account has this UUID", NULL);
+    if (erasure->account.admin) return step_refuse(call, PROBLEM_FORBIDDEN, ERASURE_OF_ADMIN, NULL);
+    return call->route->method == METHOD_POST ? STEP_JUMP : STEP_DONE;
 }
 
 static enum step_result step_public_messages(struct call *call) {
     struct erasure *erasure = call->kept;
-    if (call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "repeat the request at another server, or later", NULL);
-        return STEP_OVER;
-    }
+    if (call->worker->draining)
+        return step_refuse(call, PROBLEM_STOPPING, "repeat the request at another server, or later", NULL);
     int more = public_erasure_step(call->worker->stream, call->worker->index, &erasure->public);
-    if (more < 0) call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    if (more > 0) call_again(call);
-    return more > 0 ? STEP_WAITING : step_done_if(more == 0);
+    if (more < 0)
+        return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    if (more == 0) return STEP_DONE;
+    call_again(call);
+    return STEP_WAITING;
 }
 
 // Totals are all that an admin learns about conversations. The names can be those of private rooms, so they are audited
@@ -115,8 +112,7 @@ static enum step_result step_respond(struct call *call) {
     json_put_int(&json, "public_messages_left", erasure->public.namesakes);
     json_put_words(&json, "predecessors", erasure->job.body.data);
     if (erasure->details) write_details(call, &json, erasure);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
     return STEP_OVER;
 }
 
@@ -163,8 +159,7 @@ static const struct step erasing_steps[] = {
 };
 
 static const struct step steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session),       STEP(step_who),
-    STEP(step_may),     STEP(step_current), STEP(step_begin), STEP(step_history_query),
+    STEPS_AUTHORIZE, STEP(step_current), STEP(step_begin), STEP(step_history_query),
     STEP_OR(step_check_user, erasing_steps),
     STEP(step_public_messages), STEP(step_respond),
 };

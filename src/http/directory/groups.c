@@ -205,17 +205,15 @@ static bool take_room_options(struct call *call, const struct field fields[FIELD
         (history ? ROOM_SETS_HISTORY : 0u) | (past ? ROOM_SETS_PAST : 0u) | (age ? ROOM_SETS_MAX_AGE : 0u);
     room->options.live_only = history && !value_is_true(history);
     room->options.past_all = str_equal_text(value_text(past), "all");
-    if (past && !room->options.past_all && !str_equal_text(value_text(past), "joined")) {
-        call_problem(call, PROBLEM_FIELD, "past must be \"joined\" or \"all\"", "past");
-        return false;
-    }
+    if (past && !room->options.past_all && !str_equal_text(value_text(past), "joined"))
+        return call_refuse(call, PROBLEM_FIELD, "past must be \"joined\" or \"all\"", "past");
     if (value_kind(age) != VALUE_TEXT || room_age_parse(value_text(age), &room->options.max_age_ms))
         return true;
-    call_problem(call, PROBLEM_FIELD,
-                 "max_age must be a duration with a unit, such as \"90d\" or \"12h\", from 1s to 36500d, or "
-                 "null for the server's default",
-                 "max_age");
-    return false;
+    return call_refuse(
+        call, PROBLEM_FIELD,
+        "max_age must be a duration with a unit, such as \"90d\" or \"12h\", from 1s to 36500d, or "
+        "null for the server's default",
+        "max_age");
 }
 
 // Tells requests apart for an idempotency key. It is `sets` alone for a request without the room's fields.
@@ -237,24 +235,20 @@ static bool take_fields(struct call *call, bool whole, unsigned *sets) {
     if (!fields_read(call, fields, FIELDS) || !take_room_options(call, fields, &change->room)) return false;
     if (fields[FIELD_NAME].value) {
         *sets |= CHANGE_SETS_NAME;
-        if (group_name_parse(value_text(fields[FIELD_NAME].value), &change->login, &err) != 0) {
-            call_problem(call, PROBLEM_FIELD, err.text, "name");
-            return false;
-        }
-        if (strcmp(change->login.fold, GENERAL_ALIAS) == 0) {
-            call_problem(call, PROBLEM_FIELD,
-                         GENERAL_ALIAS " is reserved for the room of all users; choose another name", "name");
-            return false;
-        }
+        if (group_name_parse(value_text(fields[FIELD_NAME].value), &change->login, &err) != 0)
+            return call_refuse(call, PROBLEM_FIELD, err.text, "name");
+        if (strcmp(change->login.fold, GENERAL_ALIAS) == 0)
+            return call_refuse(call, PROBLEM_FIELD,
+                               GENERAL_ALIAS " is reserved for the room of all users; choose another name",
+                               "name");
     }
     speakers = fields[FIELD_SPEAKERS].value;
     if (!speakers) return true;
     *sets |= CHANGE_SETS_SPEAKERS;
     if (value_kind(speakers) == VALUE_NULL || uuid_parse(value_text(speakers), &change->speakers))
         return true;
-    call_problem(call, PROBLEM_FIELD, "speakers must be the UUID of a group, or null to let all members post",
-                 "speakers");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD,
+                       "speakers must be the UUID of a group, or null to let all members post", "speakers");
 }
 
 bool groups_create(struct call *call) {
@@ -269,19 +263,15 @@ bool groups_modify(struct call *call) {
     unsigned sets = 0;
     if (!edit_new(call, CHANGE_GROUP_MODIFY) || !take_fields(call, false, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
-    if (sets == 0 && change->room.sets == 0) {
-        call_problem(call, PROBLEM_FIELD,
-                     "the body has no field to change; send name, speakers, history, past or max_age",
-                     "name");
-        return false;
-    }
-    if (room_is_general(&call->target) && (sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0)) {
-        call_problem(
+    if (sets == 0 && change->room.sets == 0)
+        return call_refuse(call, PROBLEM_FIELD,
+                           "the body has no field to change; send name, speakers, history, past or max_age",
+                           "name");
+    if (room_is_general(&call->target) && (sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0))
+        return call_refuse(
             call, PROBLEM_FIELD,
             "only the speakers of General can be changed; its history follows the settings herald.history.*",
             NULL);
-        return false;
-    }
     change->uuid = call->target;
     change->sets = sets;
     if (!call_if_match(call, change)) return false;

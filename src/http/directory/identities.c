@@ -49,14 +49,11 @@ enum { FIELD_REMOVE_SSH_KEYS = FIELDS_OF_CHANGE, FIELDS_OF_PATCH };
 
 static bool take_login(struct call *call, const struct value *value, struct change *change) {
     struct err err;
-    if (login_parse(value_text(value), &change->login, &err) != 0) {
-        call_problem(call, PROBLEM_FIELD, err.text, "login");
-        return false;
-    }
+    if (login_parse(value_text(value), &change->login, &err) != 0)
+        return call_refuse(call, PROBLEM_FIELD, err.text, "login");
     if (!login_is_anonymous(&change->login)) return true;
-    call_problem(call, PROBLEM_FIELD,
-                 TRANSLATABLE("the login \"anonymous\" is reserved; choose another login"), "login");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD,
+                       TRANSLATABLE("the login \"anonymous\" is reserved; choose another login"), "login");
 }
 
 // A line of text: what is shown beside the login.
@@ -65,11 +62,11 @@ static bool take_name(struct call *call, const struct value *value, struct chang
     bool fits = str_copy(name, change->name, sizeof change->name);
     for (size_t i = 0; i < name.len; i++) fits &= (unsigned char)name.ptr[i] >= 0x20 && name.ptr[i] != 0x7f;
     if (!fits)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_FIELD,
             TRANSLATABLE("the full name must be at most 256 bytes of UTF-8 without control characters"),
             "name");
-    return fits;
+    return true;
 }
 
 // A new account has no attribute to remove, so its empty values are left out, and older nodes can create it.
@@ -79,12 +76,10 @@ static bool take_attributes(struct call *call, const struct field *fields, unsig
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
         struct str value = user_value_trim(value_text(fields[each].value));
         if (fields[each].value == NULL || (creates && value.len == 0)) continue;
-        if (!user_value_is_valid(value)) {
-            call_problem(call, PROBLEM_FIELD,
-                         "the value must be at most 256 bytes of UTF-8 without control characters",
-                         fields[each].name);
-            return false;
-        }
+        if (!user_value_is_valid(value))
+            return call_refuse(call, PROBLEM_FIELD,
+                               "the value must be at most 256 bytes of UTF-8 without control characters",
+                               fields[each].name);
         if (!creates && user_attributes[each].writer == USER_WRITER_ADMINS)
             edit->of_admins = fields[each].name;
         user_list_add(edit->attributes, each, value);
@@ -102,8 +97,8 @@ static bool take_hash(struct call *call, const struct value *value) {
     if (hash_text_read(value_text(value), &change->secret_key, change->secret_hash, &err) == 0 &&
         imported_hash_check_available(change->secret_hash, &err) == 0)
         return true;
-    call_problem(call, err.code == ERR_MEMORY ? PROBLEM_BUSY : PROBLEM_FIELD, err.text, "password_hash");
-    return false;
+    return call_refuse(call, err.code == ERR_MEMORY ? PROBLEM_BUSY : PROBLEM_FIELD, err.text,
+                       "password_hash");
 }
 
 // What is told to themselves and to admins. Who is an admin, disabled, or whose e-mail that is, admins say.
@@ -114,17 +109,13 @@ static bool take_own(struct call *call, const struct field fields[FIELDS_OF_CHAN
     if (fields[FIELD_EMAIL].value) {
         struct str text = value_text(fields[FIELD_EMAIL].value); // of null: empty
         *sets |= CHANGE_SETS_EMAIL;
-        if (text.len > 0 && email_parse(text, &change->email, &err) != 0) {
-            call_problem(call, PROBLEM_FIELD, err.text, "email");
-            return false;
-        }
+        if (text.len > 0 && email_parse(text, &change->email, &err) != 0)
+            return call_refuse(call, PROBLEM_FIELD, err.text, "email");
     }
     change->verified = value_is_true(fields[FIELD_VERIFIED].value);
-    if (change->verified && !change->email.text[0]) {
-        call_problem(call, PROBLEM_FIELD, "email_verified requires the email field in the same request",
-                     "email_verified");
-        return false;
-    }
+    if (change->verified && !change->email.text[0])
+        return call_refuse(call, PROBLEM_FIELD, "email_verified requires the email field in the same request",
+                           "email_verified");
     change->disabled = value_is_true(fields[FIELD_DISABLED].value);
     change->is_admin = value_is_true(fields[FIELD_ADMIN].value);
     if (fields[FIELD_DISABLED].value) *sets |= CHANGE_SETS_DISABLED;
@@ -142,17 +133,15 @@ static bool take_expiry(struct call *call, const struct field *field, unsigned s
     if (field->value == NULL) return true;
     call->edit->of_admins = field->name;
     if (value_kind(field->value) != VALUE_NULL &&
-        expiry_parse_date(value_text(field->value), expires_ms, &err) != 0) {
-        call_problem(call, PROBLEM_FIELD, err.text, field->name);
-        return false;
-    }
+        expiry_parse_date(value_text(field->value), expires_ms, &err) != 0)
+        return call_refuse(call, PROBLEM_FIELD, err.text, field->name);
     change->extension.sets_expiry = change->kind == CHANGE_MODIFY || *expires_ms != 0;
     bool enables = change->kind == CHANGE_MODIFY && sets & CHANGE_SETS_DISABLED && !change->disabled;
     if (!enables || !expiry_has_passed(*expires_ms, clock_wall_ms())) return true;
-    call_problem(call, PROBLEM_FIELD,
-                 "an account cannot be enabled with an expiry date in the past; choose a later date or none",
-                 field->name);
-    return false;
+    return call_refuse(
+        call, PROBLEM_FIELD,
+        "an account cannot be enabled with an expiry date in the past; choose a later date or none",
+        field->name);
 }
 
 // "" is what a roll tells to those who may not see it.
@@ -185,8 +174,8 @@ static bool take_past(struct call *call, const struct field fields[FIELDS]) {
             str_copy(text, change->created_from, sizeof change->created_from);
     }
     if (fields[FIELD_MODIFIED].value == NULL) change->modified_ms = change->created_ms;
-    if (fault != NULL) call_problem(call, PROBLEM_FIELD, fault, fields[at - 1].name);
-    return fault == NULL;
+    if (fault != NULL) return call_refuse(call, PROBLEM_FIELD, fault, fields[at - 1].name);
+    return true;
 }
 
 // Only `true` is accepted, because `false` could not keep the keys when an admin sets the password.
@@ -194,10 +183,9 @@ static bool take_key_removal(struct call *call, const struct field *field, unsig
     if (field->value == NULL) return true;
     call->edit->proposal.change.signin.removes_ssh_keys = true;
     if (value_is_true(field->value) && sets & CHANGE_SETS_SECRET) return true;
-    call_problem(call, PROBLEM_FIELD,
-                 "remove_ssh_keys must be true and needs a new password; otherwise leave it out",
-                 field->name);
-    return false;
+    return call_refuse(call, PROBLEM_FIELD,
+                       "remove_ssh_keys must be true and needs a new password; otherwise leave it out",
+                       field->name);
 }
 
 static bool take_fields(struct call *call, struct field *fields, size_t count, unsigned *sets) {
@@ -221,11 +209,9 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
         if (value_kind(value) != VALUE_NULL && !edit_password(call, value_text(value))) return false;
     }
     if (fields[FIELD_HASH].value != NULL) {
-        if (*sets & CHANGE_SETS_SECRET) {
-            call_problem(call, PROBLEM_FIELD, "send either password or password_hash, not both",
-                         "password_hash");
-            return false;
-        }
+        if (*sets & CHANGE_SETS_SECRET)
+            return call_refuse(call, PROBLEM_FIELD, "send either password or password_hash, not both",
+                               "password_hash");
         *sets |= CHANGE_SETS_SECRET;
         if (!take_hash(call, fields[FIELD_HASH].value)) return false;
     }
@@ -278,12 +264,10 @@ bool identities_modify(struct call *call) {
     unsigned sets;
     if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_PATCH, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
-    if (sets == 0 && !change->extension.sets_expiry) {
-        call_problem(call, PROBLEM_FIELD,
-                     "the body has no field to change; send a field such as login, name or password",
-                     "login");
-        return false;
-    }
+    if (sets == 0 && !change->extension.sets_expiry)
+        return call_refuse(call, PROBLEM_FIELD,
+                           "the body has no field to change; send a field such as login, name or password",
+                           "login");
     change->uuid = call->target;
     change->sets = call->edit->sets = sets;
     call->edit->keeps_verified = sets & CHANGE_SETS_EMAIL && fields[FIELD_VERIFIED].value == NULL;

@@ -16,16 +16,10 @@
 
 #define INACTIVE_DAYS_MAX 36500
 
-static bool refuse(struct call *call, const char *name, const char *detail) {
-    call_problem(call, PROBLEM_PARAMETER, detail, name);
-    return false;
-}
-
 static bool require_admin(struct call *call, const char *name) {
     if (call_is_admins(call)) return true;
-    call_problem(call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
-                 "only admins may use this parameter; omit it, or send an admin token (Bearer)", name);
-    return false;
+    return call_refuse(call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
+                       "only admins may use this parameter; omit it, or send an admin token (Bearer)", name);
 }
 
 // While an older node is in the cluster, no activity is recorded, so every user would look inactive.
@@ -49,7 +43,7 @@ static bool read_order(struct call *call, struct str value, struct identity_quer
     query->ordered = true;
     query->cursor.by_login = str_equal_text(value, "login");
     return query->cursor.by_login || str_equal_text(value, "created") ||
-           refuse(call, "order", "order must be login or created");
+           call_refuse(call, PROBLEM_PARAMETER, "order must be login or created", "order");
 }
 
 static bool read_after(struct call *call, struct str value, struct identity_query *query) {
@@ -57,28 +51,30 @@ static bool read_after(struct call *call, struct str value, struct identity_quer
     query->resumes = true;
     return (cursor->by_login ? cursor_parse_key(value, cursor->fold, sizeof cursor->fold)
                              : cursor_parse(value, &cursor->created)) ||
-           refuse(call, "after", "after must be the \"next\" value of the previous page, in the same order");
+           call_refuse(call, PROBLEM_PARAMETER,
+                       "after must be the \"next\" value of the previous page, in the same order", "after");
 }
 
 static bool read_email(struct call *call, struct str value, struct identity_query *query) {
     struct err err;
     query->filter.email = query->email.fold;
-    return email_parse_stored(value, &query->email, &err) == 0 || refuse(call, "email", err.text);
+    return email_parse_stored(value, &query->email, &err) == 0 ||
+           call_refuse(call, PROBLEM_PARAMETER, err.text, "email");
 }
 
 static bool read_app(struct call *call, struct str value, struct identity_query *query) {
     struct app_refusal refusal;
     query->filter.app = &query->app;
     if (app_find(worker_store(call->worker), value, &query->app, &refusal)) return true;
-    if (call_saw_all(call)) call_problem(call, refusal.problem, refusal.detail, "app");
-    return false;
+    return call_saw_all(call) && call_refuse(call, refusal.problem, refusal.detail, "app");
 }
 
 static bool read_group(struct call *call, struct str value, struct identity_query *query) {
     struct uuid uuid;
     struct group group;
     struct err err;
-    if (!uuid_parse(value, &uuid)) return refuse(call, "group", "group must be a UUID from GET /v1/groups");
+    if (!uuid_parse(value, &uuid))
+        return call_refuse(call, PROBLEM_PARAMETER, "group must be a UUID from GET /v1/groups", "group");
     int found = store_group(worker_store(call->worker), &uuid, &group, &err);
     if (found == 1)
         query->filter.group = group.created;
@@ -93,7 +89,8 @@ static bool read_inactive(struct call *call, struct str value, struct identity_q
     uint64_t days;
     if (value.len == 0 || value.ptr[value.len - 1] != 'd' ||
         !text_parse_u64((struct str){value.ptr, value.len - 1}, &days) || days > INACTIVE_DAYS_MAX)
-        return refuse(call, "inactive", "inactive must be a number of days up to 36500, such as 90d");
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "inactive must be a number of days up to 36500, such as 90d", "inactive");
     query->filter.inactive = true;
     query->filter.inactive_since = utc_day(clock_wall_ms()) - (int64_t)days;
     return true;
@@ -112,9 +109,10 @@ static bool read_without(struct call *call, struct str value, struct identity_qu
             filter->inactive = true;
             filter->inactive_since = 0;
         } else {
-            return refuse(
-                call, "without",
-                "without must be password, second_factor or activity; separate several with commas");
+            return call_refuse(
+                call, PROBLEM_PARAMETER,
+                "without must be password, second_factor or activity; separate several with commas",
+                "without");
         }
     }
     return true;
@@ -157,8 +155,9 @@ bool identity_query_refuse_filters(struct call *call) {
     while (http_parameter(&rest, &name, &value))
         for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
             if (!parameters[i].yields_to_login && str_equal_text(name, parameters[i].name))
-                return refuse(
-                    call, parameters[i].name,
-                    "this parameter applies to a list, but login returns one user; omit one of them");
+                return call_refuse(
+                    call, PROBLEM_PARAMETER,
+                    "this parameter applies to a list, but login returns one user; omit one of them",
+                    parameters[i].name);
     return true;
 }

@@ -83,9 +83,8 @@ static bool take_place(struct call *call, struct import *import) {
         return false;
     if (!call_parameter(call, "after", &found, &value)) return false;
     if (!found || cursor_parse(value, &import->reader.after)) return true;
-    call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous response",
-                 "after");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous response",
+                       "after");
 }
 
 static bool begin(struct call *call) {
@@ -93,10 +92,8 @@ static bool begin(struct call *call) {
     struct err err;
     call->kept = import;
     call->forget = forget;
-    if (import == NULL) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (import == NULL)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     if (!import_read_text(call, "file", import->file) ||
         !import_read_text(call, "columns", import->columns) ||
         !import_read_text(call, "encoding", import->encoding) || !take_place(call, import) ||
@@ -106,10 +103,8 @@ static bool begin(struct call *call) {
     struct list_source *source = &import->reader.source;
     *source = import_source(import->file, import->encoding, call->request->body);
     source->verifies = import->options.verified;
-    if (import->columns[0] && columns_choose(import->columns, &source->chosen, &err) != 0) {
-        call_problem(call, PROBLEM_PARAMETER, err.text, "columns");
-        return false;
-    }
+    if (import->columns[0] && columns_choose(import->columns, &source->chosen, &err) != 0)
+        return call_refuse(call, PROBLEM_PARAMETER, err.text, "columns");
     return true;
 }
 

@@ -14,8 +14,7 @@ bool import_read_text(struct call *call, const char *name, char text[IMPORT_TEXT
     bool found;
     if (!call_parameter(call, name, &found, &value)) return false;
     if (str_copy(value, text, IMPORT_TEXT_SIZE)) return true;
-    call_problem(call, PROBLEM_PARAMETER, "the parameter must be at most 1023 bytes long", name);
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "the parameter must be at most 1023 bytes long", name);
 }
 
 bool import_read_options(struct call *call, struct import_options *options) {

@@ -75,15 +75,13 @@ static void put_item(struct json_writer *json, enum access_kind kind, const stru
 }
 
 static void respond_access(struct call *call, const struct remaining_access *access) {
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "access");
     for (enum access_kind kind = 0; kind < ACCESS_KIND_COUNT; kind++)
         if (access->applies[kind]) put_item(&json, kind, &access->names[kind]);
     json_end_array(&json);
-    if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 static void get_remaining_access(struct call *call) {

@@ -22,11 +22,11 @@ static bool take_key(struct call *call, char key[CHANGE_SETTING_MAX + 1]) {
     if (http_decode(call->conn->params[0], text, &err) == 0 && setting_key_valid(buf_str(text)) &&
         str_copy(buf_str(text), key, CHANGE_SETTING_MAX + 1))
         return true;
-    call_problem(call, PROBLEM_PARAMETER,
-                 "the key must be 1 to 255 printable ASCII characters, without spaces and without . or .. as "
-                 "a path segment",
-                 "key");
-    return false;
+    return call_refuse(
+        call, PROBLEM_PARAMETER,
+        "the key must be 1 to 255 printable ASCII characters, without spaces and without . or .. as "
+        "a path segment",
+        "key");
 }
 
 // --- reading --------------------------------------------------------------------------------------------
@@ -136,8 +136,7 @@ static bool is_understood(struct call *call, const struct change *change) {
     struct err err;
     if (call->worker->server->member == NULL || strcmp(change->setting, ELECTION_SETTING) != 0) return true;
     if (election_read(change->value, &election, &err) == 0) return true;
-    call_problem(call, PROBLEM_FIELD, err.text, "value");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, err.text, "value");
 }
 
 // Gives a herald.* value the spelling that every release understands. Returns false after it has sent an error
@@ -147,14 +146,12 @@ static bool translate_value(struct call *call, struct change *change) {
     char detail[512];
     if (strcmp(change->setting, LANGUAGE_SETTING) == 0 && language_find(change->value) == NULL) {
         (void)snprintf(detail, sizeof detail, LANGUAGE_SETTING " must be one of: %s", language_tags);
-        call_problem(call, PROBLEM_FIELD, detail, "value");
-        return false;
+        return call_refuse(call, PROBLEM_FIELD, detail, "value");
     }
     if (!known || known_setting_accept(known, change->value, call->edit->spelling, &change->value))
         return true;
     (void)snprintf(detail, sizeof detail, "%s must be %s", known->key, known->values);
-    call_problem(call, PROBLEM_FIELD, detail, "value");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, detail, "value");
 }
 
 static bool prepare(struct call *call, enum change_kind kind) {

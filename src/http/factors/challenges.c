@@ -86,20 +86,18 @@ enum step_result step_current_keys(struct call *call) {
 
 bool passkey_party(struct call *call, struct webauthn_party *party) {
     if (webauthn_party_of(call->worker->settings.address, party)) return true;
-    call_problem(call, PROBLEM_NO_PASSKEYS,
-                 "an admin must set the option `address` to an https URL with a host name, not an IP address",
-                 NULL);
-    return false;
+    return call_refuse(
+        call, PROBLEM_NO_PASSKEYS,
+        "an admin must set the option `address` to an https URL with a host name, not an IP address", NULL);
 }
 
 bool passkey_read(struct call *call, const struct value *field, enum webauthn_ceremony ceremony,
                   struct webauthn_response *response) {
     if (webauthn_response_read(field, ceremony, response)) return true;
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FIELD,
         "the passkey is malformed or too long; send the JSON form of the browser's PublicKeyCredential",
         "passkey");
-    return false;
 }
 
 const char *passkey_check(struct call *call, const struct webauthn_response *response,
@@ -161,24 +159,21 @@ static bool read_kind(struct call *call, enum challenge_kind *kind) {
         *kind = (enum challenge_kind)i;
         if (str_equal_text(value_text(field.value), kinds[i].name)) return true;
     }
-    call_problem(call, PROBLEM_FIELD, "kind must be sign_in, passkey or totp", "kind");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, "kind must be sign_in, passkey or totp", "kind");
 }
 
 // Refuses a new credential before the user has scanned a code or touched a key in vain.
 static bool permit_enrolment(struct call *call, enum challenge_kind kind) {
-    if (call->asker != ASKER_ACCOUNT) {
-        call_problem(call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
-                     "only the account itself can add credentials; sign in as that user", "Authorization");
-        return false;
-    }
+    if (call->asker != ASKER_ACCOUNT)
+        return call_refuse(
+            call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
+            "only the account itself can add credentials; sign in as that user", "Authorization");
     call->target = call->account.uuid;
     if (!permit_credential_change(call)) return false;
     if (kind != CHALLENGE_TOTP || store_totp(worker_store(call->worker), &call->target, NULL, NULL) != 1)
         return true;
-    call_problem(call, PROBLEM_CREDENTIAL_TAKEN,
-                 TRANSLATABLE("the account already has an authenticator app; remove it first"), NULL);
-    return false;
+    return call_refuse(call, PROBLEM_CREDENTIAL_TAKEN,
+                       TRANSLATABLE("the account already has an authenticator app; remove it first"), NULL);
 }
 
 static void issue(struct call *call, enum challenge_kind kind, const struct webauthn_party *party) {
@@ -186,8 +181,7 @@ static void issue(struct call *call, enum challenge_kind kind, const struct weba
     struct buf text = {0};
     struct err err;
     secret_random(&challenge, sizeof challenge);
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     json.failed |= seal(call, kind, &challenge, &text) != 0;
     json_put_str(&json, "challenge", buf_str(&text));
     if (kind == CHALLENGE_TOTP)
@@ -200,9 +194,8 @@ static void issue(struct call *call, enum challenge_kind kind, const struct weba
         call_broken(call, &err);
         return;
     }
-    if ((json_end(&json) | buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n")) != 0)
-        call->conn->doomed = true;
-    call_json(call, 201);
+    json.failed |= buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n") != 0;
+    call_send_json(call, 201, &json);
 }
 
 static enum step_result step_issue(struct call *call) {

@@ -90,9 +90,7 @@ static void list_credentials(struct call *call) {
         call_problem(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted", NULL);
         return;
     }
-    call_fresh(call);
-    struct credential_listing listing = {
-        .json = json_begin(&call->worker->body), .store = store, .account = &account};
+    struct credential_listing listing = {.json = call_begin_json(call), .store = store, .account = &account};
     if (found == 1) found = put_unix_account(&listing, &err);
     json_begin_array(&listing.json, "credentials");
     if (found < 0 || store_credentials(store, &call->target, put_credential, &listing, &err) < 0) {
@@ -101,9 +99,8 @@ static void list_credentials(struct call *call) {
     }
     json_end_array(&listing.json);
     json_put_int(&listing.json, "recovery_codes_left", listing.recovery_codes);
-    if (json_end(&listing.json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &listing.json);
 }
 
 // --- removing ---------------------------------------------------------------------------------------------

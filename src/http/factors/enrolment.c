@@ -46,14 +46,8 @@ static void free_enrolment(void *kept) {
     free(enrolment);
 }
 
-static bool refuse(struct call *call, const char *detail, const char *field) {
-    call_problem(call, PROBLEM_FIELD, detail, field);
-    return false;
-}
-
 static bool has_memory(struct call *call, bool allocated) {
-    if (!allocated) call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return allocated;
+    return allocated || call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 // --- the kinds of credentials. Each function returns false after it has sent an error response -------------
@@ -81,13 +75,14 @@ static bool add_totp(struct call *call, struct enrolment *enrolment, const struc
     int rc = valid ? buf_append(&enrolment->value, challenge.seed, sizeof challenge.seed) : 0;
     secret_wipe(&challenge, sizeof challenge);
     if (!valid)
-        return refuse(call,
-                      TRANSLATABLE("the QR code is invalid or older than ten minutes; start the setup again"),
-                      "challenge");
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            TRANSLATABLE("the QR code is invalid or older than ten minutes; start the setup again"),
+            "challenge");
     if (!has_memory(call, rc == 0)) return false;
     if (!totp_verify(buf_str(&enrolment->value), &call->target, &code, clock_wall_ms(), &signin->once))
-        return refuse(
-            call,
+        return call_refuse(
+            call, PROBLEM_FIELD,
             TRANSLATABLE("the code is wrong; enter the app's current code, and check the device's clock"),
             "code");
     if (call->credentials.kind == CREDENTIALS_COOKIE) signin->session = call->session.id;
@@ -101,7 +96,7 @@ static bool add_passkey(struct call *call, struct enrolment *enrolment, const st
     if (!passkey_party(call, &party) || !passkey_read(call, passkey, WEBAUTHN_CREATE, &enrolment->passkey))
         return false;
     const char *refusal = passkey_check(call, &enrolment->passkey, &party, &challenge);
-    if (refusal != NULL) return refuse(call, refusal, "passkey");
+    if (refusal != NULL) return call_refuse(call, PROBLEM_FIELD, refusal, "passkey");
     change->signin.once = challenge.once;
     secret_sha256(buf_str(&enrolment->passkey.id), &change->token);
     return has_memory(call, webauthn_record_write(&enrolment->passkey, &enrolment->value) == 0);
@@ -118,12 +113,13 @@ static bool limit_to_app(struct call *call, struct enrolment *enrolment, struct 
                      ? store_app_admits(store, &app, &call->account, &err)
                      : 0;
     if (usable == 0)
-        return refuse(call,
-                      "no site of this name admits you with an app password; check the application's name, "
-                      "or ask an admin whether it has --app-passwords or --unix and admits your group",
-                      "app");
-    if (usable < 0) call_broken(call, &err);
-    return usable == 1 && has_memory(call, buf_append(&enrolment->value, &app.uuid, sizeof app.uuid) == 0);
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            "no site of this name admits you with an app password; check the application's name, "
+            "or ask an admin whether it has --app-passwords or --unix and admits your group",
+            "app");
+    if (usable < 0) return call_fail(call, &err);
+    return has_memory(call, buf_append(&enrolment->value, &app.uuid, sizeof app.uuid) == 0);
 }
 
 static bool add_app_password(struct call *call, struct enrolment *enrolment, bool is_short,
@@ -146,7 +142,7 @@ static bool add_ssh_key(struct call *call, struct enrolment *enrolment, struct s
     struct err err;
     if (ssh_key_parse(text, &enrolment->value, &err) != 0) {
         parser_forget(call->worker->parser); // The text may be a private key.
-        return has_memory(call, err.code != ERR_MEMORY) && refuse(call, err.text, "key");
+        return has_memory(call, err.code != ERR_MEMORY) && call_refuse(call, PROBLEM_FIELD, err.text, "key");
     }
     memcpy(account.bytes, call->target.bytes, sizeof call->target.bytes);
     secret_digest(&account, buf_str(&enrolment->value), &change->token);
@@ -163,28 +159,35 @@ static bool read_kind(struct call *call, struct str name) {
         call->edit->proposal.change.signin.credential_kind = (uint8_t)kind;
         if (str_equal_text(name, credential_kind_name(kind))) return true;
     }
-    return refuse(call, "kind must be totp, passkey, recovery_codes, app_password or ssh_key", "kind");
+    return call_refuse(call, PROBLEM_FIELD,
+                       "kind must be totp, passkey, recovery_codes, app_password or ssh_key", "kind");
 }
 
 static bool read_label(struct call *call, struct str label) {
     struct change *change = &call->edit->proposal.change;
     bool valid = str_copy(label, change->label, sizeof change->label);
     for (size_t i = 0; i < label.len && valid; i++) valid = (unsigned char)label.ptr[i] >= ' ';
-    if (!valid) return refuse(call, TRANSLATABLE("the label must be one line of at most 128 bytes"), "label");
+    if (!valid)
+        return call_refuse(call, PROBLEM_FIELD,
+                           TRANSLATABLE("the label must be one line of at most 128 bytes"), "label");
     if (label.len > 0 || change->signin.credential_kind != CREDENTIAL_APP_PASSWORD) return true;
-    return refuse(call, TRANSLATABLE("an app password needs a label, such as the name of its device"),
-                  "label");
+    return call_refuse(call, PROBLEM_FIELD,
+                       TRANSLATABLE("an app password needs a label, such as the name of its device"),
+                       "label");
 }
 
 static bool add_credential(struct call *call, struct enrolment *enrolment, const struct field *fields) {
     struct change *change = &call->edit->proposal.change;
     bool is_short = value_is_true(fields[FIELD_SHORT].value);
     if (is_short && change->signin.credential_kind != CREDENTIAL_APP_PASSWORD)
-        return refuse(call, "only an app password can be short; leave out the field short", "short");
+        return call_refuse(call, PROBLEM_FIELD,
+                           "only an app password can be short; leave out the field short", "short");
     if (fields[FIELD_APP].value != NULL && change->signin.credential_kind != CREDENTIAL_APP_PASSWORD)
-        return refuse(call, "only an app password can be limited to a site; leave out the field app", "app");
+        return call_refuse(call, PROBLEM_FIELD,
+                           "only an app password can be limited to a site; leave out the field app", "app");
     if (fields[FIELD_KEY].value != NULL && change->signin.credential_kind != CREDENTIAL_SSH_KEY)
-        return refuse(call, "only the kind ssh_key takes a key; leave out the field key", "key");
+        return call_refuse(call, PROBLEM_FIELD, "only the kind ssh_key takes a key; leave out the field key",
+                           "key");
     switch (change->signin.credential_kind) {
     case CREDENTIAL_TOTP: return add_totp(call, enrolment, fields);
     case CREDENTIAL_PASSKEY: return add_passkey(call, enrolment, fields[FIELD_PASSKEY].value);
@@ -203,11 +206,10 @@ bool enrolment_prepare(struct call *call) {
                                    [FIELD_SHORT] = {.name = "short", .is_bool = true},
                                    [FIELD_APP] = {.name = "app"},
                                    [FIELD_KEY] = {.name = "key"}};
-    if (call->asker != ASKER_ACCOUNT || !uuid_equal(&call->account.uuid, &call->target)) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "only the account itself can add credentials; sign in as that user", "Authorization");
-        return false;
-    }
+    if (call->asker != ASKER_ACCOUNT || !uuid_equal(&call->account.uuid, &call->target))
+        return call_refuse(call, PROBLEM_FORBIDDEN,
+                           "only the account itself can add credentials; sign in as that user",
+                           "Authorization");
     if (!permit_credential_change(call) || !edit_new(call, CHANGE_CREDENTIAL_ADD)) return false;
     struct enrolment *enrolment = calloc(1, sizeof *enrolment);
     if (!has_memory(call, enrolment != NULL)) return false;
@@ -244,7 +246,6 @@ void enrolment_respond(struct call *call, const struct answer *answer) {
         for (size_t i = 0; i < RECOVERY_CODES; i++) json_put_text(&json, NULL, enrolment->recovery_codes[i]);
         json_end_array(&json);
     }
-    if ((json_end(&json) | buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n")) != 0)
-        call->conn->doomed = true;
-    call_json(call, 201);
+    json.failed |= buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n") != 0;
+    call_send_json(call, 201, &json);
 }

@@ -49,10 +49,8 @@ static void free_presented(void *kept) {
 
 bool second_factor_read(struct call *call, const struct value *code, const struct value *passkey) {
     struct presented *presented = calloc(1, sizeof *presented);
-    if (presented == NULL) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (presented == NULL)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     call->kept = presented;
     call->forget = free_presented;
     presented->code = otp_code_parse(value_text(code));
@@ -70,13 +68,7 @@ static enum step_result refuse(struct call *call, const char *detail) {
                    .details = {L_STR("factor", field),
                                L_STR("reason", call->account.disabled ? TRANSLATABLE("the user is disabled")
                                                                       : detail)}});
-    call_problem(call, PROBLEM_CREDENTIALS_WRONG, detail, field);
-    return STEP_OVER;
-}
-
-static enum step_result fail(struct call *call, const struct err *err) {
-    call_broken(call, err);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_CREDENTIALS_WRONG, detail, field);
 }
 
 void second_factor_refuse_reuse(struct call *call) {
@@ -94,7 +86,7 @@ static enum step_result accept_factor(struct call *call, unsigned factor, const 
     struct err err;
     if (once != NULL) {
         int used = store_was_used(worker_store(call->worker), once, &err);
-        if (used < 0) return fail(call, &err);
+        if (used < 0) return step_fail(call, &err);
         if (used == 1 ||
             rate_table_take(call->worker->server->second_factors.used, once, clock_monotonic_ms()) > 0) {
             second_factor_refuse_reuse(call);
@@ -131,7 +123,7 @@ enum step_result step_passkey(struct call *call) {
     secret_sha256(buf_str(&response->id), &lookup);
     int found = store_find_credential(store, CREDENTIAL_PASSKEY, &lookup, &passkey, &err);
     if (found == 1) found = store_find_uuid(store, &passkey.account, &call->account, NULL, &err);
-    if (found < 0) return fail(call, &err);
+    if (found < 0) return step_fail(call, &err);
     if (found == 0 || call->account.disabled ||
         !webauthn_verify(response, (struct str){(const char *)passkey.data, passkey.data_len},
                          &passkey.account))
@@ -139,14 +131,12 @@ enum step_result step_passkey(struct call *call) {
                       TRANSLATABLE("this passkey is unknown or was removed; sign in with your password"));
     signin->passkey = passkey.id;
     signin->with_password = call->credentials.kind == CREDENTIALS_BASIC;
-    if (passkey.suspended && !signin->with_password) {
-        call_problem(
+    if (passkey.suspended && !signin->with_password)
+        return step_refuse(
             call, PROBLEM_PASSWORD_REQUIRED,
             TRANSLATABLE(
                 "a password reset has suspended this passkey; use it once together with the new password"),
             "password");
-        return STEP_OVER;
-    }
     call->credentials.login = str_of(call->account.login);
     presented->passkey_owner = passkey.account;
     presented->challenge = challenge.once;
@@ -167,11 +157,10 @@ enum step_result step_accept_passkey(struct call *call) {
 // --- recovery codes ---------------------------------------------------------------------------------------
 
 static enum step_result refuse_recovery_code(struct call *call) {
-    call_problem(call, PROBLEM_STORAGE,
-                 TRANSLATABLE("recovery codes do not work while the database is not writable; use your "
-                              "authenticator app, or try again later"),
-                 "code");
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_STORAGE,
+                       TRANSLATABLE("recovery codes do not work while the database is not writable; use your "
+                                    "authenticator app, or try again later"),
+                       "code");
 }
 
 // Removing the code is a write of its own, which succeeds only once.
@@ -224,19 +213,16 @@ static enum step_result check_code(struct call *call, const struct stored_creden
     const struct otp_code *code = &presented->code;
     struct uuid once;
     struct err err;
-    if (code->kind == OTP_ABSENT) {
-        call_problem(call, PROBLEM_CODE_REQUIRED,
-                     TRANSLATABLE("enter the code from your authenticator app, or a recovery code"), "code");
-        return STEP_OVER;
-    }
+    if (code->kind == OTP_ABSENT)
+        return step_refuse(call, PROBLEM_CODE_REQUIRED,
+                           TRANSLATABLE("enter the code from your authenticator app, or a recovery code"),
+                           "code");
     uint64_t wait_ms = rate_table_take(wrong_codes, &totp->id, clock_monotonic_ms());
-    if (wait_ms > 0) {
-        call_problem_wait(call, PROBLEM_WAIT,
-                          TRANSLATABLE("the limit is five wrong codes an hour; try again later, use a "
-                                       "passkey, or ask an admin to reset your second factors"),
-                          wait_ms);
-        return STEP_OVER;
-    }
+    if (wait_ms > 0)
+        return step_refuse_wait(call, PROBLEM_WAIT,
+                                TRANSLATABLE("the limit is five wrong codes an hour; try again later, use a "
+                                             "passkey, or ask an admin to reset your second factors"),
+                                wait_ms);
     int right = code->kind == OTP_RECOVERY
                     ? find_recovery_code(call, code, &presented->recovery_code, &err)
                     : totp_verify((struct str){(const char *)totp->data, totp->data_len}, &call->account.uuid,
@@ -244,7 +230,7 @@ static enum step_result check_code(struct call *call, const struct stored_creden
     if (right == 0)
         return refuse(call, TRANSLATABLE("the code is wrong or has expired; enter the current code"));
     rate_table_refund(wrong_codes, &totp->id);
-    if (right < 0) return fail(call, &err);
+    if (right < 0) return step_fail(call, &err);
     return code->kind == OTP_RECOVERY ? spend_recovery_code(call) : accept_factor(call, FACTOR_TOTP, &once);
 }
 
@@ -260,7 +246,7 @@ enum step_result step_code(struct call *call) {
     if (presented->postponed != NULL) return spend_recovery_code(call);
     if (is_exempt(call)) return STEP_DONE;
     int found = store_totp(worker_store(call->worker), &call->account.uuid, &totp, &err);
-    enum step_result result = found < 0 ? fail(call, &err) : STEP_DONE;
+    enum step_result result = found < 0 ? step_fail(call, &err) : STEP_DONE;
     // Another node may have just changed the account's factors. Sign-ins without any sign of TOTP do not wait.
     if (found >= 0 && (found == 1 || presented->code.kind != OTP_ABSENT) && steps_catch_up(call))
         result = STEP_WAITING;

@@ -70,8 +70,8 @@ static enum step_result step_send_avatar(struct call *call) {
 }
 
 static const struct step avatar_read_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),       STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_send_avatar),
+    STEPS_AUTHORIZE,
+    STEP(step_send_avatar),
 };
 
 static void send_logo(struct call *call) {
@@ -92,10 +92,9 @@ static void send_logo(struct call *call) {
 
 // A route of the logo has no account in its path, so call->target is nil. These writes are idempotent, and need no key.
 static bool begin_change(struct call *call) {
-    if (call->route->who == WHO_OWNER && uuid_is_nil(&call->target)) {
-        call_problem(call, PROBLEM_NO_IDENTITY, "no account has the nil UUID; the logo is at /v1/logo", NULL);
-        return false;
-    }
+    if (call->route->who == WHO_OWNER && uuid_is_nil(&call->target))
+        return call_refuse(call, PROBLEM_NO_IDENTITY, "no account has the nil UUID; the logo is at /v1/logo",
+                           NULL);
     if (!edit_new(call, CHANGE_AVATAR_PUT)) return false;
     call->edit->proposal.change = (struct change){.kind = CHANGE_AVATAR_PUT, .member = call->target};
     return permit_self_service(call);
@@ -108,20 +107,16 @@ static bool is_rate_limited(const struct call *call) {
 
 static bool put_image(struct call *call) {
     if (!begin_change(call)) return false;
-    if (image_type_of(call->request->body) == NULL) {
-        call_problem(call, PROBLEM_MEDIA, TRANSLATABLE("the body must be a PNG, JPEG, GIF or WebP image"),
-                     NULL);
-        return false;
-    }
+    if (image_type_of(call->request->body) == NULL)
+        return call_refuse(call, PROBLEM_MEDIA,
+                           TRANSLATABLE("the body must be a PNG, JPEG, GIF or WebP image"), NULL);
     struct rate_table *changes = call->worker->server->avatar_changes;
     uint64_t wait_ms =
         is_rate_limited(call) ? rate_table_take(changes, &call->target, clock_monotonic_ms()) : 0;
-    if (wait_ms > 0) {
-        call_problem_wait(call, PROBLEM_WAIT,
-                          TRANSLATABLE("you can change your avatar 20 times in an hour; try again later"),
-                          wait_ms);
-        return false;
-    }
+    if (wait_ms > 0)
+        return call_refuse_wait(
+            call, PROBLEM_WAIT,
+            TRANSLATABLE("you can change your avatar 20 times in an hour; try again later"), wait_ms);
     uuid_random(&call->edit->proposal.change.uuid);
     call->edit->proposal.change.value = call->request->body;
     return true;
@@ -145,9 +140,8 @@ static enum step_result step_respond(struct call *call) {
 }
 
 static const struct step write_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
-    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+    STEPS_AUTHORIZE,   STEP(step_change), STEP(step_propose),
+    STEP(step_copies), STEP(step_audit),  STEP(step_respond),
 };
 
 // --- the routes ----------------------------------------------------------------------------------------------

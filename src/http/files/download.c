@@ -101,8 +101,7 @@ static bool admit(struct call *call, struct download *download) {
     bool by_user = own >= USER_DOWNLOADS_MAX;
     (void)snprintf(detail, sizeof detail, "%s can have at most %d downloads at a time; try again later",
                    by_user ? "a user" : "a server", by_user ? USER_DOWNLOADS_MAX : DOWNLOADS_MAX);
-    call_problem_wait(call, by_user ? PROBLEM_WAIT : PROBLEM_BUSY, detail, 1000);
-    return false;
+    return call_refuse_wait(call, by_user ? PROBLEM_WAIT : PROBLEM_BUSY, detail, 1000);
 }
 
 static void download_free(struct download *download) {
@@ -334,11 +333,9 @@ static bool start(struct call *call, struct download *download) {
         send_head(call, download);
         return true;
     }
-    if (file_volume_latest().state == VOLUME_HUNG) {
-        call_problem(call, PROBLEM_BUSY, "the server's folder for files does not respond; try again later",
-                     NULL);
-        return false;
-    }
+    if (file_volume_latest().state == VOLUME_HUNG)
+        return call_refuse(call, PROBLEM_BUSY,
+                           "the server's folder for files does not respond; try again later", NULL);
     if (missing_files_has(&reader->file.id)) {
         refuse_missing(call);
         return false;
@@ -348,8 +345,7 @@ static bool start(struct call *call, struct download *download) {
     reader->task = is_small ? READ_INTO_PIECE : READ_ONLY_CHECK;
     if (!is_small && !admit(call, download)) return false;
     if (start_step(download, on_first_step)) return true;
-    call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
-    return false;
+    return call_refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
 }
 
 void download_respond(struct call *call, const struct stored_file *file, const char *cache_control) {

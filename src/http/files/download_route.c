@@ -31,10 +31,7 @@ static enum step_result step_download(struct call *call) {
     }
     int found =
         store_readable_file(worker_store(call->worker), &call->account.uuid, restricted, &id, &file, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 1 && file.received == file.size) {
         download_respond(call, &file, DOWNLOAD_REVALIDATE);
         return STEP_OVER;
@@ -51,8 +48,8 @@ static enum step_result step_download(struct call *call) {
 }
 
 static const struct step steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),    STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_download),
+    STEPS_AUTHORIZE,
+    STEP(step_download),
 };
 
 static const struct route routes[] = {

@@ -50,15 +50,12 @@ static bool page_begin(struct call *call, struct page *page) {
     bool resumes;
     *page = (struct page){.last_size = INT64_MAX};
     if (!call_limit(call, &page->limit) || !call_parameter(call, "after", &resumes, &after)) return false;
-    if (resumes && !parse_cursor(after, page)) {
-        call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
-                     "after");
-        return false;
-    }
+    if (resumes && !parse_cursor(after, page))
+        return call_refuse(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
+                           "after");
     page->store = worker_store(call->worker);
     if (!call_saw_all(call)) return false;
-    call_fresh(call);
-    page->json = json_begin(&call->worker->body);
+    page->json = call_begin_json(call);
     page->failed = store_room_settings(page->store, &page->settings, &page->err) != 0;
     return true;
 }
@@ -74,8 +71,7 @@ static void page_send(struct call *call, struct page *page, int count) {
         put_cursor(page);
     else
         json_put_text(&page->json, "next", NULL);
-    if (json_end(&page->json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &page->json);
 }
 
 static bool write_file(const struct stored_file *file, void *context) {

@@ -31,9 +31,7 @@
 
 // --- shared steps ------------------------------------------------------------------------------------------
 
-#define AUTHENTICATION_STEPS                                                                                 \
-    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session), STEP(step_who),            \
-        STEP(step_may), STEP(step_require_files)
+#define AUTHENTICATION_STEPS STEPS_AUTHORIZE, STEP(step_require_files)
 
 static enum step_result step_require_files(struct call *call) {
     return step_done_if(features_require_level(call, BATCH_FILES));
@@ -92,17 +90,13 @@ enum step_result file_refuse_change(struct call *call) {
 static bool permit_size(struct call *call, uint64_t size) {
     struct room_settings settings;
     struct err err;
-    if (store_room_settings(worker_store(call->worker), &settings, &err) != 0) {
-        call_broken(call, &err);
-        return false;
-    }
+    if (store_room_settings(worker_store(call->worker), &settings, &err) != 0) return call_fail(call, &err);
     if (size <= settings.files.max) return true;
     (void)translatable_error(&err, ERR_LIMIT,
                              TRANSLATABLE("a file can have at most {number} bytes; send a smaller file, or "
                                           "ask an admin to raise herald.files.max"),
                              settings.files.max);
-    call_problem(call, PROBLEM_TOO_LARGE, err.text, "size");
-    return false;
+    return call_refuse(call, PROBLEM_TOO_LARGE, err.text, "size");
 }
 
 static bool read_header(struct call *call, struct file_header *header) {
@@ -110,15 +104,12 @@ static bool read_header(struct call *call, struct file_header *header) {
                              {.name = "size", .required = true, .any_kind = true}};
     if (!fields_read(call, fields, sizeof fields / sizeof *fields)) return false;
     header->name = value_text(fields[0].value);
-    if (!file_name_is_valid(header->name)) {
-        call_problem(call, PROBLEM_FIELD, FILE_NAME_RULE, "name");
-        return false;
-    }
+    if (!file_name_is_valid(header->name)) return call_refuse(call, PROBLEM_FIELD, FILE_NAME_RULE, "name");
     if (value_kind(fields[1].value) == VALUE_NUMBER &&
         text_parse_u64(value_text(fields[1].value), &header->size))
         return permit_size(call, header->size);
-    call_problem(call, PROBLEM_FIELD, "size must be the number of bytes in the file, as an integer", "size");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, "size must be the number of bytes in the file, as an integer",
+                       "size");
 }
 
 // An idempotency key belongs to the account, so that it outlasts the renewal of an access token.
@@ -155,8 +146,7 @@ static enum step_result step_respond_added(struct call *call) {
     json_put_str(&json, "name", header.name);
     json_put_int(&json, "size", (int64_t)header.size);
     json_put_int(&json, "received", 0);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 201);
+    call_send_json(call, 201, &json);
     return STEP_OVER;
 }
 
@@ -179,11 +169,9 @@ bool file_prepare_write(struct call *call) {
     uint64_t offset = 0;
     bool found;
     if (!file_read_id(call) || !call_parameter(call, "offset", &found, &text)) return false;
-    if (found && (text.len == 0 || !text_parse_u64(text, &offset) || offset > FILE_SIZE_MAX)) {
-        call_problem(call, PROBLEM_PARAMETER,
-                     "offset must be the position of the body's first byte in the file", "offset");
-        return false;
-    }
+    if (found && (text.len == 0 || !text_parse_u64(text, &offset) || offset > FILE_SIZE_MAX))
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "offset must be the position of the body's first byte in the file", "offset");
     struct upload *upload = keep(call, sizeof *upload);
     if (upload == NULL) return false;
     *upload = (struct upload){.offset = offset, .end = offset + call->request->body.len};
@@ -207,8 +195,7 @@ static enum step_result refuse_excess(struct call *call, uint64_t size) {
                    "the body ends beyond the file's size of %" PRIu64
                    " bytes; check the offset, or start a new upload with the right size",
                    size);
-    call_problem(call, PROBLEM_FIELD, detail, "offset");
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_FIELD, detail, "offset");
 }
 
 // Keeps the requests that cannot succeed out of the replicated log. Another node may have acknowledged the file or
@@ -218,10 +205,7 @@ static enum step_result step_find_upload(struct call *call) {
     struct stored_file file;
     struct err err;
     int found = store_file(worker_store(call->worker), &call->target, &file, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     bool is_own = found == 1 && file.role != FILE_AVATAR && uuid_equal(&file.uploader, &call->account.uuid) &&
                   !(file.confidential && file_call_is_restricted(call));
     bool writes = is_own && upload->offset <= file.received && upload->end > file.received;
@@ -262,18 +246,15 @@ static enum step_result step_check_chunk(struct call *call) {
 static enum step_result step_respond_received(struct call *call) {
     const struct upload *upload = call->kept;
     // A node acknowledges only bytes that it holds, because all other nodes may have skipped them too.
-    if (missing_files_has(&call->target)) {
-        call_problem(
+    if (missing_files_has(&call->target))
+        return step_refuse(
             call, PROBLEM_FILE_MISSING,
             TRANSLATABLE("this server lacks a part of the upload; repeat the request, or start a new upload"),
             NULL);
-        return STEP_OVER;
-    }
     call_begin_answer(call, &(struct answer){.outcome = OUTCOME_DONE});
     struct json_writer json = json_begin(&call->worker->body);
     json_put_int(&json, "received", (int64_t)upload->received);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
     return STEP_OVER;
 }
 
@@ -353,10 +334,7 @@ static enum step_result step_find_preview(struct call *call) {
         return STEP_JUMP;
     if (found == 1) found = store_message(store, STR(""), file.message, note_preview, &search, &search.err);
     if (found == 1 && !search.failed) found = store_file(store, &search.preview, &preview, &search.err);
-    if (found < 0 || search.failed) {
-        call_broken(call, &search.err);
-        return STEP_OVER;
-    }
+    if (found < 0 || search.failed) return step_fail(call, &search.err);
     if (found != 1 || preview.message != file.message) return STEP_JUMP;
     call->edit->proposal.change.uuid = preview.id;
     return STEP_DONE;

@@ -31,10 +31,8 @@ static enum step_result refuse(struct call *call, const char *detail) {
 static enum step_result step_read_callback(struct call *call) {
     struct oauth_call *state = oauth_call_of(call);
     const struct forward_visit visit = site_read_visit(call);
-    if (oauth_form_parse(forward_query(&visit), &state->form) != 0) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return STEP_OVER;
-    }
+    if (oauth_form_parse(forward_query(&visit), &state->form) != 0)
+        return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     state->for_site = true;
     if (str_equal_text(state->form.error, "access_denied"))
         return refuse(call, TRANSLATABLE("the sign-in was cancelled, or your account may not use this site; "
@@ -153,8 +151,8 @@ static enum step_result step_find_session(struct call *call) {
     struct err err;
     int found = store_session(worker_store(call->worker), &oauth_call_of(call)->code.session, &call->session,
                               &call->account, &err);
-    if (found < 0) call_broken(call, &err);
-    if (found != 0) return step_done_if(found == 1);
+    if (found < 0) return step_fail(call, &err);
+    if (found == 1) return STEP_DONE;
     enum step_result result = steps_confirm_absence(call);
     return result == STEP_DONE ? start_again(call, "the user has signed out") : result;
 }
@@ -189,10 +187,7 @@ static enum step_result step_set_cookie(struct call *call) {
     struct buf plain = {0}, value = {0};
     char purpose[FORWARD_PURPOSE_SIZE];
     struct err err;
-    if (find_cookie_end(call, &token.expires_ms, &err) != 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (find_cookie_end(call, &token.expires_ms, &err) != 0) return step_fail(call, &err);
     token.app = state->app.uuid;
     token.source = state->grant.id;
     // Like Herald's own cookie, it outlives the browser only if the user has chosen to stay signed in.

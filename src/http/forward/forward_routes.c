@@ -241,20 +241,15 @@ static enum step_result step_check(struct call *call) {
     const struct app *app;
     struct app loaded;
     struct err err;
-    if (member_is_stale(call->worker->server->member)) {
-        call_problem(
+    if (member_is_stale(call->worker->server->member))
+        return step_refuse(
             call, PROBLEM_STORAGE,
             TRANSLATABLE(
                 "this node has been behind the cluster for a minute; try again later, or use another node"),
             NULL);
-        return STEP_OVER;
-    }
     site_cache_begin(call->worker->provider->sites, cache_version(call->worker));
     int found = find_site(call->worker, call->conn->params[0], &loaded, &app, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 0) return refuse_unknown(call);
     const struct forward_visit visit = site_read_visit(call);
     enum forward_kind kind = forward_classify(&visit, &app->settings);

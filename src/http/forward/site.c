@@ -93,8 +93,8 @@ static enum step_result check_session(struct call *call, const struct app *app, 
     *valid = found == 1 && clock_wall_ms() < user->until_ms && session_opens_site(call, &session, app);
     // The cache forgets the cookie when the next extension is due, so a cached check has nothing to report.
     if (*valid) limit_time(user, extension_note_use(call->conn, &session));
-    if (found < 0) call_broken(call, &err);
-    return step_done_if(found >= 0);
+    if (found < 0) return step_fail(call, &err);
+    return STEP_DONE;
 }
 
 // Over plain HTTP, another host or path can set a cookie of the same name, so each candidate is tried.

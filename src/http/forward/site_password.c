@@ -142,10 +142,12 @@ enum step_result site_check_password(struct call *call, const struct app *app, s
     int right =
         authenticate(store, &call->credentials, app, &user->token.account, &sign_in.app_password, &err);
     int admitted = right == 1 ? store_app_admits(store, app, &user->token.account, &err) : right;
-    if (admitted < 0) call_broken(call, &err);
+    if (admitted < 0) return step_fail(call, &err);
     *valid = admitted == 1;
-    if (*valid) uses_note_sign_in(call->worker->server->on.desk, &sign_in);
-    if (admitted != 0) return step_done_if(*valid);
+    if (*valid) {
+        uses_note_sign_in(call->worker->server->on.desk, &sign_in);
+        return STEP_DONE;
+    }
     // Another node may have just stored the password or the membership.
     if (steps_catch_up(call)) return STEP_WAITING;
     return (right == 1 ? refuse_outsider : refuse_password)(call, app, &user->token.account);

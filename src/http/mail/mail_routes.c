@@ -21,15 +21,13 @@
 
 bool mail_permit_sending(struct call *call) {
     struct mailer *mailer = call->worker->server->mailer;
-    if (!mailer_is_enabled(mailer)) {
-        call_problem(call, PROBLEM_MAIL_OFF, "an admin must first set the server options smtp and mail_from",
-                     NULL);
-        return false;
-    }
+    if (!mailer_is_enabled(mailer))
+        return call_refuse(call, PROBLEM_MAIL_OFF,
+                           "an admin must first set the server options smtp and mail_from", NULL);
     if (mailer_has_room(mailer)) return true;
-    call_problem_wait(call, PROBLEM_BUSY, "9000 e-mails are already waiting to be sent; try again later",
-                      QUEUE_FULL_WAIT_MS);
-    return false;
+    return call_refuse_wait(call, PROBLEM_BUSY,
+                            "9000 e-mails are already waiting to be sent; try again later",
+                            QUEUE_FULL_WAIT_MS);
 }
 
 static void put_missed(struct json_writer *json, const struct http_worker *worker,
@@ -56,8 +54,7 @@ static void mail_get(struct call *call) {
         return;
     }
     mailer_status(call->worker->server->mailer, &status);
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     json_put_bool(&json, "enabled", status.enabled);
     if (status.enabled) json_put_text(&json, "server", status.server);
     if (status.enabled) json_put_text(&json, "from", status.from);
@@ -74,9 +71,8 @@ static void mail_get(struct call *call) {
         json_end_object(&json);
     }
     if (site.limit > 0) put_missed(&json, call->worker, &site);
-    if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 static void put_unsent(const struct unsent_invitation *unsent, void *context) {
@@ -105,8 +101,7 @@ static void mail_list_unsent(struct call *call) {
                      "after");
         return;
     }
-    call_fresh(call);
-    struct json_writer json = json_begin(&worker->body);
+    struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "invitations");
     int more = invitations_list(worker->server->invitations, worker_store(worker), &cursor, limit, put_unsent,
                                 &json, &err);
@@ -118,9 +113,8 @@ static void mail_list_unsent(struct call *call) {
     if (more && cursor_write(&next, cursor) != 0) call->conn->doomed = true;
     json_put_raw(&json, "next", more ? buf_str(&next) : STR("null"));
     buf_free(&next);
-    if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 // --- the test e-mail --------------------------------------------------------------------------------------
@@ -146,20 +140,16 @@ static enum step_result step_send_test(struct call *call) {
     if (!fields_read(call, &to, 1) || !mail_permit_sending(call)) return STEP_OVER;
     struct str address = value_text(to.value);
     if (!str_copy(address, recipient.email, sizeof recipient.email) ||
-        strlen(recipient.email) != address.len || !mime_address_is_safe(recipient.email)) {
-        call_problem(call, PROBLEM_FIELD, MAIL_ADDRESS_UNSAFE, "to");
-        return STEP_OVER;
-    }
+        strlen(recipient.email) != address.len || !mime_address_is_safe(recipient.email))
+        return step_refuse(call, PROBLEM_FIELD, MAIL_ADDRESS_UNSAFE, "to");
     struct outgoing_email *email = email_compose(call->worker, EMAIL_TEST, &recipient, "");
     if (email != NULL) {
         email->home = call->worker->mailbox;
         email->done.deliver = on_attempted;
         email->context = call;
     }
-    if (email == NULL || !mailer_submit(call->worker->server->mailer, email)) {
-        call_problem(call, PROBLEM_BUSY, "the e-mail could not be queued; try again later", NULL);
-        return STEP_OVER;
-    }
+    if (email == NULL || !mailer_submit(call->worker->server->mailer, email))
+        return step_refuse(call, PROBLEM_BUSY, "the e-mail could not be queued; try again later", NULL);
     call_audit(call, AUDIT_mail_queued,
                (struct audit){.details = {L_STR("kind", "test"), L_STR("to", recipient.email)}});
     return STEP_WAITING;
@@ -177,8 +167,9 @@ static void mail_test_result(struct call *call) {
 }
 
 static const struct step test_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),     STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_send_test), STEP(step_look),
+    STEPS_AUTHORIZE,
+    STEP(step_send_test),
+    STEP(step_look),
 };
 
 // --- the section ------------------------------------------------------------------------------------------

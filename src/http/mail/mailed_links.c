@@ -95,15 +95,12 @@ static enum step_result step_compose(struct call *call) {
             return STEP_DONE;
         found = -1;
     }
-    if (found < 0)
-        call_broken(call, &err);
-    else if (found == 0)
-        call_problem(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted", NULL);
-    else if (refusal != NULL)
-        call_problem(call, PROBLEM_NOT_MAILABLE, refusal, NULL);
-    else
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return STEP_OVER;
+    if (found < 0) return step_fail(call, &err);
+    if (found == 0)
+        return step_refuse(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted",
+                           NULL);
+    if (refusal != NULL) return step_refuse(call, PROBLEM_NOT_MAILABLE, refusal, NULL);
+    return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 // Anybody can enter another person's address, so the limit counts by recipient and not by account.
@@ -113,11 +110,10 @@ static enum step_result step_limit_recipient(struct call *call) {
     uint64_t wait_ms =
         mail_limits_verification(call->worker->server->mail_limits, email->to, clock_monotonic_ms());
     if (wait_ms == 0) return STEP_DONE;
-    call_problem_wait(
+    return step_refuse_wait(
         call, PROBLEM_WAIT,
         TRANSLATABLE("too many e-mails were sent to this address; check the spam folder, or try again later"),
         wait_ms);
-    return STEP_OVER;
 }
 
 // Once the change is proposed, its link may exist, so an invitation's record must outlast the request.
@@ -165,8 +161,7 @@ bool mailed_link_changed(struct call *call, const struct answer *answer) {
     struct json_writer json = json_begin(&call->worker->body);
     json_put_text(&json, "to", change->email.text);
     json_put_time(&json, "until", change->at_ms + (int64_t)change->lasts_ms);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 202);
+    call_send_json(call, 202, &json);
     return true;
 }
 
@@ -193,10 +188,9 @@ bool verifications_confirm(struct call *call) {
 }
 
 static enum step_result refuse_link(struct call *call) {
-    call_problem(call, PROBLEM_FIELD,
-                 TRANSLATABLE("this link has been used, has expired or was replaced; request a new one"),
-                 "link");
-    return STEP_OVER;
+    return step_refuse(
+        call, PROBLEM_FIELD,
+        TRANSLATABLE("this link has been used, has expired or was replaced; request a new one"), "link");
 }
 
 // Only the link's own user may use it. Otherwise anybody could enter another person's address, and have it
@@ -209,10 +203,7 @@ static enum step_result step_find_verification(struct call *call) {
     struct err err;
     int found = signed_in_find(worker->server->signed_in, worker_store(worker), &change->token,
                                clock_wall_ms(), &link, &owner, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 0 && steps_catch_up(call)) return STEP_WAITING;
     if (found == 0 || link.kind != SESSION_VERIFY ||
         email_parse_stored(str_of(owner.email), &change->email, NULL) != 0)
@@ -220,16 +211,11 @@ static enum step_result step_find_verification(struct call *call) {
     int is_owner = takes_receipt(call)
                        ? signup_check_receipt(worker_store(worker), &owner, str_of(call->edit->secret), &err)
                        : uuid_equal(&owner.uuid, &call->account.uuid);
-    if (is_owner < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
-    if (is_owner == 0) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     TRANSLATABLE("this link is for another account; sign in to that account to use it"),
-                     "link");
-        return STEP_OVER;
-    }
+    if (is_owner < 0) return step_fail(call, &err);
+    if (is_owner == 0)
+        return step_refuse(
+            call, PROBLEM_FORBIDDEN,
+            TRANSLATABLE("this link is for another account; sign in to that account to use it"), "link");
     if (takes_receipt(call)) call->account = owner;
     change->uuid = owner.uuid;
     change->sets = CHANGE_SETS_EMAIL;

@@ -32,13 +32,11 @@ static void get_switch(struct call *call) {
         call_broken(call, &err);
         return;
     }
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     json_put_bool(&json, "enabled", !user.turned_off);
     json_put_bool(&json, "available",
                   limit > 0 && missed_find_obstacle(call->worker->server->missed) == NULL);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 static bool put_switch(struct call *call) {
@@ -70,10 +68,7 @@ static enum step_result step_check_token(struct call *call) {
     bool is_token = hex_read(call->conn->params[0], &token, sizeof token);
     int found = is_token ? store_missed_token_owner(store, &token, &account, &err) : 0;
     if (found == 1) found = store_missed_user(store, &account, &user, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     // Another node may have just stored the token, or turned the switch on.
     enum step_result current =
         is_token && (found == 0 || user.turned_off) ? steps_confirm_absence(call) : STEP_DONE;

@@ -170,10 +170,8 @@ bool notices_read_header(struct call *call) {
     bool found;
     if (!call_header(call, "Herald-Notify", &found, &value)) return false;
     if (!found || str_equal_text(value, "true")) return true;
-    if (!str_equal_text(value, "false")) {
-        call_problem(call, PROBLEM_HEADER, "Herald-Notify must be true or false", "Herald-Notify");
-        return false;
-    }
+    if (!str_equal_text(value, "false"))
+        return call_refuse(call, PROBLEM_HEADER, "Herald-Notify must be true or false", "Herald-Notify");
     call->edit->silent = true;
     call->edit->of_admins = "Herald-Notify";
     return true;

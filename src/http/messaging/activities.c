@@ -124,8 +124,7 @@ static bool take_last(struct call *call, uint64_t *last) {
     *last = 0;
     if (!call_parameter(call, "last", &found, &value)) return false;
     if (!found || (value.len > 0 && text_parse_u64(value, last))) return true;
-    call_problem(call, PROBLEM_PARAMETER, "last must be a non-negative integer, such as 50", "last");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "last must be a non-negative integer, such as 50", "last");
 }
 
 // Reads the parameter `heartbeat`. Returns false if it has sent an error response.
@@ -137,9 +136,8 @@ static bool take_heartbeat(struct call *call, uint64_t *seconds) {
     if (!found ||
         (value.len > 0 && text_parse_u64(value, seconds) && *seconds >= 1 && *seconds <= HEARTBEAT_MAX_S))
         return true;
-    call_problem(call, PROBLEM_PARAMETER, "heartbeat must be a whole number of seconds from 1 to 60",
-                 "heartbeat");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "heartbeat must be a whole number of seconds from 1 to 60",
+                       "heartbeat");
 }
 
 bool activities_room(struct call *call, struct buf *text, struct str *to, struct str *with) {
@@ -149,17 +147,13 @@ bool activities_room(struct call *call, struct buf *text, struct str *to, struct
     if (!call_parameter(call, "to", &has_to, &value) || !call_parameter(call, "with", &has_with, &value))
         return false;
     if (!has_to && !has_with) return true;
-    if (has_to && has_with) {
-        call_problem(call, PROBLEM_PARAMETER, "send either `to` for a room or `with` for a user, not both",
-                     "with");
-        return false;
-    }
+    if (has_to && has_with)
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "send either `to` for a room or `with` for a user, not both", "with");
     if (!call_parameter(call, has_to ? "to" : "with", &has_to, &value)) return false;
     buf_truncate(text, 0);
-    if (buf_append_str(text, value) != 0) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (buf_append_str(text, value) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     *(has_with ? with : to) = value.len > 0 ? buf_str(text) : STR("");
     return true;
 }
@@ -174,21 +168,17 @@ static bool take_rooms(struct call *call, struct buf *text, struct room_selectio
         return false;
     if (selection->with.ptr != NULL && selection->no_direct) {
         // Released clients get this status for every conversation that they cannot open.
-        call_problem(call, PROBLEM_NO_IDENTITY, publish_reason(PUBLISH_NO_DIRECT), "with");
-        return false;
+        return call_refuse(call, PROBLEM_NO_IDENTITY, publish_reason(PUBLISH_NO_DIRECT), "with");
     }
     selection->scope = found && str_equal_text(value, "all") ? ROOMS_ALL : ROOMS_GROUPS;
     *rooms = found && (selection->scope == ROOMS_ALL || str_equal_text(value, "true"));
-    if (found && !*rooms && !str_equal_text(value, "false")) {
-        call_problem(call, PROBLEM_PARAMETER, "the value must be true, false or all", "rooms");
-        return false;
-    }
+    if (found && !*rooms && !str_equal_text(value, "false"))
+        return call_refuse(call, PROBLEM_PARAMETER, "the value must be true, false or all", "rooms");
     *rooms = *rooms || selection->to.ptr != NULL || selection->with.ptr != NULL;
     if (!*rooms || !call->lapsed) return true;
     // As a guest, the client would silently lose its room messages.
-    call_problem(call, PROBLEM_CREDENTIALS_MISSING,
-                 "your session has ended; sign in again to receive room messages", "Cookie");
-    return false;
+    return call_refuse(call, PROBLEM_CREDENTIALS_MISSING,
+                       "your session has ended; sign in again to receive room messages", "Cookie");
 }
 
 // Returns the ROOM_WANTS_... bit of an event, or 0 for an unknown name.
@@ -216,29 +206,25 @@ static bool take_events(struct call *call, struct room_selection *selection, boo
         if (end < list.len && list.ptr[end] != ',') continue;
         struct str name = {list.ptr + start, end - start};
         unsigned event = event_named(name);
-        if (event == 0) {
-            call_problem(
+        if (event == 0)
+            return call_refuse(
                 call, PROBLEM_PARAMETER,
                 "the events are details, presence, members, updated and typing; separate them with commas",
                 "events");
-            return false;
-        }
         selection->events |= event;
         start = end + 1;
     }
     if (selection->events & ROOM_WANTS_DETAILS) {
-        if (selection->events & (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS)) {
-            call_problem(call, PROBLEM_PARAMETER, "details replaces presence and members; remove those two",
-                         "events");
-            return false;
-        }
+        if (selection->events & (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS))
+            return call_refuse(call, PROBLEM_PARAMETER,
+                               "details replaces presence and members; remove those two", "events");
         selection->events |= ROOM_WANTS_MEMBER_EVENTS;
     }
     selection->admin = call_is_admins(call);
     if (!rooms)
-        call_problem(call, PROBLEM_PARAMETER, "these events belong to rooms; add rooms=all or to=ROOM",
-                     "events");
-    return rooms;
+        return call_refuse(call, PROBLEM_PARAMETER, "these events belong to rooms; add rooms=all or to=ROOM",
+                           "events");
+    return true;
 }
 
 // `rooms` is NULL for the public stream alone. Returns NULL after it has responded.

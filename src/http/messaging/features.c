@@ -72,8 +72,7 @@ static bool is_turned_off(struct http_worker *worker, const char *feature) {
 bool features_require_level(struct call *call, uint8_t level) {
     char why[PROPOSER_WHY];
     if (proposer_supports(call->worker->proposer, level, why)) return true;
-    call_problem(call, PROBLEM_STORAGE, why, NULL);
-    return false;
+    return call_refuse(call, PROBLEM_STORAGE, why, NULL);
 }
 
 bool features_require_collaboration(struct call *call) {
@@ -90,16 +89,14 @@ static void list_features(struct call *call) {
         call_problem(call, PROBLEM_BUSY, "this node has not reached its cluster yet; try again later", NULL);
         return;
     }
-    call_fresh(call);
-    struct json_writer json = json_begin(&worker->body);
+    struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "features");
     for (size_t i = 0; i < sizeof features / sizeof *features; i++)
         if (proposer_level(worker->proposer) >= features[i].level && !is_turned_off(worker, features[i].name))
             json_put_text(&json, NULL, features[i].name);
     json_end_array(&json);
-    if (json_end(&json) != 0 || buf_append_text(&worker->header, "Cache-Control: no-cache\r\n") != 0)
-        call->conn->doomed = true;
-    call_json(call, 200);
+    json.failed |= buf_append_text(&worker->header, "Cache-Control: no-cache\r\n") != 0;
+    call_send_json(call, 200, &json);
 }
 
 static const struct route routes[] = {

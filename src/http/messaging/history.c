@@ -19,9 +19,9 @@ static bool read_id(struct call *call, const char *parameter, bool *found, uint6
     struct str value;
     if (!call_parameter(call, parameter, found, &value)) return false;
     if (!*found || (text_parse_u64(value, id) && *id <= MESSAGE_ID_MAX)) return true;
-    call_problem(call, PROBLEM_PARAMETER,
-                 "the value must be a message ID, such as \"next\" of a page or a read marker", parameter);
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER,
+                       "the value must be a message ID, such as \"next\" of a page or a read marker",
+                       parameter);
 }
 
 bool history_read_thread(struct call *call, uint64_t *id) {
@@ -30,8 +30,7 @@ bool history_read_thread(struct call *call, uint64_t *id) {
     *id = 0;
     if (!call_parameter(call, "thread", &found, &value)) return false;
     if (!found || (text_parse_u64(value, id) && *id > 0 && *id <= MESSAGE_ID_MAX)) return true;
-    call_problem(call, PROBLEM_PARAMETER, "the value must be the \"id\" of a stored message", "thread");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "the value must be the \"id\" of a stored message", "thread");
 }
 
 static bool read_thread_or_fold(struct call *call, struct page_request *request) {
@@ -39,21 +38,18 @@ static bool read_thread_or_fold(struct call *call, struct page_request *request)
     if (!history_read_thread(call, &request->thread) || !read_id(call, "fold", &folds, &request->fold))
         return false;
     if (folds && request->thread != 0)
-        call_problem(call, PROBLEM_PARAMETER, "send either `thread` or `fold`, not both", "fold");
-    else if ((folds || request->thread != 0) && !request->name.given)
-        call_problem(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, folds ? "fold" : "thread");
-    else
-        return true;
-    return false;
+        return call_refuse(call, PROBLEM_PARAMETER, "send either `thread` or `fold`, not both", "fold");
+    if ((folds || request->thread != 0) && !request->name.given)
+        return call_refuse(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, folds ? "fold" : "thread");
+    return true;
 }
 
 static bool read_query(struct call *call, struct page_request *request) {
     struct str value;
     if (!call_search_parameter(call, "q", &request->searches, &value)) return false;
     if (!request->searches || str_copy(value, request->query, sizeof request->query)) return true;
-    call_problem(call, PROBLEM_PARAMETER,
-                 TRANSLATABLE("a search can have at most 256 bytes; use fewer words"), "q");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER,
+                       TRANSLATABLE("a search can have at most 256 bytes; use fewer words"), "q");
 }
 
 // Resolves `by` or `to`, if the request has it. Returns false after it has sent an error response.
@@ -71,15 +67,14 @@ static bool read_target(struct call *call, const char *parameter, bool *given, s
         target->uuid = room_general;
         return true;
     }
-    if (found < 0)
-        call_broken(call, &err);
-    else if (found == 0 && author)
-        call_problem(call, PROBLEM_NO_IDENTITY,
-                     "no user has this login; for a deleted account, send its UUID", parameter);
-    else if (found == 0)
-        call_problem(call, PROBLEM_NO_GROUP,
-                     TRANSLATABLE("no room has this name or UUID; check the spelling"), parameter);
-    return found == 1;
+    if (found < 0) return call_fail(call, &err);
+    if (found == 0 && author)
+        return call_refuse(call, PROBLEM_NO_IDENTITY,
+                           "no user has this login; for a deleted account, send its UUID", parameter);
+    if (found == 0)
+        return call_refuse(call, PROBLEM_NO_GROUP,
+                           TRANSLATABLE("no room has this name or UUID; check the spelling"), parameter);
+    return true;
 }
 
 static enum step_result step_page_request(struct call *call) {
@@ -103,8 +98,9 @@ static enum step_result step_page_request(struct call *call) {
 }
 
 static const struct step page_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),        STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_page_request), STEP(step_history_job),
+    STEPS_AUTHORIZE,
+    STEP(step_page_request),
+    STEP(step_history_job),
 };
 
 // --- DELETE /v1/messages -----------------------------------------------------------------------------------
@@ -113,11 +109,9 @@ static bool prepare_deletion(struct call *call) {
     struct room_ref author = {0}, room = {0};
     bool by, to;
     if (!read_target(call, "by", &by, &author) || !read_target(call, "to", &to, &room)) return false;
-    if (!by && !to) {
-        call_problem(call, PROBLEM_PARAMETER, "name the messages to delete with by=USER, to=ROOM or both",
-                     "by");
-        return false;
-    }
+    if (!by && !to)
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "name the messages to delete with by=USER, to=ROOM or both", "by");
     if (!edit_new(call, CHANGE_ERASE)) return false;
     struct change *change = &call->edit->proposal.change;
     message_change_init(change, CHANGE_ERASE, clock_wall_us());

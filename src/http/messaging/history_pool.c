@@ -75,10 +75,8 @@ enum step_result step_history_query(struct call *call) {
     if (job->call != NULL) {
         if (job->result >= 0) return STEP_DONE;
         if (call->worker->draining)
-            call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
-        else
-            call_broken(call, &job->err);
-        return STEP_OVER;
+            return step_refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
+        return step_fail(call, &job->err);
     }
     job->job = (struct job){.home = call->worker->mailbox, .work = run_query, .mail.deliver = on_finished};
     job->call = call;
@@ -86,8 +84,7 @@ enum step_result step_history_query(struct call *call) {
     job->result = -1;
     struct pool *pool = job->pool->threads[job->lane].pool;
     if (pool != NULL && pool_submit(pool, &job->job)) return STEP_WAITING;
-    call_problem(call, PROBLEM_BUSY, "too many history requests are waiting; try again", NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY, "too many history requests are waiting; try again", NULL);
 }
 
 enum step_result step_history_job(struct call *call) {

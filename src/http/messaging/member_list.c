@@ -31,13 +31,12 @@ static bool check_users(struct call *call, struct str users) {
         !call_parameter(call, "after", &has_after, &word))
         return false;
     if (has_limit || has_after)
-        call_problem(call, PROBLEM_PARAMETER, "users returns a single page; remove limit and after", "users");
-    else if (count == 0 || count > NAMED_USERS_MAX)
-        call_problem(call, PROBLEM_PARAMETER, "users must be 1 to 100 logins or UUIDs, separated by spaces",
-                     "users");
-    else
-        return true;
-    return false;
+        return call_refuse(call, PROBLEM_PARAMETER, "users returns a single page; remove limit and after",
+                           "users");
+    if (count == 0 || count > NAMED_USERS_MAX)
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "users must be 1 to 100 logins or UUIDs, separated by spaces", "users");
+    return true;
 }
 
 // Returns false after it has sent an error response.
@@ -52,11 +51,9 @@ static bool read_parameters(struct member_page *members) {
         !call_search_parameter(call, "users", &members->names_users, &value))
         return false;
     members->fields = details ? MEMBER_WITH_DETAILS : status ? MEMBER_WITH_STATUS : MEMBER_PLAIN;
-    if (members->flagged + members->searches + members->names_users > 1) {
-        call_problem(call, PROBLEM_PARAMETER, "send only one of flagged, begins and users",
-                     members->searches ? "begins" : "users");
-        return false;
-    }
+    if (members->flagged + members->searches + members->names_users > 1)
+        return call_refuse(call, PROBLEM_PARAMETER, "send only one of flagged, begins and users",
+                           members->searches ? "begins" : "users");
     return !members->names_users || check_users(call, value);
 }
 
@@ -140,5 +137,5 @@ void member_list_respond(struct call *call, const struct member_source *source) 
         return;
     }
     list_page_end(&members.page, more == 1);
-    list_page_send(call, &members.page);
+    call_send_json(call, 200, &members.page.json);
 }

@@ -16,8 +16,7 @@ bool online_parse(struct call *call, bool *online, bool *here) {
     *here = found && str_equal_text(value, "here");
     *online = *here || (found && str_equal_text(value, "true"));
     if (!found || *online || str_equal_text(value, "false")) return true;
-    call_problem(call, PROBLEM_PARAMETER, "the value must be true, false or here", "online");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "the value must be true, false or here", "online");
 }
 
 // Presence is private to a room, so an admin must also be a member.
@@ -28,29 +27,25 @@ static bool permit_member(struct call *call, const char *parameter) {
                      ? 0
                      : store_room_view(worker_store(call->worker), &call->account.uuid,
                                        &(struct room_ref){.uuid = call->target}, &view, &err);
-    if (member < 0) call_broken(call, &err);
+    if (member < 0) return call_fail(call, &err);
     if (member == 0)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             TRANSLATABLE(
                 "only the members of a room can see who is online; ask an admin to add you to a group, "
                 "or join a user room"),
             parameter);
-    return member == 1;
+    return true;
 }
 
 bool online_prepare(struct call *call, const char *parameter) {
-    if (call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
-        return false;
-    }
+    if (call->worker->draining)
+        return call_refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
     if (!permit_member(call, parameter)) return false;
     if (call->kept != NULL) return true;
     struct presence_wait *wait = malloc(sizeof *wait);
-    if (wait == NULL) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (wait == NULL)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     *wait = (struct presence_wait){.home = call->worker->mailbox, .done = &call->mail};
     call->kept = wait;
     call->forget = free;

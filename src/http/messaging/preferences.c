@@ -11,10 +11,8 @@
 static bool begin_change(struct call *call, enum change_kind kind, const struct uuid *subject,
                          struct str value) {
     if (!edit_new(call, kind)) return false;
-    if (buf_append_str(&call->edit->value, value) != 0) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (buf_append_str(&call->edit->value, value) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     call->edit->proposal.change = (struct change){.kind = kind,
                                                   .uuid = *subject,
                                                   .member = call->account.uuid,
@@ -41,9 +39,8 @@ static enum step_result step_respond(struct call *call) {
 }
 
 const struct step preference_write_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
-    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+    STEPS_AUTHORIZE,   STEP(step_change), STEP(step_propose),
+    STEP(step_copies), STEP(step_audit),  STEP(step_respond),
 };
 
 // --- topics and levels ---------------------------------------------------------------------------------------
@@ -54,18 +51,15 @@ static bool put_topic(struct call *call) {
     if (!room_name_resolve(call, call_is_admins(call), &view) || !fields_read(call, &topic, 1)) return false;
     if (topic_is_valid(value_text(topic.value)))
         return begin_change(call, CHANGE_TOPIC_PUT, &view.ref.uuid, value_text(topic.value));
-    call_problem(call, PROBLEM_FIELD, TOPIC_RULE, "topic");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, TOPIC_RULE, "topic");
 }
 
 static bool put_own_level(struct call *call, const struct value *level) {
     struct room_view view;
     char bytes[NOTIFY_CHOICE_SIZE];
-    if (call->asker != ASKER_ACCOUNT) {
-        call_problem(call, PROBLEM_FORBIDDEN, "send an account's login and password (Basic)",
-                     "Authorization");
-        return false;
-    }
+    if (call->asker != ASKER_ACCOUNT)
+        return call_refuse(call, PROBLEM_FORBIDDEN, "send an account's login and password (Basic)",
+                           "Authorization");
     if (!room_name_resolve(call, false, &view)) return false;
     bool deletes = value_kind(level) == VALUE_NULL;
     struct notify_choice choice = {deletes ? NOTIFY_DEFAULT : notify_level_named(value_text(level)),
@@ -73,8 +67,8 @@ static bool put_own_level(struct call *call, const struct value *level) {
     if (deletes || choice.level != NOTIFY_DEFAULT)
         return begin_change(call, deletes ? CHANGE_NOTIFY_DELETE : CHANGE_NOTIFY_PUT, &view.ref.uuid,
                             notify_choice_encode(&choice, bytes));
-    call_problem(call, PROBLEM_FIELD, "notify must be \"all\", \"mentions\", \"none\" or null", "notify");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, "notify must be \"all\", \"mentions\", \"none\" or null",
+                       "notify");
 }
 
 static bool put_default_level(struct call *call, const struct value *level) {
@@ -83,16 +77,13 @@ static bool put_default_level(struct call *call, const struct value *level) {
     char bytes[NOTIFY_CHOICE_SIZE];
     if (!room_name_resolve(call, call_is_admins(call), &view)) return false;
     if (view.ref.direct)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_FIELD,
             "the default of a direct conversation cannot be changed; choose your own level with notify",
             "default");
-    else if (choice.level != NOTIFY_ALL && choice.level != NOTIFY_MENTIONS)
-        call_problem(call, PROBLEM_FIELD, "default must be \"all\" or \"mentions\"", "default");
-    else
-        return begin_change(call, CHANGE_ROOM_NOTIFY_PUT, &view.ref.uuid,
-                            notify_choice_encode(&choice, bytes));
-    return false;
+    if (choice.level != NOTIFY_ALL && choice.level != NOTIFY_MENTIONS)
+        return call_refuse(call, PROBLEM_FIELD, "default must be \"all\" or \"mentions\"", "default");
+    return begin_change(call, CHANGE_ROOM_NOTIFY_PUT, &view.ref.uuid, notify_choice_encode(&choice, bytes));
 }
 
 static bool put_level(struct call *call) {
@@ -101,8 +92,7 @@ static bool put_level(struct call *call) {
     const struct value *own = body[0].value, *preset = body[1].value;
     if ((own == NULL) != (preset == NULL))
         return own != NULL ? put_own_level(call, own) : put_default_level(call, preset);
-    call_problem(call, PROBLEM_FIELD, "send either notify or default", "notify");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, "send either notify or default", "notify");
 }
 
 // An admin's list of rooms lacks the groups of which the admin is not a member.
@@ -115,11 +105,9 @@ static void get_default_level(struct call *call) {
         call_broken(call, &err);
         return;
     }
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     json_put_text(&json, "default", notify_level_name(preset.level));
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 // --- blocks --------------------------------------------------------------------------------------------------
@@ -135,8 +123,7 @@ static bool block(struct call *call) {
     if (!permit_blocks(call)) return false;
     if (!uuid_equal(&call->target, &call->account.uuid))
         return begin_change(call, CHANGE_BLOCK_ADD, &call->target, STR(""));
-    call_problem(call, PROBLEM_FIELD, "you cannot block yourself; name another user", "uuid");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, "you cannot block yourself; name another user", "uuid");
 }
 
 static bool unblock(struct call *call) {
@@ -173,10 +160,9 @@ static bool write_blocked(const struct account *blocked, void *context) {
 static void list_blocks(struct call *call) {
     struct err err;
     if (!permit_blocks(call) || !call_saw_all(call)) return;
-    call_fresh(call);
     struct block_list list = {.store = worker_store(call->worker),
                               .reader = &call->account.uuid,
-                              .json = json_begin(&call->worker->body),
+                              .json = call_begin_json(call),
                               .sees_directory =
                                   permit_readers(&call->worker->settings, call->asker, call_is_admins(call))};
     json_begin_array(&list.json, "blocks");
@@ -185,8 +171,7 @@ static void list_blocks(struct call *call) {
         return;
     }
     json_end_array(&list.json);
-    if (json_end(&list.json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &list.json);
 }
 
 // --- the routes ----------------------------------------------------------------------------------------------

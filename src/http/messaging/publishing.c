@@ -234,19 +234,18 @@ static bool take_author(struct publication *publication) {
     if (store != NULL && found == 0 && login_parse(name, &login, NULL) == 0)
         found = store_find(store, login.fold, &publication->author, NULL, &err);
     if (found == 1) found = store_token_acts_for(store, &call->principal.id, &publication->author, &err);
-    if (found < 0)
-        call_broken(call, &err);
-    else if (found == 0 && !publication->on_behalf)
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "send an account's login and password (Basic), or name the author with `as`",
-                     "Authorization");
-    else if (found == 0)
-        call_problem(
+    if (found < 0) return call_fail(call, &err);
+    if (found == 0 && !publication->on_behalf)
+        return call_refuse(call, PROBLEM_FORBIDDEN,
+                           "send an account's login and password (Basic), or name the author with `as`",
+                           "Authorization");
+    if (found == 0)
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             "`as` needs an admin token that was created with --act-for GROUP, and an enabled user of that "
             "group who is not an admin",
             "as");
-    return found == 1;
+    return true;
 }
 
 // Reads the parameter `files` into `ids`. Returns false after it has responded.
@@ -258,20 +257,15 @@ static bool take_files(struct call *call, struct uuid ids[MESSAGE_FILES_MAX], st
     for (size_t at = 0; list.len > 0 && at <= list.len;) {
         const char *comma = memchr(list.ptr + at, ',', list.len - at);
         size_t end = comma != NULL ? (size_t)(comma - list.ptr) : list.len;
-        if (request->file_count == MESSAGE_FILES_MAX) {
-            call_problem(call, PROBLEM_FULL, publish_reason(PUBLISH_TOO_MANY_FILES), "files");
-            return false;
-        }
-        if (!uuid_parse((struct str){list.ptr + at, end - at}, &ids[request->file_count++])) {
-            call_problem(call, PROBLEM_PARAMETER,
-                         "files must be the IDs of uploaded files, separated by commas", "files");
-            return false;
-        }
+        if (request->file_count == MESSAGE_FILES_MAX)
+            return call_refuse(call, PROBLEM_FULL, publish_reason(PUBLISH_TOO_MANY_FILES), "files");
+        if (!uuid_parse((struct str){list.ptr + at, end - at}, &ids[request->file_count++]))
+            return call_refuse(call, PROBLEM_PARAMETER,
+                               "files must be the IDs of uploaded files, separated by commas", "files");
         at = end + 1;
     }
     if (request->file_count == 0 || request->command == COMMAND_ROOM_MESSAGE) return true;
-    call_problem(call, PROBLEM_FIELD, publish_reason(PUBLISH_BAD_FILES), "files");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, publish_reason(PUBLISH_BAD_FILES), "files");
 }
 
 void activities_post(struct call *call) {

@@ -32,26 +32,16 @@ static void forget(void *kept) {
     free(state);
 }
 
-static enum step_result fail(struct call *call, const struct err *err) {
-    call_broken(call, err);
-    return STEP_OVER;
-}
-
 static enum step_result fail_for_memory(struct call *call) {
-    return fail(call, &(struct err){.code = ERR_MEMORY, .text = "out of memory"});
-}
-
-static enum step_result refuse(struct call *call, enum problem problem, const char *detail,
-                               const char *field) {
-    call_problem(call, problem, detail, field);
-    return STEP_OVER;
+    return step_fail(call, &(struct err){.code = ERR_MEMORY, .text = "out of memory"});
 }
 
 // --- shared steps -------------------------------------------------------------------------------------------
 
 static enum step_result step_push_is_on(struct call *call) {
     if (call->worker->settings.push_origins[0] != '\0') return STEP_DONE;
-    return refuse(call, PROBLEM_PUSH_OFF, "an admin must first set the server option push_origins", NULL);
+    return step_refuse(call, PROBLEM_PUSH_OFF, "an admin must first set the server option push_origins",
+                       NULL);
 }
 
 // Another node may have just changed the subscription.
@@ -65,7 +55,7 @@ static enum step_result step_find_subscription(struct call *call) {
     int found =
         store_push_of_session(worker_store(call->worker), &call->session.id, &state->test.subscription, &err);
     state->subscribed = found == 1;
-    return found < 0 ? fail(call, &err) : STEP_DONE;
+    return found < 0 ? step_fail(call, &err) : STEP_DONE;
 }
 
 // Returns NULL after it has sent an error response.
@@ -86,8 +76,8 @@ static enum step_result step_check_write(struct call *call) {
         (kind == CHANGE_PUSH_REMOVE && answer->outcome == OUTCOME_ABSENT))
         return STEP_DONE;
     if (answer->outcome == OUTCOME_ABSENT)
-        return refuse(call, PROBLEM_CREDENTIALS_MISSING, "your session has ended; sign in again",
-                      "Authorization");
+        return step_refuse(call, PROBLEM_CREDENTIALS_MISSING, "your session has ended; sign in again",
+                           "Authorization");
     call_changed(call, answer);
     return STEP_OVER;
 }
@@ -96,9 +86,7 @@ static const struct step respond_steps[] = {STEP(step_look)};
 static const struct step write_steps[] = {STEP(step_propose), STEP(step_copies), STEP(step_check_write),
                                           STEP_GOTO(respond_steps)};
 
-#define SESSION_STEPS                                                                                        \
-    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session), STEP(step_who),            \
-        STEP(step_may), STEP(step_collaboration), STEP(step_find_subscription)
+#define SESSION_STEPS STEPS_AUTHORIZE, STEP(step_collaboration), STEP(step_find_subscription)
 
 static void respond_empty(struct call *call) {
     call_fresh(call);
@@ -123,7 +111,7 @@ static enum step_result step_create_key(struct call *call) {
     struct push_key key;
     struct err err;
     int found = find_public_key(call, key.public_key, &err);
-    if (found != 0) return found < 0 ? fail(call, &err) : STEP_DONE;
+    if (found != 0) return found < 0 ? step_fail(call, &err) : STEP_DONE;
     bool created = web_push_generate(key.private_key, key.public_key) == 0 &&
                    buf_append(&state->value, &key, sizeof key) == 0;
     secret_wipe(&key, sizeof key);
@@ -142,16 +130,14 @@ static void respond_key(struct call *call) {
         call_broken(call, &err);
         return;
     }
-    call_fresh(call);
-    int rc = base64url_encode((struct str){(const char *)public_key, sizeof public_key}, &text);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
+    json.failed |= base64url_encode((struct str){(const char *)public_key, sizeof public_key}, &text) != 0;
     json_put_str(&json, "key", buf_str(&text));
     if (with_endpoint && state->subscribed)
         json_put_text(&json, "endpoint", state->test.subscription.device.endpoint);
-    if ((rc | json_end(&json)) != 0) call->conn->doomed = true;
     buf_free(&text);
     call->secret = true; // A cached key could outlive the database.
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 static const struct step key_steps[] = {SESSION_STEPS, STEP(step_push_is_on),
@@ -183,18 +169,19 @@ static enum step_result read_device(struct call *call, struct push_device *devic
     const struct value *keys = fields[KEYS].value;
     struct str endpoint = value_text(fields[ENDPOINT].value);
     if (!push_endpoint_is_well_formed(endpoint))
-        return refuse(call, PROBLEM_FIELD, "an endpoint must have 1 to 2048 visible ASCII characters",
-                      "endpoint");
+        return step_refuse(call, PROBLEM_FIELD, "an endpoint must have 1 to 2048 visible ASCII characters",
+                           "endpoint");
     if (push_origins_match(call->worker->settings.push_origins, endpoint).len == 0)
-        return refuse(call, PROBLEM_FIELD,
-                      TRANSLATABLE("this server does not use your browser's push service; an admin can add "
-                                   "it to the option push_origins"),
-                      "endpoint");
+        return step_refuse(
+            call, PROBLEM_FIELD,
+            TRANSLATABLE("this server does not use your browser's push service; an admin can add "
+                         "it to the option push_origins"),
+            "endpoint");
     if (value_kind(keys) != VALUE_OBJECT || value_count(keys) != 2 ||
         !read_key(keys, "p256dh", device->public_key, sizeof device->public_key) ||
         !read_key(keys, "auth", device->auth, sizeof device->auth) ||
         !web_push_is_public_key(device->public_key))
-        return refuse(
+        return step_refuse(
             call, PROBLEM_FIELD,
             "keys must have p256dh, an uncompressed P-256 point, and auth, 16 bytes, both in base64url",
             "keys");
@@ -209,18 +196,18 @@ static enum step_result step_subscribe(struct call *call) {
     uint8_t public_key[WEB_PUSH_PUBLIC_SIZE];
     struct err err;
     if (!call->session.kept)
-        return refuse(
+        return step_refuse(
             call, PROBLEM_FORBIDDEN,
             TRANSLATABLE(
                 "push notifications need a lasting session; sign in again with \"Keep me signed in\""),
             NULL);
     if (read_device(call, &device) != STEP_DONE) return STEP_OVER;
     int found = find_public_key(call, public_key, &err);
-    if (found < 0) return fail(call, &err);
+    if (found < 0) return step_fail(call, &err);
     if (found == 0)
-        return refuse(call, PROBLEM_FIELD,
-                      "the subscription is not for this server; subscribe with the key from GET /v1/push",
-                      "endpoint");
+        return step_refuse(
+            call, PROBLEM_FIELD,
+            "the subscription is not for this server; subscribe with the key from GET /v1/push", "endpoint");
     if (state->subscribed && memcmp(&device, &state->test.subscription.device, sizeof device) == 0)
         return STEP_DONE;
     if (push_device_encode(&device, &state->value) != 0) return fail_for_memory(call);
@@ -257,11 +244,11 @@ static enum step_result step_send_test(struct call *call) {
     struct push_test *test = &state->test;
     if (test->home != NULL) return STEP_DONE;
     if (!state->subscribed)
-        return refuse(call, PROBLEM_NO_SUBSCRIPTION,
-                      TRANSLATABLE("this session has no push subscription; turn on notifications first"),
-                      NULL);
+        return step_refuse(call, PROBLEM_NO_SUBSCRIPTION,
+                           TRANSLATABLE("this session has no push subscription; turn on notifications first"),
+                           NULL);
     if (call->worker->draining)
-        return refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
+        return step_refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
     test->done.deliver = on_tested;
     test->home = call->worker->mailbox;
     test->context = call;
@@ -280,12 +267,10 @@ static void respond_test(struct call *call) {
             TEST_WAIT_MS);
         return;
     }
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     if (test->post.status != 0) json_put_int(&json, "status", test->post.status);
     if (test->error[0] != '\0') json_put_text(&json, "error", test->error);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 static const struct step test_steps[] = {SESSION_STEPS, STEP(step_push_is_on), STEP(step_send_test),

@@ -37,28 +37,21 @@ static bool prepare_annotation(struct call *call, enum change_kind kind) {
     change->message.restricted = (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0;
     change->credential = call->account.credential_version;
     if (!text_parse_u64(call->conn->params[1], &number) ||
-        !message_change_set_name(change, path_parameter(call, 0), number)) {
-        call_problem(call, PROBLEM_NO_ACTIVITY, NO_SUCH_MESSAGE, NULL);
-        return false;
-    }
+        !message_change_set_name(change, path_parameter(call, 0), number))
+        return call_refuse(call, PROBLEM_NO_ACTIVITY, NO_SUCH_MESSAGE, NULL);
     uint64_t wait_ms = stream_charge(worker->stream, worker->index, &call->conn->paid_us, UPDATE_BYTES);
-    if (wait_ms > 0) call_problem_wait(call, PROBLEM_WAIT, PUBLISH_LIMIT_EXCEEDED, wait_ms);
-    return wait_ms == 0;
+    if (wait_ms > 0) return call_refuse_wait(call, PROBLEM_WAIT, PUBLISH_LIMIT_EXCEEDED, wait_ms);
+    return true;
 }
 
 static bool prepare_reaction(struct call *call) {
     char *emoji = call->kept = malloc(EMOJI_MAX + 1);
     call->forget = free;
-    if (emoji == NULL) {
-        call_problem(call, PROBLEM_BUSY, publish_reason(PUBLISH_NO_MEMORY), NULL);
-        return false;
-    }
-    if (!emoji_parse(path_parameter(call, 2), emoji)) {
-        call_problem(call, PROBLEM_PARAMETER,
-                     "send one emoji of at most 64 bytes as percent-encoded UTF-8, such as %F0%9F%91%8D",
-                     "emoji");
-        return false;
-    }
+    if (emoji == NULL) return call_refuse(call, PROBLEM_BUSY, publish_reason(PUBLISH_NO_MEMORY), NULL);
+    if (!emoji_parse(path_parameter(call, 2), emoji))
+        return call_refuse(
+            call, PROBLEM_PARAMETER,
+            "send one emoji of at most 64 bytes as percent-encoded UTF-8, such as %F0%9F%91%8D", "emoji");
     bool adds = call->route->method == METHOD_PUT, all = false;
     if (!adds && !call_switch(call, "all", &all)) return false;
     if (!prepare_annotation(call, adds ? CHANGE_REACT : all ? CHANGE_EMOJI_CLEAR : CHANGE_UNREACT))
@@ -98,9 +91,8 @@ static enum step_result step_respond(struct call *call) {
 }
 
 static const struct step steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
-    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+    STEPS_AUTHORIZE,   STEP(step_change), STEP(step_propose),
+    STEP(step_copies), STEP(step_audit),  STEP(step_respond),
 };
 
 // --- the routes --------------------------------------------------------------------------------------------

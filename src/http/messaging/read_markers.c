@@ -186,8 +186,9 @@ static enum step_result step_list_request(struct call *call) {
 }
 
 static const struct step list_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),        STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_list_request), STEP(step_history_job),
+    STEPS_AUTHORIZE,
+    STEP(step_list_request),
+    STEP(step_history_job),
 };
 
 // --- PUT /v1/read ------------------------------------------------------------------------------------------
@@ -195,17 +196,14 @@ static const struct step list_steps[] = {
 static bool read_id(struct call *call, uint64_t *id) {
     struct err err;
     const struct value *body = value_read(call->worker->parser, call->request->body, &err);
-    if (value_kind(body) != VALUE_OBJECT) {
-        call_problem(call, PROBLEM_JSON, body == NULL ? err.text : "the body must be a single JSON object",
-                     NULL);
-        return false;
-    }
+    if (value_kind(body) != VALUE_OBJECT)
+        return call_refuse(call, PROBLEM_JSON,
+                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
     const struct value *field = value_member(body, "id");
     if (value_count(body) == 1 && value_kind(field) == VALUE_NUMBER && text_parse_u64(value_text(field), id))
         return true;
-    call_problem(call, PROBLEM_FIELD, "send only the field id, with the ID of the last message that was read",
-                 "id");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD,
+                       "send only the field id, with the ID of the last message that was read", "id");
 }
 
 static bool prepare_marker(struct call *call) {
@@ -216,10 +214,8 @@ static bool prepare_marker(struct call *call) {
     marker.room = view.ref;
     struct change *change = &call->edit->proposal.change;
     struct buf *value = &call->edit->value;
-    if (read_marker_append(value, &marker) != 0) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (read_marker_append(value, &marker) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     message_change_init(change, CHANGE_READ, clock_wall_us());
     change->value = buf_str(value);
     return true;

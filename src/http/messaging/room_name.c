@@ -25,10 +25,8 @@ bool room_name_read(struct call *call, struct room_name *name) {
     if (!read_parameter(call, "to", name, &to) || !read_parameter(call, "with", name, &name->direct))
         return false;
     name->given = to || name->direct;
-    if (to && name->direct) {
-        call_problem(call, PROBLEM_PARAMETER, "send either to or with, but not both", "with");
-        return false;
-    }
+    if (to && name->direct)
+        return call_refuse(call, PROBLEM_PARAMETER, "send either to or with, but not both", "with");
     if (!name->direct || name->scope == ROOMS_ALL) return true;
     room_name_refuse_credentials(call);
     return false;
@@ -47,13 +45,12 @@ bool room_name_resolve(struct call *call, bool as_admin, struct room_view *view)
     struct room_name name;
     struct err err;
     if (!room_name_read(call, &name)) return false;
-    if (!name.given) {
-        call_problem(call, PROBLEM_PARAMETER,
-                     text_has(call->route->query, STR("with")) ? "name the room with to=ROOM or with=USER"
-                                                               : "name the room with to=ROOM",
-                     "to");
-        return false;
-    }
+    if (!name.given)
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           text_has(call->route->query, STR("with"))
+                               ? "name the room with to=ROOM or with=USER"
+                               : "name the room with to=ROOM",
+                           "to");
     int found = as_admin && !name.direct ? store_room_named(store, str_of(name.text), &view->ref, &err)
                                          : room_name_find(&name, store, view, &err);
     if (found < 0)

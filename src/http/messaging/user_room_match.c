@@ -37,14 +37,12 @@ bool room_match_read(struct call *call, struct room_match *match) {
     if (!found) return true;
     add_user(match, &call->account.uuid);
     if (call->asker != ASKER_ACCOUNT)
-        call_problem(call, PROBLEM_FORBIDDEN, "an admin token has no private rooms; sign in as a user",
-                     "members");
-    else if (!parse_users(text, match))
-        call_problem(call, PROBLEM_PARAMETER, "members must be 1 to 100 UUIDs, separated by spaces",
-                     "members");
-    else
-        return true;
-    return false;
+        return call_refuse(call, PROBLEM_FORBIDDEN, "an admin token has no private rooms; sign in as a user",
+                           "members");
+    if (!parse_users(text, match))
+        return call_refuse(call, PROBLEM_PARAMETER, "members must be 1 to 100 UUIDs, separated by spaces",
+                           "members");
+    return true;
 }
 
 struct match_list {

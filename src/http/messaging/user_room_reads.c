@@ -45,9 +45,8 @@ static int write_user(struct store *store, struct json_writer *json, const char 
 static bool read_creator_switch(struct call *call, bool *with_creator) {
     if (!call_switch(call, "creator", with_creator)) return false;
     if (!*with_creator || call_is_admins(call)) return true;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "only admins can see who has created a room; leave the parameter out", "creator");
-    return false;
+    return call_refuse(call, PROBLEM_FORBIDDEN,
+                       "only admins can see who has created a room; leave the parameter out", "creator");
 }
 
 // Writes the fields of a room into the open object. Returns -1 if the database fails.
@@ -96,7 +95,7 @@ static bool see_room(struct call *call, const struct uuid *uuid, struct seen_roo
         found = -1;
     if (found == 1 && seen->room.private_since != 0 && !call_is_admins(call))
         found = seen->member.joined != 0 && covers_private_rooms(call);
-    if (found < 0) call_broken(call, &err);
+    if (found < 0) return call_fail(call, &err);
     if (found == 0) user_room_refuse(call);
     return found == 1;
 }
@@ -114,8 +113,7 @@ static void send_room(struct call *call, unsigned status, const struct seen_room
         call_broken(call, &err);
         return;
     }
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, status);
+    call_send_json(call, status, &json);
 }
 
 void user_rooms_get(struct call *call) {
@@ -139,11 +137,9 @@ void user_room_respond(struct call *call, const struct answer *answer) {
 // --- members -------------------------------------------------------------------------------------------------
 
 static bool permit_members_and_admins(struct call *call, const struct seen_room *seen) {
-    if (seen->member.joined == 0 && !call_is_admins(call)) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     TRANSLATABLE("only members can list the members of a room; join it first"), NULL);
-        return false;
-    }
+    if (seen->member.joined == 0 && !call_is_admins(call))
+        return call_refuse(call, PROBLEM_FORBIDDEN,
+                           TRANSLATABLE("only members can list the members of a room; join it first"), NULL);
     audit_if_admin_only(call, seen);
     return true;
 }
@@ -151,13 +147,11 @@ static bool permit_members_and_admins(struct call *call, const struct seen_room 
 static bool permit_member_list(struct call *call) {
     struct seen_room seen;
     if (!see_room(call, &call->target, &seen)) return false;
-    if (!sees_directory(call)) {
-        call_problem(
+    if (!sees_directory(call))
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             TRANSLATABLE("only admins can list the members of a user room on this server (option directory)"),
             NULL);
-        return false;
-    }
     return permit_members_and_admins(call, &seen);
 }
 
@@ -202,17 +196,15 @@ static bool read_search(struct call *call, struct login *part) {
 static bool read_members(struct call *call, const struct user_room_query *query, struct room_match *match) {
     if (!room_match_read(call, match)) return false;
     if (match->count > 0 && (query->all || query->part[0] != '\0'))
-        call_problem(call, PROBLEM_PARAMETER,
-                     "members cannot be combined with q or all; send only one of them", "members");
-    else if (match->count > 0 && !sees_directory(call))
-        call_problem(
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "members cannot be combined with q or all; send only one of them", "members");
+    if (match->count > 0 && !sees_directory(call))
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             TRANSLATABLE(
                 "only admins can find a room by its members on this server (option directory); ask an admin"),
             "members");
-    else
-        return true;
-    return false;
+    return true;
 }
 
 void user_rooms_list(struct call *call) {
@@ -248,7 +240,7 @@ void user_rooms_list(struct call *call) {
     list_page_end(&rooms.page, (unsigned)count == query.limit);
     json_put_bool(&rooms.page.json, "can_create", may_create == 1);
     if (has_name == 1) json_put_text(&rooms.page.json, "free_name", free_name.name + 1);
-    list_page_send(call, &rooms.page);
+    call_send_json(call, 200, &rooms.page.json);
 }
 
 static bool add_join(const struct room_join *join, void *context) {

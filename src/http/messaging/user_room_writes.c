@@ -23,19 +23,16 @@ static bool build_change(struct call *call, enum change_kind kind, struct user_r
     }
     fields->open_only = (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0;
     fields->contacts_only = !permit_readers(&call->worker->settings, call->asker, call_is_admins(call));
-    if (fields->open_only && fields->is_private) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "these credentials do not cover private rooms; sign in with the account's password",
-                     "Authorization");
-        return false;
-    }
+    if (fields->open_only && fields->is_private)
+        return call_refuse(
+            call, PROBLEM_FORBIDDEN,
+            "these credentials do not cover private rooms; sign in with the account's password",
+            "Authorization");
     if (!edit_new(call, kind)) return false;
     struct change *change = &call->edit->proposal.change;
     struct buf *value = &call->edit->value;
-    if (user_room_change_encode(fields, value) != 0) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (user_room_change_encode(fields, value) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     change->uuid = call->target;
     change->member = call->member;
     change->value = buf_str(value);
@@ -65,16 +62,14 @@ static bool take_name(struct call *call, const struct field *field, struct user_
     if (field->value == NULL) return true;
     fields->sets |= USER_ROOM_SETS_NAME;
     if (!user_room_name_parse(value_text(field->value), &fields->name))
-        call_problem(call, PROBLEM_FIELD, USER_ROOM_NAME_RULE, "name");
-    else if (!call_is_admins(call) && user_room_name_deceives(&fields->name))
-        call_problem(
+        return call_refuse(call, PROBLEM_FIELD, USER_ROOM_NAME_RULE, "name");
+    if (!call_is_admins(call) && user_room_name_deceives(&fields->name))
+        return call_refuse(
             call, PROBLEM_FIELD,
             TRANSLATABLE("a word of the name mixes letters of several scripts or contains look-alike "
                          "characters, and could imitate another room; only admins can assign it"),
             "name");
-    else
-        return true;
-    return false;
+    return true;
 }
 
 // --- rooms ---------------------------------------------------------------------------------------------------
@@ -82,9 +77,9 @@ static bool take_name(struct call *call, const struct field *field, struct user_
 static bool permit_creation(struct call *call) {
     struct err err;
     int allowed = user_rooms_may_create(call, &err);
-    if (allowed < 0) call_broken(call, &err);
+    if (allowed < 0) return call_fail(call, &err);
     if (allowed == 0)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             permit_readers(&call->worker->settings, call->asker, false)
                 ? TRANSLATABLE(
@@ -92,7 +87,7 @@ static bool permit_creation(struct call *call) {
                 : TRANSLATABLE(
                       "only admins can create rooms on this server (option directory); ask an admin"),
             NULL);
-    return allowed == 1;
+    return true;
 }
 
 bool user_rooms_create(struct call *call) {
@@ -104,10 +99,8 @@ bool user_rooms_create(struct call *call) {
         return false;
     fields.is_private = value_is_true(body[1].value);
     struct str topic = body[2].value != NULL ? value_text(body[2].value) : STR("");
-    if (!topic_is_valid(topic) || !str_copy(topic, fields.topic, sizeof fields.topic)) {
-        call_problem(call, PROBLEM_FIELD, TOPIC_RULE, "topic");
-        return false;
-    }
+    if (!topic_is_valid(topic) || !str_copy(topic, fields.topic, sizeof fields.topic))
+        return call_refuse(call, PROBLEM_FIELD, TOPIC_RULE, "topic");
     if (!build_change(call, CHANGE_USER_ROOM_ADD, &fields)) return false;
     struct change *change = &call->edit->proposal.change;
     uuid_timed(&change->uuid, clock_wall_ms());
@@ -123,9 +116,8 @@ bool user_rooms_modify(struct call *call) {
     take_flag(&body[1], USER_ROOM_SETS_PRIVATE, &fields.is_private, &fields.sets);
     take_flag(&body[2], USER_ROOM_SETS_ARCHIVED, &fields.archived, &fields.sets);
     if (fields.sets != 0) return build_change(call, CHANGE_USER_ROOM_MODIFY, &fields);
-    call_problem(call, PROBLEM_FIELD, "the body has no field to change; send name, private or archived",
-                 "name");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, "the body has no field to change; send name, private or archived",
+                       "name");
 }
 
 bool user_rooms_delete(struct call *call) {
@@ -138,8 +130,7 @@ bool user_rooms_release_name(struct call *call) {
     if (http_decode(call->conn->params[0], text, &(struct err){0}) == 0 &&
         user_room_name_parse(buf_str(text), &fields.name))
         return build_change(call, CHANGE_ROOM_NAME_RELEASE, &fields);
-    call_problem(call, PROBLEM_PARAMETER, USER_ROOM_NAME_RULE, "name");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, USER_ROOM_NAME_RULE, "name");
 }
 
 // --- members -------------------------------------------------------------------------------------------------
@@ -200,7 +191,6 @@ static enum step_result step_respond(struct call *call) {
 }
 
 const struct step user_room_write_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),         STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_collaboration), STEP(step_change),
-    STEP(step_propose), STEP(step_copies),  STEP(step_audit),         STEP(step_respond),
+    STEPS_AUTHORIZE,   STEP(step_collaboration), STEP(step_change),  STEP(step_propose),
+    STEP(step_copies), STEP(step_audit),         STEP(step_respond),
 };

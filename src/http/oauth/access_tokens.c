@@ -104,8 +104,8 @@ enum step_result token_check(struct call *call, struct presented_token *token, b
     struct err err;
     int rc = credentials_check(call->worker, &principal, &token->account, &err);
     *valid = rc == 1;
-    if (rc < 0) call_broken(call, &err);
-    if (rc != 0) return step_done_if(*valid);
+    if (rc < 0) return step_fail(call, &err);
+    if (*valid) return STEP_DONE;
     return expiry_has_passed(principal.expires_ms, clock_wall_ms()) ? STEP_DONE : steps_confirm_absence(call);
 }
 
@@ -120,28 +120,25 @@ enum step_result step_access_token(struct call *call) {
     bool valid;
     enum step_result result = token_verify(call, TOKEN_ACCESS, call->credentials.secret, &token, &valid);
     if (result != STEP_DONE) return result;
-    if (!valid) {
-        call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                     "the access token is invalid, has expired or was revoked; get a new token",
-                     "Authorization");
-        return STEP_OVER;
-    }
-    if ((token.contents.scopes & SCOPE_STREAM) == 0) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "the access token lacks the scope `stream`; register the application with --stream, and "
-                     "request that scope",
-                     "Authorization");
-        return STEP_OVER;
-    }
+    if (!valid)
+        return step_refuse(call, PROBLEM_CREDENTIALS_WRONG,
+                           "the access token is invalid, has expired or was revoked; get a new token",
+                           "Authorization");
+    if ((token.contents.scopes & SCOPE_STREAM) == 0)
+        return step_refuse(
+            call, PROBLEM_FORBIDDEN,
+            "the access token lacks the scope `stream`; register the application with --stream, and "
+            "request that scope",
+            "Authorization");
     call->asker = ASKER_ACCOUNT;
     call->account = token.account;
     call->principal = principal_of_token(&token);
     call->principal.as_of = call->worker->held_clock;
     uses_note_principal(call->worker->server->on.desk, &call->principal);
     if (call_is_expected_account(call)) return STEP_DONE;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "the access token belongs to another user than Herald-Account names", "Herald-Account");
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_FORBIDDEN,
+                       "the access token belongs to another user than Herald-Account names",
+                       "Herald-Account");
 }
 
 // --- tokens for a backend's own users ---------------------------------------------------------------------
@@ -150,29 +147,23 @@ enum step_result step_access_token(struct call *call) {
 static enum step_result step_acts_for(struct call *call) {
     struct store *store = worker_store(call->worker);
     struct err err;
-    if (call->asker != ASKER_ADMIN) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "this route needs an admin token that was created with --act-for; run on the server: "
-                     "herald admin token add LABEL --scope act-as --act-for GROUP",
-                     "Authorization");
-        return STEP_OVER;
-    }
+    if (call->asker != ASKER_ADMIN)
+        return step_refuse(
+            call, PROBLEM_FORBIDDEN,
+            "this route needs an admin token that was created with --act-for; run on the server: "
+            "herald admin token add LABEL --scope act-as --act-for GROUP",
+            "Authorization");
     int found = store_find_uuid(store, &call->target, &call->account, NULL, &err);
     int allowed = found == 1 ? store_token_acts_for(store, &call->principal.id, &call->account, &err) : found;
     if (allowed == 1) return STEP_DONE;
-    if (allowed < 0)
-        call_broken(call, &err);
-    else if (steps_catch_up(call))
-        return STEP_WAITING;
-    else if (found == 0)
-        call_problem(call, PROBLEM_NO_IDENTITY, "no user has this UUID", NULL);
-    else
-        call_problem(
-            call, PROBLEM_FORBIDDEN,
-            "the token may act only for enabled users who are not admins and belong to the group that "
-            "it was created for (--act-for)",
-            "Authorization");
-    return STEP_OVER;
+    if (allowed < 0) return step_fail(call, &err);
+    if (steps_catch_up(call)) return STEP_WAITING;
+    if (found == 0) return step_refuse(call, PROBLEM_NO_IDENTITY, "no user has this UUID", NULL);
+    return step_refuse(
+        call, PROBLEM_FORBIDDEN,
+        "the token may act only for enabled users who are not admins and belong to the group that "
+        "it was created for (--act-for)",
+        "Authorization");
 }
 
 // Reads `ttl` from the optional body. Returns false after it has sent an error response.
@@ -188,10 +179,9 @@ static bool read_ttl(struct call *call, uint64_t *ttl_ms) {
     else if (!text_parse_duration(text, ttl_ms))
         *ttl_ms = 0;
     if (*ttl_ms >= 1000 && *ttl_ms <= BACKEND_TTL_MAX_MS) return true;
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FIELD,
         "ttl must be a number of seconds from 1 to 86400, or a duration up to a day, such as \"15m\"", "ttl");
-    return false;
 }
 
 static enum step_result step_issue(struct call *call) {
@@ -202,12 +192,11 @@ static enum step_result step_issue(struct call *call) {
     token.source = call->principal.id;
     token.expires_ms = expiry_earlier(token.issued_ms + (int64_t)ttl_ms, call->principal.expires_ms);
     int rc = token_seal(call, TOKEN_ACCESS, &token, &text);
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     token_describe(&json, &token, buf_str(&text));
     json_put_uuid(&json, "uuid", &call->account.uuid);
     json_put_text(&json, "login", call->account.login);
-    rc |= json_end(&json) | buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n");
+    rc |= buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n");
     if (rc != 0) call->conn->doomed = true;
     buf_wipe(&text);
     metrics_token(&call->worker->metrics, METRICS_TOKEN_backend);
@@ -215,11 +204,13 @@ static enum step_result step_issue(struct call *call) {
                (struct audit){.login = str_of(call->account.login),
                               .uuid = &call->account.uuid,
                               .details = {L_UINT("ttl", ttl_ms / 1000)}});
-    call_json(call, 201);
+    call_send_json(call, 201, &json);
     return STEP_OVER;
 }
 
 const struct step backend_token_steps[] = {
-    STEP(step_request), STEP(step_started),  STEP(step_clock),          STEP(step_session), STEP(step_who),
-    STEP(step_may),     STEP(step_acts_for), STEP(step_encryption_key), STEP(step_issue),
+    STEPS_AUTHORIZE,
+    STEP(step_acts_for),
+    STEP(step_encryption_key),
+    STEP(step_issue),
 };

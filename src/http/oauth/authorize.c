@@ -107,10 +107,7 @@ static enum step_result describe_session(struct call *call, struct oauth_session
     if (call->credentials.kind == CREDENTIALS_COOKIE)
         found = store_find_session(store, &call->credentials.token, &call->session, &call->account, &err);
     if (found == 1) admitted = store_app_admits(store, &oauth_call_of(call)->app, &call->account, &err);
-    if (found < 0 || admitted < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0 || admitted < 0) return step_fail(call, &err);
     if (found == 1 && admitted == 0 && steps_catch_up(call)) return STEP_WAITING;
     *session = (struct oauth_session){.present = found == 1,
                                       .id = call->session.id,
@@ -124,8 +121,7 @@ static enum step_result describe_session(struct call *call, struct oauth_session
 // A node without quorum might admit a user who has been disabled, and nobody could redeem its codes.
 static enum step_result step_quorum(struct call *call) {
     if (!steps_lack_quorum(call)) return STEP_DONE;
-    call_problem(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
 }
 
 // --- GET /oauth/authorize ---------------------------------------------------------------------------------
@@ -143,19 +139,14 @@ static enum step_result step_find_client(struct call *call) {
     struct oauth_call *state = oauth_call_of(call);
     const struct oauth_form *form = &state->form;
     struct err err;
-    if (form->client_id.len == 0 || form->redirect_uri.len == 0) {
-        call_problem(
+    if (form->client_id.len == 0 || form->redirect_uri.len == 0)
+        return step_refuse(
             call, PROBLEM_PARAMETER,
             TRANSLATABLE(
                 "The application must send the parameters client_id and redirect_uri, each exactly once."),
             NULL);
-        return STEP_OVER;
-    }
     int found = store_app_by_client_id(worker_store(call->worker), form->client_id, &state->app, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 0 || !oauth_redirect_allowed(&state->app.settings, form->redirect_uri)) {
         enum step_result result = steps_confirm_absence(call);
         return result == STEP_DONE ? refuse_unregistered(call, found == 1 ? &state->app : NULL) : result;
@@ -251,10 +242,7 @@ static enum step_result open_request(struct call *call, struct str sealed, bool 
                                  sizeof plain, &len) != NULL &&
                   oauth_request_decode((struct str){plain, len}, request);
     int found = opened ? find_app(call, &err) : 0;
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     *valid = found == 1;
     return !*valid && steps_catch_up(call) ? STEP_WAITING : STEP_DONE;
 }
@@ -289,12 +277,11 @@ static enum step_result send_address(struct call *call, const char *step, struct
 static enum step_result refuse_request(struct call *call) {
     oauth_log_refusal(
         call, oauth_error("invalid_request", "the login page's request is invalid or has expired"), STR(""));
-    call_problem(
+    return step_refuse(
         call, PROBLEM_FIELD,
         TRANSLATABLE(
             "this request is invalid or more than 15 minutes old; return to the application and try again"),
         "request");
-    return STEP_OVER;
 }
 
 // Responds to an expired request with an address at which a new sign-in starts. A protected site starts it by
@@ -408,11 +395,10 @@ static enum step_result step_open_finished_request(struct call *call) {
     state->may_redirect =
         valid && !has_expired(&state->request) && state->request.mode == OAUTH_MODE_FORM_POST;
     if (state->may_redirect) return state->request.cancelled ? redirect(call, cancellation()) : STEP_DONE;
-    call_problem(
+    return step_refuse(
         call, PROBLEM_PARAMETER,
         TRANSLATABLE("This sign-in is invalid or has expired, so return to the application and try again."),
         NULL);
-    return STEP_OVER;
 }
 
 // Anybody can open the address, so the request is decided again for the browser's own session.

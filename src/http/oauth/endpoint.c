@@ -30,14 +30,13 @@ static void add_header(struct call *call, const char *lines) {
 }
 
 struct json_writer oauth_begin_json(struct call *call) {
-    call_fresh(call);
+    struct json_writer json = call_begin_json(call);
     add_header(call, NO_STORE);
-    return json_begin(&call->worker->body);
+    return json;
 }
 
 enum step_result oauth_send_json(struct call *call, unsigned status, struct json_writer *json) {
-    if (json_end(json) != 0) call->conn->doomed = true;
-    call_json(call, status);
+    call_send_json(call, status, json);
     return STEP_OVER;
 }
 
@@ -227,19 +226,16 @@ static void free_state(void *kept) {
 }
 
 static enum step_result out_of_memory(struct call *call) {
-    call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 enum step_result step_oauth_begin(struct call *call) {
     const char *issuer = provider_issuer(call->worker);
-    if (strncmp(issuer, "https://", strlen("https://")) != 0 && !oauth_uri_is_loopback(str_of(issuer))) {
-        call_problem(
+    if (strncmp(issuer, "https://", strlen("https://")) != 0 && !oauth_uri_is_loopback(str_of(issuer)))
+        return step_refuse(
             call, PROBLEM_STORAGE,
             "OpenID Connect needs HTTPS; set the option `address` to this server's public https:// URL",
             NULL);
-        return STEP_OVER;
-    }
     call->kept = calloc(1, sizeof(struct oauth_call));
     call->forget = free_state;
     return call->kept != NULL ? STEP_DONE : out_of_memory(call);
@@ -251,9 +247,8 @@ static bool check_form_type(struct call *call) {
     if (call->request->body.len == 0 ||
         (http_header(call->request, "content-type", &type) == 1 && route_takes_media(TAKES_FORM, type)))
         return true;
-    call_problem(call, PROBLEM_BAD_REQUEST,
-                 "send the parameters with Content-Type: application/x-www-form-urlencoded", NULL);
-    return false;
+    return call_refuse(call, PROBLEM_BAD_REQUEST,
+                       "send the parameters with Content-Type: application/x-www-form-urlencoded", NULL);
 }
 
 enum step_result step_oauth_form(struct call *call) {
@@ -353,10 +348,7 @@ enum step_result step_oauth_client(struct call *call) {
                 "the client's credentials in Authorization and in the body differ; send them only once"));
     if (!app_name_valid(id)) return refuse_client(call, id.len > 0 ? id : STR(""));
     int found = store_app_by_client_id(worker_store(call->worker), id, &state->app, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 1 && ((state->app.settings.flags & APP_PUBLIC) != 0 || has_secret(&state->app, secret) ||
                        has_secret(&state->app, raw)))
         return STEP_DONE;
@@ -381,8 +373,8 @@ struct change *oauth_new_change(struct call *call, enum change_kind kind) {
 bool oauth_write_decided(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
     if (outcome != OUTCOME_FAILED && outcome != OUTCOME_UNKNOWN) return true;
-    call_problem(call, PROBLEM_STORAGE, "the server cannot write to its database; try again later", NULL);
-    return false;
+    return call_refuse(call, PROBLEM_STORAGE, "the server cannot write to its database; try again later",
+                       NULL);
 }
 
 enum step_result step_oauth_end_grant(struct call *call) {

@@ -57,8 +57,7 @@ void user_apps_list(struct call *call) {
         call_problem(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted", NULL);
         return;
     }
-    call_fresh(call);
-    listing.json = json_begin(&call->worker->body);
+    listing.json = call_begin_json(call);
     json_begin_array(&listing.json, "apps");
     if (found < 0 || store_apps(listing.store, 0, APPS_MOST, put_app, &listing, &listing.err) < 0 ||
         listing.failed) {
@@ -69,9 +68,8 @@ void user_apps_list(struct call *call) {
     // A subscription cannot tell the web UI this, because nothing marks the end of its replay.
     if (stream_has_public_messages(call->worker->stream))
         json_put_bool(&listing.json, "public_messages", true);
-    if (json_end(&listing.json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &listing.json);
 }
 
 // --- grants -----------------------------------------------------------------------------------------------
@@ -105,17 +103,15 @@ static bool put_grant(const struct grant *grant, void *context) {
 
 void grants_list(struct call *call) {
     struct err err;
-    call_fresh(call);
-    struct listing listing = {json_begin(&call->worker->body), worker_store(call->worker), clock_wall_ms()};
+    struct listing listing = {call_begin_json(call), worker_store(call->worker), clock_wall_ms()};
     json_begin_array(&listing.json, "grants");
     if (store_grants(listing.store, &call->target, put_grant, &listing, &err) < 0) {
         call_broken(call, &err);
         return;
     }
     json_end_array(&listing.json);
-    if (json_end(&listing.json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &listing.json);
 }
 
 // Unless the grant belongs to the user in the path, the write names no grant, and its outcome is ABSENT.

@@ -22,8 +22,7 @@ static enum step_result step_keys_if_needed(struct call *call) {
     int has_apps = store_has_apps(worker_store(call->worker), &err);
     if (has_apps == 1) return step_all_keys(call);
     if (has_apps == 0) return steps_catch_up(call) ? STEP_WAITING : step_done_if(provider_load_keys(call));
-    call_broken(call, &err);
-    return STEP_OVER;
+    return step_fail(call, &err);
 }
 
 // --- GET /oauth/jwks --------------------------------------------------------------------------------------
@@ -70,8 +69,7 @@ static enum step_result step_send_key_list(struct call *call) {
     const struct keyring *ring = call->worker->provider->keys;
     const struct keyring_key *key = NULL;
     int64_t now_ms = clock_wall_ms();
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "keys");
     while ((key = keyring_next(ring, KEY_SIGNING, key, now_ms)) != NULL) {
         json_begin_object(&json, NULL);
@@ -89,8 +87,9 @@ static enum step_result step_send_key_list(struct call *call) {
 }
 
 const struct step list_keys_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),          STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_keys_if_needed), STEP(step_send_key_list),
+    STEPS_AUTHORIZE,
+    STEP(step_keys_if_needed),
+    STEP(step_send_key_list),
 };
 
 // --- POST /v1/keys ----------------------------------------------------------------------------------------
@@ -139,10 +138,9 @@ static enum step_result step_generate_keys(struct call *call) {
     const struct rotation *rotation = call->kept;
     struct field now = {.name = "now", .is_bool = true};
     if (rotation != NULL && rotation->generated) return STEP_DONE;
-    if (call->asker != ASKER_ACCOUNT) {
-        call_problem(call, PROBLEM_FORBIDDEN, "an admin token cannot rotate keys; sign in as an admin", NULL);
-        return STEP_OVER;
-    }
+    if (call->asker != ASKER_ACCOUNT)
+        return step_refuse(call, PROBLEM_FORBIDDEN, "an admin token cannot rotate keys; sign in as an admin",
+                           NULL);
     if (rotation == NULL) {
         // An unattended browser must not be enough to sign every user out of every application.
         if (!permit_recent(call)) return STEP_OVER;
@@ -150,27 +148,24 @@ static enum step_result step_generate_keys(struct call *call) {
         if (oauth_new_change(call, CHANGE_KEYS_ADD) == NULL) return STEP_OVER;
         if (start_rotation(call, value_is_true(now.value))) return STEP_WAITING;
     }
-    call_problem(call, PROBLEM_BUSY, "the server could not generate a key; nothing was changed, try again",
-                 NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY,
+                       "the server could not generate a key; nothing was changed, try again", NULL);
 }
 
 // Jumps if the keys were not added.
 static enum step_result step_rotated(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
-    if (outcome == OUTCOME_FULL) {
-        call_problem(call, PROBLEM_FULL,
-                     "the limit is 16 keys; wait until an old key is withdrawn, or rotate with `now`", NULL);
-        return STEP_OVER;
-    }
+    if (outcome == OUTCOME_FULL)
+        return step_refuse(call, PROBLEM_FULL,
+                           "the limit is 16 keys; wait until an old key is withdrawn, or rotate with `now`",
+                           NULL);
     if (outcome != OUTCOME_DONE) return STEP_JUMP;
     call_audit_change(call);
     return step_done_if(provider_load_keys(call));
 }
 
 const struct step rotate_keys_steps[] = {
-    STEP(step_request),       STEP(step_started), STEP(step_clock),
-    STEP(step_session),       STEP(step_who),     STEP(step_may),
-    STEP(step_generate_keys), STEP(step_propose), STEP_OR(step_rotated, write_result_steps),
+    STEPS_AUTHORIZE,          STEP(step_generate_keys),
+    STEP(step_propose),       STEP_OR(step_rotated, write_result_steps),
     STEP(step_send_key_list),
 };

@@ -49,14 +49,10 @@ static enum step_result step_has_apps(struct call *call) {
     struct err err;
     int found = store_has_apps(worker_store(call->worker), &err);
     if (found == 1) return STEP_DONE;
-    if (found < 0)
-        call_broken(call, &err);
-    else if (steps_catch_up(call))
-        return STEP_WAITING;
-    else
-        call_problem(call, PROBLEM_PARAMETER, TRANSLATABLE("No application is registered on this server."),
-                     NULL);
-    return STEP_OVER;
+    if (found < 0) return step_fail(call, &err);
+    if (steps_catch_up(call)) return STEP_WAITING;
+    return step_refuse(call, PROBLEM_PARAMETER, TRANSLATABLE("No application is registered on this server."),
+                       NULL);
 }
 
 // Fills in the application and the address to return to. The address stays empty unless it is registered.
@@ -67,10 +63,7 @@ static enum step_result find_return_address(struct call *call, struct str client
     int found = client_id.len > 0
                     ? store_app_by_client_id(worker_store(call->worker), client_id, &state->app, &err)
                     : 0;
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     bool returns = found == 1 && oauth_logout_redirect_allowed(&state->app.settings, uri);
     bool refuses_uri = !returns && uri.len > 0;
     // Another node may have just registered the application or the address.
@@ -124,9 +117,8 @@ static enum step_result step_read_logout(struct call *call) {
 }
 
 static enum step_result refuse_unwritten(struct call *call) {
-    call_problem(call, PROBLEM_STORAGE,
-                 TRANSLATABLE("The server could not end your session. Try again later."), NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_STORAGE,
+                       TRANSLATABLE("The server could not end your session. Try again later."), NULL);
 }
 
 // --- the browser's current session ------------------------------------------------------------------------
@@ -200,10 +192,7 @@ static enum step_result step_end_remainder(struct call *call) {
     struct err err;
     if (uuid_is_nil(&hint->session)) return STEP_JUMP;
     int found = find_remainder(worker_store(call->worker), hint, &id, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 0) return call->edit == NULL && steps_catch_up(call) ? STEP_WAITING : STEP_JUMP;
     bool is_stuck = call->edit != NULL && uuid_equal(&id, &call->edit->proposal.change.uuid);
     if (is_stuck || steps_lack_quorum(call)) return give_up(call);

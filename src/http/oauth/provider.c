@@ -58,8 +58,7 @@ bool provider_load_keys(struct call *call) {
         keyring_load(provider->keys, worker_store(call->worker), clock_wall_ms(), &err) == 0)
         return true;
     provider->keys_revision.known = false;
-    call_broken(call, &err);
-    return false;
+    return call_fail(call, &err);
 }
 
 // Keys are generated on the hash pool and then proposed "unless present". If several workers or nodes do so at
@@ -147,12 +146,11 @@ static enum step_result require_keys(struct call *call, enum key_order order) {
         return STEP_WAITING;
     }
     // Only the text about a node that needs an upgrade is meant for clients. Others may contain file names.
-    call_problem(call, PROBLEM_STORAGE,
-                 provider->creation_error.code == ERR_VERSION
-                     ? provider->creation_error.text
-                     : "the server cannot store its keys for tokens at the moment; try again later",
-                 NULL);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_STORAGE,
+                       provider->creation_error.code == ERR_VERSION
+                           ? provider->creation_error.text
+                           : "the server cannot store its keys for tokens at the moment; try again later",
+                       NULL);
 }
 
 enum step_result step_encryption_key(struct call *call) {

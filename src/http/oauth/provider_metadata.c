@@ -40,10 +40,7 @@ static const struct {
 static enum step_result step_send_metadata(struct call *call) {
     struct err err;
     int sends_logouts = store_has_logout_urls(worker_store(call->worker), &err);
-    if (sends_logouts < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (sends_logouts < 0) return step_fail(call, &err);
     char url[sizeof call->worker->settings.address + 32], scopes[OAUTH_SCOPE_TEXT_SIZE];
     struct json_writer json = oauth_begin_json(call);
     for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {

@@ -88,8 +88,8 @@ enum step_result step_load_grant(struct call *call) {
     int found = valid ? store_grant(worker_store(call->worker), &contents->source, &state->grant,
                                     &state->token.account, &err)
                       : 0;
-    if (found < 0) call_broken(call, &err);
-    if (found != 0) return step_done_if(found == 1);
+    if (found < 0) return step_fail(call, &err);
+    if (found == 1) return STEP_DONE;
     return redeem_refuse(call,
                          "the grant has ended, or the application no longer admits the user; sign in again");
 }

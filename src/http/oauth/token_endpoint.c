@@ -222,10 +222,7 @@ static enum step_result step_find_account(struct call *call) {
                                             "client_credentials needs a confidential client "
                                             "that was registered with --account"));
     int found = store_find_uuid(worker_store(call->worker), &settings->account, account, NULL, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (found < 0) return step_fail(call, &err);
     if (found == 1 && !account->disabled && !account->admin) return STEP_DONE;
     return oauth_send_error(call, 400,
                             oauth_error("unauthorized_client",

@@ -17,11 +17,9 @@ static enum step_result send_claims(struct call *call) {
     struct oauth_user user;
     // A backend's token has no application, and so no claim rules.
     if (store_app(worker_store(call->worker), &token->app, &state->app, NULL) < 0 ||
-        oauth_load_user(call, token->scopes, &user) != 0) {
-        call_problem(call, PROBLEM_STORAGE, "the server cannot read the user's groups; try again later",
-                     NULL);
-        return STEP_OVER;
-    }
+        oauth_load_user(call, token->scopes, &user) != 0)
+        return step_refuse(call, PROBLEM_STORAGE, "the server cannot read the user's groups; try again later",
+                           NULL);
     struct json_writer json = oauth_begin_json(call);
     oauth_put_user_claims(&json, &user, token->scopes);
     return oauth_send_json(call, 200, &json);

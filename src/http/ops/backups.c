@@ -209,8 +209,7 @@ static bool wants_papers(struct call *call, bool *papers) {
     struct str with;
     if (!call_parameter(call, "with", papers, &with)) return false;
     if (!*papers || str_equal_text(with, "key")) return true;
-    call_problem(call, PROBLEM_PARAMETER, "the only valid value is key", "with");
-    return false;
+    return call_refuse(call, PROBLEM_PARAMETER, "the only valid value is key", "with");
 }
 
 static bool wants_files(struct call *call, bool *files) {
@@ -237,17 +236,15 @@ static bool read_exported_user(struct call *call, struct exported_user *user) {
     if (!call_parameter(call, "for_user", &given, &text)) return false;
     if (!given) return true;
     user->has_uuid = uuid_parse(text, &user->account.uuid);
-    if (!user->has_uuid && login_parse(text, &login, NULL) != 0) {
-        call_problem(call, PROBLEM_PARAMETER, "the user must be a login or a UUID", "for_user");
-        return false;
-    }
+    if (!user->has_uuid && login_parse(text, &login, NULL) != 0)
+        return call_refuse(call, PROBLEM_PARAMETER, "the user must be a login or a UUID", "for_user");
     (void)str_copy(str_of(login.name), user->account.login, sizeof user->account.login);
     struct store *store = worker_store(call->worker);
     int found = user->has_uuid ? store_find_uuid(store, &user->account.uuid, &account, NULL, &err)
                                : store_find(store, login.fold, &account, NULL, &err);
     if (found == 1) *user = (struct exported_user){account, true};
-    if (found < 0) call_broken(call, &err);
-    return found >= 0;
+    if (found < 0) return call_fail(call, &err);
+    return true;
 }
 
 static void begin(struct call *call) {

@@ -15,8 +15,8 @@
 // Returns true if this server is a cluster node. Otherwise it sends an error response.
 static bool is_member(struct call *call) {
     if (call->worker->server->member != NULL) return true;
-    call_problem(call, PROBLEM_ALONE, "to create a cluster, start this server with heraldd --cluster", NULL);
-    return false;
+    return call_refuse(call, PROBLEM_ALONE, "to create a cluster, start this server with heraldd --cluster",
+                       NULL);
 }
 
 static void refuse(struct call *call, const struct err *err) {
@@ -82,12 +82,11 @@ void cluster_get(struct call *call) {
 static bool permit_join(struct call *call) {
     if (call->asker != ASKER_ADMIN || call_is_local(call)) return true;
     if (store_has_apps(worker_store(call->worker), NULL) == 0) return true;
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FORBIDDEN,
         "an admin token cannot create join tokens once an application exists; sign in as an admin, or run "
         "herald cluster token on a node's machine",
         "Authorization");
-    return false;
 }
 
 void cluster_token(struct call *call) {

@@ -124,9 +124,8 @@ static bool permit_opening(struct call *call, struct change *change) {
     change->may_open = is_person && !call_has_old_cookie(call);
     if (!settings->is_private) return true;
     if (!settings->privacy.forced && is_person) return permit_recent(call);
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 settings->privacy.forced ? PRIVATE_IS_FORCED : PRIVATE_REFUSES_OPENING, NULL);
-    return false;
+    return call_refuse(call, PROBLEM_FORBIDDEN,
+                       settings->privacy.forced ? PRIVATE_IS_FORCED : PRIVATE_REFUSES_OPENING, NULL);
 }
 
 bool privacy_permit_write(struct call *call) {

@@ -92,11 +92,10 @@ bool guard_cookie(struct call *call) {
         // A sign-in request without an Origin header does not come from a browser, so it needs no CSRF check.
         ours = is_of_host(call, origin) || (signs_in && origin.len == 0);
     if (ours) return true;
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FORBIDDEN,
         "the session cookie is accepted only from this server's own origin; send Authorization instead",
         site.len > 0 ? "Sec-Fetch-Site" : "Origin");
-    return false;
 }
 
 // Browsers also attach the session cookie to requests from pages on other ports and subdomains, and a page
@@ -123,9 +122,8 @@ bool guard_page(struct call *call) {
     if (ours ||
         (call->credentials.kind != CREDENTIALS_COOKIE && cors_allows(provider_origins(call->conn), origin)))
         return true;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "a WebSocket may be opened only from this server's own origin or, without the session "
-                 "cookie, from an origin in allow_origin",
-                 "Origin");
-    return false;
+    return call_refuse(call, PROBLEM_FORBIDDEN,
+                       "a WebSocket may be opened only from this server's own origin or, without the session "
+                       "cookie, from an origin in allow_origin",
+                       "Origin");
 }

@@ -109,16 +109,15 @@ bool credentials_read(struct call *call) {
     if (!found) return read_cookie(call);
     if (buf_reserve(&credentials->text, value.len) !=
         0) { // so that what is wrong from here on is what they sent
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     }
     if (credentials_take_scheme(&value, "Basic") && credentials_read_basic(credentials, value)) return true;
     if (credentials->kind == CREDENTIALS_NONE && credentials_take_scheme(&value, "Bearer"))
         return read_bearer(call, value);
-    call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                 "Authorization must be Basic with base64 of LOGIN:PASSWORD, or Bearer with an admin token",
-                 "Authorization");
-    return false;
+    return call_refuse(
+        call, PROBLEM_CREDENTIALS_WRONG,
+        "Authorization must be Basic with base64 of LOGIN:PASSWORD, or Bearer with an admin token",
+        "Authorization");
 }
 
 // Keys of one asker must not meet those of another. It is who they say they are: a repeat is answered before
@@ -179,23 +178,18 @@ static bool refuse_expired(struct call *call, const struct admin_token *token) {
                    expiry_format(token->expires_ms, date));
     audit_from(AUDIT_token_refused, &call->conn->from,
                (struct audit){.token = token->label, .details = {L_STR("reason", "expired")}});
-    call_problem(call, PROBLEM_CREDENTIALS_WRONG, detail, "Authorization");
-    return false;
+    return call_refuse(call, PROBLEM_CREDENTIALS_WRONG, detail, "Authorization");
 }
 
 bool credentials_admin(struct call *call) {
     struct admin_token token;
     struct err err;
     int found = store_find_token(worker_store(call->worker), &call->credentials.token, &token, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return false;
-    }
+    if (found < 0) return call_fail(call, &err);
     if (found == 0) {
         audit_from(AUDIT_token_refused, &call->conn->from, (struct audit){0});
-        call_problem(call, PROBLEM_CREDENTIALS_WRONG, "the admin token is unknown or was revoked",
-                     "Authorization");
-        return false;
+        return call_refuse(call, PROBLEM_CREDENTIALS_WRONG, "the admin token is unknown or was revoked",
+                           "Authorization");
     }
     if (expiry_has_passed(token.expires_ms, clock_wall_ms())) return refuse_expired(call, &token);
     call->asker = ASKER_ADMIN;
@@ -229,20 +223,15 @@ bool credentials_hold(struct call *call) {
     struct account now;
     struct err err;
     int found = credentials_check(call->worker, &call->principal, &now, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return false;
-    }
+    if (found < 0) return call_fail(call, &err);
     if (found == 1 && call->asker == ASKER_ACCOUNT)
         found = now.admin == call->account.admin && strcmp(now.login, call->account.login) == 0;
-    if (found == 0) {
-        call_problem(
+    if (found == 0)
+        return call_refuse(
             call, PROBLEM_CREDENTIALS_WRONG,
             TRANSLATABLE(
                 "the credentials were changed or revoked during the request; send the new credentials"),
             "Authorization");
-        return false;
-    }
     call->principal.as_of = call->worker->held_clock;
     return true;
 }
@@ -394,19 +383,16 @@ static bool permit_token(struct call *call) {
     if (call_is_local(call)) return true;
     if (call->asker == ASKER_ADMIN &&
         (changes_admin_policy(call) ||
-         (api_section_of(call->route) == &credentials_api && targets_admin(call)))) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "an admin token cannot manage the second factors of admins; sign in as an admin",
-                     "Authorization");
-        return false;
-    }
+         (api_section_of(call->route) == &credentials_api && targets_admin(call))))
+        return call_refuse(call, PROBLEM_FORBIDDEN,
+                           "an admin token cannot manage the second factors of admins; sign in as an admin",
+                           "Authorization");
     bool of_sessions = call->route->handle == sessions_list || call->route->handle == grants_list ||
                        (call->edit != NULL && call->edit->proposal.change.kind == CHANGE_SESSION_END);
     if (call->asker != ASKER_ADMIN || !of_sessions || !targets_admin(call)) return true;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "an admin token cannot list or end an admin's sessions; sign in as an admin",
-                 "Authorization");
-    return false;
+    return call_refuse(call, PROBLEM_FORBIDDEN,
+                       "an admin token cannot list or end an admin's sessions; sign in as an admin",
+                       "Authorization");
 }
 
 // A new e-mail address counts, because a reset link can be mailed to it.
@@ -431,11 +417,11 @@ bool call_has_old_cookie(const struct call *call) {
 // The status is 401, because signing in again helps.
 bool permit_recent(struct call *call) {
     if (!call_has_old_cookie(call)) return true;
-    call_problem(call, PROBLEM_CREDENTIALS_MISSING,
-                 TRANSLATABLE("this request needs a sign-in within the last ten minutes; sign in again, or "
-                              "send your current password (Basic)"),
-                 "Authorization");
-    return false;
+    return call_refuse(
+        call, PROBLEM_CREDENTIALS_MISSING,
+        TRANSLATABLE("this request needs a sign-in within the last ten minutes; sign in again, or "
+                     "send your current password (Basic)"),
+        "Authorization");
 }
 
 // The commit that adds TOTP also marks the session that confirmed it, and may have happened since this request
@@ -454,14 +440,14 @@ bool permit_credential_change(struct call *call) {
     int factors = store_factors(worker_store(call->worker), &call->target, &err);
     if (factors > 0 && call->credentials.kind == CREDENTIALS_COOKIE)
         factors = session_lacks_factor(call, &err);
-    if (factors < 0) call_broken(call, &err);
+    if (factors < 0) return call_fail(call, &err);
     if (factors > 0)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_CREDENTIALS_MISSING,
             TRANSLATABLE(
                 "this request needs a sign-in with your second factor; sign in again with your passkey"),
             "Authorization");
-    return factors == 0;
+    return true;
 }
 
 // An unattended browser must not be enough to take over its account, or to copy the account database.
@@ -472,8 +458,8 @@ bool permit_cookie(struct call *call) {
     if (own != NULL && own->kind == CHANGE_DELETE) {
         struct err err;
         int factors = store_factors(worker_store(call->worker), &call->target, &err);
-        if (factors < 0) call_broken(call, &err);
-        return factors == 0 || (factors > 0 && permit_credential_change(call));
+        if (factors < 0) return call_fail(call, &err);
+        return factors == 0 || permit_credential_change(call);
     }
     if (!call_has_old_cookie(call)) return true;
     bool copies = call->route->handle == cluster_token || call->route->handle == backup_get;
@@ -495,30 +481,22 @@ bool permit_call(struct call *call) {
     bool nobody = call->asker == ASKER_NOBODY || call->route->who == WHO_SESSION;
     enum problem problem = nobody ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN;
     const char *member = call->edit != NULL ? call->edit->of_admins : NULL;
-    if ((call->principal.limits & PRINCIPAL_MESSAGING_ONLY) != 0 && !call->route->limited) {
-        call_problem(
+    if ((call->principal.limits & PRINCIPAL_MESSAGING_ONLY) != 0 && !call->route->limited)
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             "these credentials are limited to messaging and lookups; sign in with the account's password",
             "Authorization");
-        return false;
-    }
-    if (!may(call)) {
-        call_problem(call, problem, cure(call), "Authorization");
-        return false;
-    }
+    if (!may(call)) return call_refuse(call, problem, cure(call), "Authorization");
     if (!permit_token(call) || !permit_cookie(call)) return false;
     if (call_is_admins(call)) return true;
-    if (call->edit != NULL && assigns_look_alike(call)) {
-        call_problem(call, PROBLEM_FIELD, LOGIN_LOOKS_ALIKE, "login");
-        return false;
-    }
+    if (call->edit != NULL && assigns_look_alike(call))
+        return call_refuse(call, PROBLEM_FIELD, LOGIN_LOOKS_ALIKE, "login");
     if (member == NULL) return true;
-    call_problem(call, problem,
-                 call->lacks_factor
-                     ? LACKS_FACTOR
-                     : "only admins may send this field; omit it, or send an admin token (Bearer)",
-                 member);
-    return false;
+    return call_refuse(call, problem,
+                       call->lacks_factor
+                           ? LACKS_FACTOR
+                           : "only admins may send this field; omit it, or send an admin token (Bearer)",
+                       member);
 }
 
 void credentials_record(const struct call *call, struct change *change) {
@@ -553,7 +531,7 @@ bool permit_self_service(struct call *call) {
     bool edits_profile =
         change->kind == CHANGE_AVATAR_PUT || (change->kind == CHANGE_MODIFY && !sets_password);
     if (change->kind != CHANGE_DELETE && !edits_profile) return true;
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FORBIDDEN,
         call->worker->configured.self_service == SELF_SERVICE_ALL
             ? TRANSLATABLE("on this server you can only change your password and avatar; ask an admin for "
@@ -561,7 +539,6 @@ bool permit_self_service(struct call *call) {
             : TRANSLATABLE(
                   "on this server you can only change your password; ask an admin for other changes"),
         NULL);
-    return false;
 }
 
 // --- admin tokens. A digest without argon2id is enough: nobody guesses 256 bits ----------------------------

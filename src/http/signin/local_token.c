@@ -48,10 +48,8 @@ static bool only_adds_room_member(const struct change *change) {
 static bool record_addition(struct call *call, struct change *change) {
     struct room_member member = {0};
     struct err err;
-    if (store_room_member(worker_store(call->worker), &change->uuid, &change->member, &member, &err) < 0) {
-        call_broken(call, &err);
-        return false;
-    }
+    if (store_room_member(worker_store(call->worker), &change->uuid, &change->member, &member, &err) < 0)
+        return call_fail(call, &err);
     change->moderation.join = member.joined == 0 ? JOIN_BY_ADMIN : JOIN_NONE;
     return true;
 }
@@ -62,12 +60,11 @@ bool local_token_prepare_write(struct call *call) {
     // This kind skips only the check for an archived room, where no message can notify anybody.
     if (change->kind == CHANGE_ROOM_NOTIFY_PUT) return true;
     if (change_is_of_user_room(change->kind) || change_family(change->kind) == FAMILY_PREFERENCE ||
-        change->kind == CHANGE_CREDENTIAL_ADD || change->kind == CHANGE_FILE_ADD) {
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "the control socket's token cannot make this change; sign in as a user or an admin",
-                     "Authorization");
-        return false;
-    }
+        change->kind == CHANGE_CREDENTIAL_ADD || change->kind == CHANGE_FILE_ADD)
+        return call_refuse(
+            call, PROBLEM_FORBIDDEN,
+            "the control socket's token cannot make this change; sign in as a user or an admin",
+            "Authorization");
     if (change->kind == CHANGE_MEMBER_ADD && !change->keeps_muted) change->moderation.locks = LOCK_MUTED;
     return true;
 }

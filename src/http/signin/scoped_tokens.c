@@ -22,14 +22,14 @@ static bool permit_lookup(struct call *call) {
     if (given && login_parse(text, &login, NULL) == 0)
         found = store_find(store, login.fold, &account, NULL, &err);
     if (found == 1) found = store_token_acts_for(store, &call->principal.id, &account, &err);
-    if (found < 0) call_broken(call, &err);
+    if (found < 0) return call_fail(call, &err);
     if (found == 0)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             "this token can only look up, with `login`, an enabled user who is not an admin and belongs "
             "to the group that the token was created for (--act-for)",
             "login");
-    return found == 1;
+    return true;
 }
 
 bool permit_scopes(struct call *call) {
@@ -42,6 +42,5 @@ bool permit_scopes(struct call *call) {
         detail, sizeof detail, "this admin token is limited to %s; use a token that was created %s%s",
         token_scopes_format(scopes, ", ", names), needed != 0 ? "with --scope " : "without --scope",
         token_scopes_format(needed, ",", needed_names));
-    call_problem(call, PROBLEM_FORBIDDEN, detail, "Authorization");
-    return false;
+    return call_refuse(call, PROBLEM_FORBIDDEN, detail, "Authorization");
 }

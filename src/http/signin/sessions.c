@@ -37,10 +37,7 @@ enum step_result sessions_find(struct call *call, enum session_kind kind, bool *
     struct err err;
     int rc = signed_in_find(worker->server->signed_in, worker_store(worker), &call->credentials.token,
                             clock_wall_ms(), &call->session, &call->account, &err);
-    if (rc < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
+    if (rc < 0) return step_fail(call, &err);
     if (rc == 0 && steps_catch_up(call)) return STEP_WAITING;
     *found = rc == 1 && call->session.kind == kind && call_is_expected_account(call);
     if (!*found) return STEP_DONE;
@@ -65,8 +62,7 @@ static bool read_lifetimes(struct call *call, bool settings_apply, struct sessio
     struct err err;
     *lifetimes = fixed_lifetimes;
     if (!settings_apply || store_lifetimes(worker_store(call->worker), lifetimes, &err) == 0) return true;
-    call_broken(call, &err);
-    return false;
+    return call_fail(call, &err);
 }
 
 // An unattended browser must not prolong its own session. This node may not know the latest value, so applying the
@@ -103,10 +99,8 @@ static void name_client(struct str agent, char client[CHANGE_LABEL_MAX + 1]) {
 static bool take_login(struct call *call, struct str login, struct str password) {
     struct credentials *credentials = &call->credentials;
     struct buf *text = &credentials->text;
-    if (buf_reserve(text, login.len + password.len + 1) != 0) {
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        return false;
-    }
+    if (buf_reserve(text, login.len + password.len + 1) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     (void)buf_append_str(text, login);
     (void)buf_append_str(text, password);
     credentials->kind = CREDENTIALS_BASIC;
@@ -215,19 +209,14 @@ bool sessions_create(struct call *call) {
     if (fields[PASSKEY].value != NULL) {
         if (login == NULL && link == NULL) // step_passkey supplies the login.
             return fields[PASSWORD].value == NULL || take_login(call, STR(""), password);
-        call_problem(call, PROBLEM_FIELD, "send a passkey without login and link", "passkey");
-        return false;
+        return call_refuse(call, PROBLEM_FIELD, "send a passkey without login and link", "passkey");
     }
-    if (fields[PASSWORD].value == NULL) {
-        call_problem(call, PROBLEM_FIELD, "a required field is missing", "password");
-        return false;
-    }
-    if ((login == NULL) == (link == NULL)) {
-        call_problem(call, PROBLEM_FIELD,
-                     login != NULL ? "send either login or link, not both" : "a required field is missing",
-                     "login");
-        return false;
-    }
+    if (fields[PASSWORD].value == NULL)
+        return call_refuse(call, PROBLEM_FIELD, "a required field is missing", "password");
+    if ((login == NULL) == (link == NULL))
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            login != NULL ? "send either login or link, not both" : "a required field is missing", "login");
     if (link != NULL) return take_link(call, value_text(link), password);
     return take_login(call, value_text(login), password);
 }
@@ -316,9 +305,8 @@ static void give(struct call *call, unsigned status, const struct session_lifeti
                           : 0;
         if (waiting > 0) json_put_int(&json, "signup_requests", waiting);
     }
-    if (json_end(&json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, status);
+    call_send_json(call, status, &json);
 }
 
 void sessions_self(struct call *call) {
@@ -435,8 +423,7 @@ static bool write_session(const struct stored_session *session, void *context) {
 
 void sessions_list(struct call *call) {
     struct err err;
-    call_fresh(call);
-    struct listed listed = {.call = call, .json = json_begin(&call->worker->body)};
+    struct listed listed = {.call = call, .json = call_begin_json(call)};
     json_begin_array(&listed.json, "sessions");
     if (signed_in_each(call->worker->server->signed_in, worker_store(call->worker), &call->target,
                        clock_wall_ms(), write_session, &listed, &err) != 0) {
@@ -444,9 +431,8 @@ void sessions_list(struct call *call) {
         return;
     }
     json_end_array(&listed.json);
-    if (json_end(&listed.json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &listed.json);
 }
 
 static bool look_for(const struct stored_session *session, void *context) {

@@ -87,26 +87,20 @@ void signup_list_requests(struct call *call) {
 
 // --- adding a link -----------------------------------------------------------------------------------------
 
-static bool refuse(struct call *call, enum problem problem, const char *detail, const char *field) {
-    call_problem(call, problem, detail, field);
-    return false;
-}
-
 static bool read_groups(struct call *call, const struct value *list, struct signup_groups *groups) {
     static const char rule[] = "groups must be an array of at most 20 UUIDs";
     if (list != NULL && (value_kind(list) != VALUE_ARRAY || value_count(list) > SIGNUP_GROUPS_MAX))
-        return refuse(call, PROBLEM_FIELD, rule, "groups");
+        return call_refuse(call, PROBLEM_FIELD, rule, "groups");
     struct value_walk walk = value_walk(list);
     for (const struct value *entry; (entry = value_next(&walk)) != NULL;) {
         struct uuid uuid;
         struct err err;
-        if (!uuid_parse(value_text(entry), &uuid)) return refuse(call, PROBLEM_FIELD, rule, "groups");
+        if (!uuid_parse(value_text(entry), &uuid)) return call_refuse(call, PROBLEM_FIELD, rule, "groups");
         int found = store_group(worker_store(call->worker), &uuid, &(struct group){0}, &err);
-        if (found < 0) call_broken(call, &err);
+        if (found < 0) return call_fail(call, &err);
         if (found == 0)
-            call_problem(call, PROBLEM_NO_GROUP, "one of the groups does not exist; it may have been deleted",
-                         "groups");
-        if (found != 1) return false;
+            return call_refuse(call, PROBLEM_NO_GROUP,
+                               "one of the groups does not exist; it may have been deleted", "groups");
         unsigned at = 0;
         while (at < groups->count && !uuid_equal(&groups->uuids[at], &uuid)) at++;
         if (at == groups->count) groups->uuids[groups->count++] = uuid;
@@ -125,10 +119,10 @@ static bool read_terms(struct call *call, struct signup_terms *terms) {
     const struct value *uses = fields[USES].value, *approve = fields[APPROVE].value;
     if (uses != NULL && (value_kind(uses) != VALUE_NUMBER || !text_parse_u64(value_text(uses), &count) ||
                          count == 0 || count > SIGNUP_USES_MAX))
-        return refuse(call, PROBLEM_FIELD, "uses must be a number from 1 to 10000", "uses");
+        return call_refuse(call, PROBLEM_FIELD, "uses must be a number from 1 to 10000", "uses");
     if (fields[EXPIRES].value != NULL &&
         !signup_parse_lifetime(value_text(fields[EXPIRES].value), &lifetime_ms))
-        return refuse(call, PROBLEM_FIELD, SIGNUP_LIFETIME_RULE, "expires");
+        return call_refuse(call, PROBLEM_FIELD, SIGNUP_LIFETIME_RULE, "expires");
     terms->uses = (unsigned)count;
     terms->expires_ms = expiry_earlier(clock_wall_ms() + (int64_t)lifetime_ms, call->principal.expires_ms);
     terms->approval = value_kind(approve) != VALUE_BOOL ? APPROVAL_WITH_APPS
@@ -147,7 +141,7 @@ bool signup_prepare_add(struct call *call) {
     token_make(edit->secret);
     token_digest(str_of(edit->secret), &terms.secret);
     if (signup_terms_encode(&terms, &edit->value) != 0)
-        return refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     change->value = buf_str(&edit->value);
     return true;
 }
@@ -166,18 +160,18 @@ static void respond_with_link(struct call *call) {
     json_put_str(&json, "url", buf_str(&url));
     qr_code_put(&json, buf_str(&url));
     buf_wipe(&url);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 201);
+    call_send_json(call, 201, &json);
 }
 
 // --- the other writes --------------------------------------------------------------------------------------
 
 static bool refuse_absent(struct call *call, enum change_kind kind) {
     if (kind == CHANGE_SIGNUP_DELETE)
-        return refuse(call, PROBLEM_NO_SIGNUP, "no sign-up link has this ID; it may have been deleted", NULL);
-    return refuse(call, PROBLEM_NO_SIGNUP_REQUEST,
-                  "no waiting request has this ID; it may have been approved or rejected, or have expired",
-                  NULL);
+        return call_refuse(call, PROBLEM_NO_SIGNUP, "no sign-up link has this ID; it may have been deleted",
+                           NULL);
+    return call_refuse(
+        call, PROBLEM_NO_SIGNUP_REQUEST,
+        "no waiting request has this ID; it may have been approved or rejected, or have expired", NULL);
 }
 
 static bool prepare_for_id(struct call *call, enum change_kind kind) {
@@ -225,10 +219,11 @@ static const struct step result_steps[] = {STEP(step_copies), STEP(step_audit), 
                                            STEP(step_respond)};
 
 const struct step signup_admin_steps[] = {
-    STEP(step_request), STEP(step_started),
-    STEP(step_clock),   STEP(step_session),
-    STEP(step_who),     STEP(step_may),
-    STEP(step_level),   STEP(step_current),
-    STEP(step_change),  STEP_OR(step_repeat, result_steps),
-    STEP(step_propose), STEP_GOTO(result_steps),
+    STEPS_AUTHORIZE,
+    STEP(step_level),
+    STEP(step_current),
+    STEP(step_change),
+    STEP_OR(step_repeat, result_steps),
+    STEP(step_propose),
+    STEP_GOTO(result_steps),
 };

@@ -66,11 +66,6 @@ static enum step_result refuse_link(struct call *call, enum signup_state state) 
     return STEP_OVER;
 }
 
-static enum step_result fail(struct call *call, const struct err *err) {
-    call_broken(call, err);
-    return STEP_OVER;
-}
-
 // Combines a link's ID and the client's address into an ID for a rate table.
 static struct uuid rate_id(const struct call *call, struct uuid id) {
     struct address_key from = address_key(&call->conn->from);
@@ -97,7 +92,7 @@ static void refuse_guess(struct call *call) {
 static enum step_result find_link(struct call *call, struct signup_link *link) {
     struct err err;
     int found = store_find_signup(worker_store(call->worker), &call->credentials.token, link, &err);
-    if (found != 0) return found == 1 ? STEP_DONE : fail(call, &err);
+    if (found != 0) return found == 1 ? STEP_DONE : step_fail(call, &err);
     enum step_result result = steps_confirm_absence(call);
     if (result != STEP_DONE) return result;
     refuse_guess(call);
@@ -123,14 +118,12 @@ static enum step_result step_describe_link(struct call *call) {
     if (state != SIGNUP_ACTIVE) return refuse_link(call, state);
     struct store *store = worker_store(call->worker);
     int approval = store_signup_needs_approval(store, &link, &err);
-    if (approval < 0) return fail(call, &err);
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    if (approval < 0) return step_fail(call, &err);
+    struct json_writer json = call_begin_json(call);
     json_put_bool(&json, "needs_approval", approval == 1);
     signup_put_groups(store, &json, &link.terms.groups);
     json_put_int(&json, "password_min", (int64_t)call->worker->settings.password_min);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
     return STEP_OVER;
 }
 
@@ -139,19 +132,13 @@ const struct step signup_check_steps[] = {STEP(step_read_secret), STEP(step_star
 
 // --- signing up --------------------------------------------------------------------------------------------
 
-static enum step_result refuse_field(struct call *call, const char *detail, const char *field) {
-    call_problem(call, PROBLEM_FIELD, detail, field);
-    return STEP_OVER;
-}
-
 bool signup_begin_use(struct call *call, const struct field *fields, size_t count, struct str secret) {
     for (size_t i = 0; i < count; i++) {
         if (fields[i].value == NULL || text_has("signup login password name email", str_of(fields[i].name)))
             continue;
-        call_problem(call, PROBLEM_FIELD,
-                     "a sign-up can set only login, password, name and email; leave this field out",
-                     fields[i].name);
-        return false;
+        return call_refuse(call, PROBLEM_FIELD,
+                           "a sign-up can set only login, password, name and email; leave this field out",
+                           fields[i].name);
     }
     // The link alone authorizes the request, whichever user is signed in on that device.
     call->asker = ASKER_NOBODY;
@@ -178,11 +165,11 @@ static bool count_attempt(struct call *call) {
     struct uuid id = rate_id(call, call->target);
     uint64_t wait_ms = rate_table_take(call->worker->server->signup_attempts, &id, clock_monotonic_ms());
     if (wait_ms > 0)
-        call_problem_wait(
+        return call_refuse_wait(
             call, PROBLEM_WAIT,
             TRANSLATABLE("too many attempts with this sign-up link from your address; try again in a minute"),
             wait_ms);
-    return wait_ms == 0;
+    return true;
 }
 
 // Jumps if the write would be refused. A link is exempt from registers_per_minute, so a request that spends no use
@@ -191,14 +178,15 @@ static enum step_result step_check_use(struct call *call) {
     struct proposal *proposal = &call->edit->proposal;
     const struct login *login = &proposal->change.login;
     struct err err;
-    if (!call->edit->hashes) return refuse_field(call, "a sign-up needs a password", "password");
+    if (!call->edit->hashes)
+        return step_refuse(call, PROBLEM_FIELD, "a sign-up needs a password", "password");
     if (text_has(PRIVILEGED_LOGINS, str_of(login->fold)))
-        return refuse_field(call, LOGIN_IS_PRIVILEGED, "login");
-    if (login_deceives(login)) return refuse_field(call, LOGIN_LOOKS_ALIKE, "login");
+        return step_refuse(call, PROBLEM_FIELD, LOGIN_IS_PRIVILEGED, "login");
+    if (login_deceives(login)) return step_refuse(call, PROBLEM_FIELD, LOGIN_LOOKS_ALIKE, "login");
     proposal->change.at_ms = clock_wall_ms();
     enum outcome outcome =
         store_check_signup(worker_store(call->worker), &proposal->change, &proposal->answer, &err);
-    if (outcome == OUTCOME_FAILED) return fail(call, &err);
+    if (outcome == OUTCOME_FAILED) return step_fail(call, &err);
     if (outcome != OUTCOME_CREDENTIAL && !count_attempt(call)) return STEP_OVER;
     return outcome == OUTCOME_DONE ? STEP_DONE : STEP_JUMP;
 }
@@ -286,6 +274,5 @@ bool signup_permit_rename(struct call *call) {
     if (store_find(store, change->login.fold, &owner, NULL, NULL) == 1 &&
         uuid_equal(&owner.uuid, &change->uuid))
         return true;
-    call_problem(call, PROBLEM_FIELD, LOGIN_IS_PRIVILEGED, "login");
-    return false;
+    return call_refuse(call, PROBLEM_FIELD, LOGIN_IS_PRIVILEGED, "login");
 }

@@ -14,8 +14,8 @@
 #define ENTRY   "/v1/unix/{uuid}"
 
 static bool respond_refusal(struct call *call, const struct app_refusal *refusal) {
-    call_problem(call, refusal->problem, refusal->detail, refusal->field[0] != '\0' ? refusal->field : NULL);
-    return false;
+    return call_refuse(call, refusal->problem, refusal->detail,
+                       refusal->field[0] != '\0' ? refusal->field : NULL);
 }
 
 // --- reading -----------------------------------------------------------------------------------------------
@@ -37,7 +37,7 @@ static void respond_list(struct call *call, const char *name, unix_list *list) {
         !read_selector(call, "group", &selector.group))
         return;
     if (list(worker_store(call->worker), selector, &page, &refusal))
-        list_page_send(call, &page);
+        call_send_json(call, 200, &page.json);
     else
         (void)respond_refusal(call, &refusal);
 }
@@ -55,11 +55,9 @@ static void get_entry(struct call *call) {
     struct unix_entry entry;
     bool found = unix_find(worker_store(call->worker), &call->target, &entry, &refusal);
     if (!call_saw_all(call) || (!found && !respond_refusal(call, &refusal))) return;
-    call_fresh(call);
-    struct json_writer json = json_begin(&call->worker->body);
+    struct json_writer json = call_begin_json(call);
     unix_write(&json, &entry);
-    if (json_end(&json) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    call_send_json(call, 200, &json);
 }
 
 // --- writing -----------------------------------------------------------------------------------------------
@@ -68,11 +66,11 @@ static void get_entry(struct call *call) {
 static enum step_result step_permit(struct call *call) {
     if (call->asker != ASKER_ADMIN)
         return step_done_if(permit_recent(call) && features_require_level(call, BATCH_UNIX));
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "an admin token cannot change Unix accounts; sign in as an admin, or use --data on the "
-                 "server's machine",
-                 "Authorization");
-    return STEP_OVER;
+    return step_refuse(
+        call, PROBLEM_FORBIDDEN,
+        "an admin token cannot change Unix accounts; sign in as an admin, or use --data on the "
+        "server's machine",
+        "Authorization");
 }
 
 static bool prepare(struct call *call) {
@@ -106,16 +104,14 @@ static enum step_result step_respond(struct call *call) {
         if (adds) call_put_location(call, ENTRIES "/", &call->edit->proposal.change.member);
         struct json_writer json = json_begin(&call->worker->body);
         unix_write_result(&json, worker_store(call->worker), answer);
-        if (json_end(&json) != 0) call->conn->doomed = true;
-        call_json(call, adds ? 201 : 200);
+        call_send_json(call, adds ? 201 : 200, &json);
     }
     return STEP_OVER;
 }
 
 static const struct step write_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session), STEP(step_who),
-    STEP(step_may),     STEP(step_permit),  STEP(step_current), STEP(step_change),  STEP(step_propose),
-    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+    STEPS_AUTHORIZE,    STEP(step_permit), STEP(step_current), STEP(step_change),
+    STEP(step_propose), STEP(step_copies), STEP(step_audit),   STEP(step_respond),
 };
 
 // --- the API -----------------------------------------------------------------------------------------------

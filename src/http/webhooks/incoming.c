@@ -35,18 +35,8 @@ static void free_post(void *kept) {
     free(post);
 }
 
-static enum step_result refuse(struct call *call, enum problem problem, const char *detail) {
-    call_problem(call, problem, detail, NULL);
-    return STEP_OVER;
-}
-
 static enum step_result refuse_for_memory(struct call *call) {
-    return refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later");
-}
-
-static enum step_result fail(struct call *call, const struct err *err) {
-    call_broken(call, err);
-    return STEP_OVER;
+    return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 // --- the webhook -------------------------------------------------------------------------------------------
@@ -60,11 +50,11 @@ enum step_result incoming_step_authenticate(struct call *call) {
     if (post == NULL) return refuse_for_memory(call);
     int found =
         store_webhook_incoming(worker_store(call->worker), call->conn->params[0], &post->webhook, &err);
-    if (found != 0) return found == 1 ? STEP_DONE : fail(call, &err);
+    if (found != 0) return found == 1 ? STEP_DONE : step_fail(call, &err);
     if (proposer_lacks_level(call->worker->proposer, BATCH_COLLABORATION))
-        return refuse(call, PROBLEM_STORAGE, "webhooks" NEED_UPGRADE);
+        return step_refuse(call, PROBLEM_STORAGE, "webhooks" NEED_UPGRADE, NULL);
     enum step_result result = steps_confirm_absence(call);
-    return result == STEP_DONE ? refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET) : result;
+    return result == STEP_DONE ? step_refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET, NULL) : result;
 }
 
 // Applying the change decides whether the webhook and its bot may post. This step only needs the bot's login.
@@ -73,8 +63,8 @@ static enum step_result step_find_bot(struct call *call) {
     struct err err;
     int found =
         store_find_uuid(worker_store(call->worker), &post->webhook.settings.bot, &post->bot, NULL, &err);
-    if (found < 0) return fail(call, &err);
-    return found == 1 ? STEP_DONE : refuse(call, PROBLEM_FORBIDDEN, WEBHOOK_HAS_NO_BOT);
+    if (found < 0) return step_fail(call, &err);
+    return found == 1 ? STEP_DONE : step_refuse(call, PROBLEM_FORBIDDEN, WEBHOOK_HAS_NO_BOT, NULL);
 }
 
 static enum step_result step_limit_rate(struct call *call) {
@@ -82,10 +72,9 @@ static enum step_result step_limit_rate(struct call *call) {
     uint64_t wait_ms = rate_table_take(call->worker->server->webhook_posts, &post->webhook.uuid,
                                        loop_now(call->worker->loop));
     if (wait_ms == 0) return STEP_DONE;
-    call_problem_wait(call, PROBLEM_WAIT,
-                      "the limit is 600 posts a minute for a webhook; wait for the time in Retry-After",
-                      wait_ms);
-    return STEP_OVER;
+    return step_refuse_wait(call, PROBLEM_WAIT,
+                            "the limit is 600 posts a minute for a webhook; wait for the time in Retry-After",
+                            wait_ms);
 }
 
 // --- the message -------------------------------------------------------------------------------------------
@@ -103,18 +92,20 @@ static enum step_result step_convert(struct call *call) {
     struct buf text = {0};
     struct err err;
     if (has_media_type(call, "multipart/"))
-        return refuse(call, PROBLEM_MEDIA,
-                      "a multipart form is not supported; send JSON, a URL-encoded form or plain text");
+        return step_refuse(call, PROBLEM_MEDIA,
+                           "a multipart form is not supported; send JSON, a URL-encoded form or plain text",
+                           NULL);
     int rc = slack_to_text(call->request->body, media, &text, &err);
     if (rc == 0 && webhook_write_activity(&post->activity, buf_str(&text), post->bot.login) != 0)
         rc = err_set(&err, ERR_MEMORY, "out of memory");
     buf_free(&text);
     if (rc != 0)
-        return err.code == ERR_MEMORY ? refuse_for_memory(call) : refuse(call, PROBLEM_BAD_REQUEST, err.text);
+        return err.code == ERR_MEMORY ? refuse_for_memory(call)
+                                      : step_refuse(call, PROBLEM_BAD_REQUEST, err.text, NULL);
     if (post->activity.len <= STORED_MESSAGE_MAX && post->activity.len <= call->worker->settings.max_message)
         return STEP_DONE;
-    return refuse(call, PROBLEM_TOO_LARGE,
-                  "as JSON, the message exceeds max_message or 1 MiB; send a shorter one");
+    return step_refuse(call, PROBLEM_TOO_LARGE,
+                       "as JSON, the message exceeds max_message or 1 MiB; send a shorter one", NULL);
 }
 
 // A message's key is scoped to its author. The senders of webhooks that share a bot know nothing of each other's keys, so
@@ -135,7 +126,7 @@ static enum step_result step_build_change(struct call *call) {
     if (!edit_key(call, &key) || !history_read_thread(call, &thread) || !edit_new(call, CHANGE_WEBHOOK_POST))
         return STEP_OVER;
     if (thread != 0 && proposer_lacks_level(call->worker->proposer, BATCH_THREADS))
-        return refuse(call, PROBLEM_STORAGE, "threads" NEED_UPGRADE);
+        return step_refuse(call, PROBLEM_STORAGE, "threads" NEED_UPGRADE, NULL);
     struct change *change = &call->edit->proposal.change;
     message_change_init(change, CHANGE_WEBHOOK_POST, clock_wall_us());
     change->uuid = post->webhook.uuid;
@@ -163,21 +154,23 @@ static enum step_result step_respond(struct call *call) {
     switch (proposal->answer.outcome) {
     case OUTCOME_DONE:
     case OUTCOME_REPEATED: return respond_ok(call);
-    case OUTCOME_CREDENTIAL: return refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET);
+    case OUTCOME_CREDENTIAL: return step_refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET, NULL);
     case OUTCOME_ABSENT:
         if (proposal->answer.refusal != NULL)
-            return refuse(call, PROBLEM_NO_ACTIVITY, proposal->answer.refusal);
-        return refuse(call, PROBLEM_NO_GROUP,
-                      "the room of this webhook was deleted or is turned off; ask an admin");
+            return step_refuse(call, PROBLEM_NO_ACTIVITY, proposal->answer.refusal, NULL);
+        return step_refuse(call, PROBLEM_NO_GROUP,
+                           "the room of this webhook was deleted or is turned off; ask an admin", NULL);
     case OUTCOME_MUTED:
-        return refuse(call, PROBLEM_NO_SPEAKER,
-                      "the room is archived, or the bot is muted or not among its speakers; ask an admin");
+        return step_refuse(
+            call, PROBLEM_NO_SPEAKER,
+            "the room is archived, or the bot is muted or not among its speakers; ask an admin", NULL);
     case OUTCOME_LIVE_ONLY:
-        return refuse(call, PROBLEM_FORBIDDEN,
-                      "the room no longer stores messages; ask an admin to turn on its history");
+        return step_refuse(call, PROBLEM_FORBIDDEN,
+                           "the room no longer stores messages; ask an admin to turn on its history", NULL);
     case OUTCOME_UNKNOWN:
-        return refuse(call, PROBLEM_UNKNOWN,
-                      "the message may have been stored; a retry without Idempotency-Key may repeat it");
+        return step_refuse(call, PROBLEM_UNKNOWN,
+                           "the message may have been stored; a retry without Idempotency-Key may repeat it",
+                           NULL);
     default: call_changed(call, &proposal->answer); return STEP_OVER;
     }
 }

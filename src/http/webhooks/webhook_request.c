@@ -14,19 +14,8 @@
 
 // Unless stated otherwise, the functions of this file return false after they have sent an error response.
 
-static bool refuse(struct call *call, const char *field, const char *detail) {
-    call_problem(call, PROBLEM_FIELD, detail, field);
-    return false;
-}
-
-static bool fail(struct call *call, const struct err *err) {
-    call_broken(call, err);
-    return false;
-}
-
 static bool has_memory(struct call *call, bool has) {
-    if (!has) call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-    return has;
+    return has || call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
 static void free_edit(void *kept) {
@@ -53,14 +42,14 @@ static bool permit_room(struct call *call, const struct uuid *uuid, const struct
     if (room->is_private && call->asker == ASKER_ACCOUNT)
         member = store_room_view(worker_store(call->worker), &call->account.uuid,
                                  &(struct room_ref){.uuid = *uuid}, &view, &err);
-    if (member < 0) return fail(call, &err);
+    if (member < 0) return call_fail(call, &err);
     if (member == 0)
-        call_problem(
+        return call_refuse(
             call, PROBLEM_FORBIDDEN,
             "a webhook of a private room needs an admin who is a member; "
             "as an admin user, join with herald room join ROOM --user ADMIN, and try again as that user",
             "Authorization");
-    return member == 1;
+    return true;
 }
 
 // --- fields ------------------------------------------------------------------------------------------------
@@ -69,10 +58,11 @@ static bool permit_room(struct call *call, const struct uuid *uuid, const struct
 static bool take_name(struct call *call, const struct value *value, struct change *change) {
     struct webhook webhook;
     struct err err;
-    if (!app_name_valid(value_text(value))) return refuse(call, "name", WEBHOOK_NAME_RULE);
+    if (!app_name_valid(value_text(value)))
+        return call_refuse(call, PROBLEM_FIELD, WEBHOOK_NAME_RULE, "name");
     int found = store_webhook_named(worker_store(call->worker), value_text(value), &webhook, &err);
     secret_wipe(&webhook, sizeof webhook);
-    if (found < 0) return fail(call, &err);
+    if (found < 0) return call_fail(call, &err);
     if (found == 1) webhook_respond_taken(call);
     return found == 0 && str_copy(value_text(value), change->label, sizeof change->label);
 }
@@ -87,16 +77,16 @@ static bool skip_webhook(const struct webhook *webhook, void *context) {
 static bool has_space(struct call *call) {
     struct err err;
     int count = store_webhooks(worker_store(call->worker), skip_webhook, NULL, &err);
-    if (count < 0) return fail(call, &err);
-    if (count >= WEBHOOKS_MOST) call_problem(call, PROBLEM_FULL, WEBHOOKS_ARE_FULL, NULL);
-    return count < WEBHOOKS_MOST;
+    if (count < 0) return call_fail(call, &err);
+    if (count >= WEBHOOKS_MOST) return call_refuse(call, PROBLEM_FULL, WEBHOOKS_ARE_FULL, NULL);
+    return true;
 }
 
 static bool take_url(struct call *call, const struct value *value, char url[WEBHOOK_URL_MAX + 1]) {
     char origin[APP_ORIGIN_MAX + 1];
     const char *problem = webhook_url_parse(value_text(value), origin);
     return problem == NULL ? str_copy(value_text(value), url, WEBHOOK_URL_MAX + 1)
-                           : refuse(call, "url", problem);
+                           : call_refuse(call, PROBLEM_FIELD, problem, "url");
 }
 
 static bool take_room(struct call *call, const struct value *value, struct uuid *uuid) {
@@ -106,14 +96,16 @@ static bool take_room(struct call *call, const struct value *value, struct uuid 
     struct err err;
     int found = store_room_named(store, value_text(value), &ref, &err);
     if (found == 1) found = webhook_find_room(store, &ref.uuid, &room, &err);
-    if (found < 0) return fail(call, &err);
+    if (found < 0) return call_fail(call, &err);
     if (found != 1)
-        return refuse(
-            call, "to",
-            "there is no such room; give the name of a group, @general, or @ and the name of a user room");
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            "there is no such room; give the name of a group, @general, or @ and the name of a user room",
+            "to");
     if (room.live_only)
-        return refuse(call, "to",
-                      "webhooks need a room that stores its messages; turn on the history of this group");
+        return call_refuse(call, PROBLEM_FIELD,
+                           "webhooks need a room that stores its messages; turn on the history of this group",
+                           "to");
     *uuid = ref.uuid;
     return permit_room(call, uuid, &room);
 }
@@ -125,17 +117,17 @@ static bool take_bot(struct call *call, const struct value *value, struct uuid *
     struct err err;
     int found = store_peer_named(store, value_text(value), &ref, &err);
     if (found == 1) found = store_find_uuid(store, &ref.uuid, &account, NULL, &err);
-    if (found < 0) return fail(call, &err);
-    if (found != 1) return refuse(call, "as", "no account has this login; create it as a bot first");
+    if (found < 0) return call_fail(call, &err);
+    if (found != 1)
+        return call_refuse(call, PROBLEM_FIELD, "no account has this login; create it as a bot first", "as");
     *uuid = account.uuid;
     if (webhook_may_post_as(&account)) return true;
-    call_problem(
+    return call_refuse(
         call, PROBLEM_FORBIDDEN,
         account.bot
             ? "this bot is disabled or is an admin; choose another login, or change the account"
             : "this account is not a bot, and a webhook cannot post as a person; choose another login",
         "as");
-    return false;
 }
 
 // --- creating ----------------------------------------------------------------------------------------------
@@ -171,14 +163,17 @@ static bool take_settings(struct call *call, const struct field fields[FIELD_COU
                        *url = fields[FIELD_URL].value;
     bool accounts = value_is_true(fields[FIELD_ACCOUNTS].value);
     if ((as == NULL) == (url == NULL))
-        return refuse(call, "url", "send either `as` for an incoming webhook, or `url` for an outgoing one");
+        return call_refuse(call, PROBLEM_FIELD,
+                           "send either `as` for an incoming webhook, or `url` for an outgoing one", "url");
     if (as != NULL && accounts)
-        return refuse(call, "accounts", "only an outgoing webhook can send account events; omit this field");
+        return call_refuse(call, PROBLEM_FIELD,
+                           "only an outgoing webhook can send account events; omit this field", "accounts");
     if ((to != NULL) == accounts)
-        return refuse(call, "to",
-                      as != NULL
-                          ? "name the room to which the webhook posts"
-                          : "send either `to` for a room's messages, or `accounts` for account events");
+        return call_refuse(call, PROBLEM_FIELD,
+                           as != NULL
+                               ? "name the room to which the webhook posts"
+                               : "send either `to` for a room's messages, or `accounts` for account events",
+                           "to");
     settings->outgoing = url != NULL;
     return (to == NULL || take_room(call, to, &settings->room)) &&
            (url != NULL ? take_url(call, url, settings->url) : take_bot(call, as, &settings->bot));
@@ -214,7 +209,7 @@ static bool begin_change(struct call *call, enum change_kind kind, struct webhoo
     struct err err;
     if (!begin_write(call, kind)) return false;
     int found = store_webhook_named(worker_store(call->worker), call->conn->params[0], webhook, &err);
-    if (found < 0) return fail(call, &err);
+    if (found < 0) return call_fail(call, &err);
     if (found == 0) {
         webhook_respond_absent(call);
         return false;
@@ -230,7 +225,7 @@ static bool permit_access(struct call *call, const struct webhook *webhook) {
     struct err err;
     if (!permit_recent(call)) return false;
     int found = webhook_find_room(worker_store(call->worker), &webhook->settings.room, &room, &err);
-    if (found < 0) return fail(call, &err);
+    if (found < 0) return call_fail(call, &err);
     return found == 0 || permit_room(call, &webhook->settings.room, &room);
 }
 
@@ -244,10 +239,12 @@ bool webhook_prepare_modify(struct call *call) {
                                         value_is_true(paused) ? WEBHOOK_PAUSED_BY_ADMIN : WEBHOOK_ACTIVE};
     struct webhook_edit *edit = call->kept;
     if (paused == NULL && url == NULL)
-        return refuse(call, "paused", "the body has no field to change; send `paused` or `url`");
+        return call_refuse(call, PROBLEM_FIELD, "the body has no field to change; send `paused` or `url`",
+                           "paused");
     if (url != NULL && !webhook.settings.outgoing)
-        return refuse(call, "url",
-                      "the URL of an incoming webhook cannot change; delete the webhook and add it again");
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            "the URL of an incoming webhook cannot change; delete the webhook and add it again", "url");
     if ((url != NULL || !value_is_true(paused)) && !permit_access(call, &webhook)) return false;
     if (url != NULL && !take_url(call, url, update.url)) return false;
     if (!has_memory(call, webhook_update_encode(&update, &edit->value) == 0)) return false;

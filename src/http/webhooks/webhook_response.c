@@ -102,9 +102,8 @@ static void finish(struct listing *listing, unsigned status) {
         call_broken(call, &listing->err);
         return;
     }
-    if (json_end(&listing->json) != 0) call->conn->doomed = true;
     call->secret = true;
-    call_json(call, status);
+    call_send_json(call, status, &listing->json);
 }
 
 // --- responses ---------------------------------------------------------------------------------------------
@@ -130,8 +129,7 @@ static bool put_entry(const struct webhook *webhook, void *context) {
 void webhook_respond_list(struct call *call) {
     struct store *store = worker_store(call->worker);
     if (!call_saw_all(call)) return;
-    call_fresh(call);
-    struct listing listing = {.call = call, .json = json_begin(&call->worker->body)};
+    struct listing listing = {.call = call, .json = call_begin_json(call)};
     json_begin_array(&listing.json, "webhooks");
     if (store_webhooks(store, put_entry, &listing, &listing.err) < 0) listing.failed = true;
     json_end_array(&listing.json);

@@ -6,11 +6,8 @@
 
 // These steps authenticate before they read the body, because validating it reveals what exists.
 static const struct step write_steps[] = {
-    STEP(step_request),         STEP(step_started), STEP(step_clock),
-    STEP(step_session),         STEP(step_who),     STEP(step_may),
-    STEP(step_collaboration),   STEP(step_current), STEP(step_change),
-    STEP(step_propose),         STEP(step_copies),  STEP(step_audit),
-    STEP(webhook_step_respond),
+    STEPS_AUTHORIZE,    STEP(step_collaboration), STEP(step_current), STEP(step_change),
+    STEP(step_propose), STEP(step_copies),        STEP(step_audit),   STEP(webhook_step_respond),
 };
 
 #define WEBHOOKS "/v1/webhooks"
