@@ -24,7 +24,7 @@ FORMATS = {
     "src/store/schema.c": (r"(\} migrations\[\] = \{.*?)\n\};",
                            lambda old: old[1] + '{STORE_SCHEMA_VERSION, "CREATE TABLE later (id INTEGER) STRICT;"},};'),
 }
-COMPILED = ("cluster/log/order_batch", "cluster/members/member_thread", "cluster/log/propose", "cluster/log/order_replica",
+COMPILED = ("cluster/log/order_batch", "cluster/members/member_report", "cluster/log/propose", "cluster/log/order_replica",
             "cluster/members/member_presence", "daemon/main", "daemon/membership", "http/ops/metrics", "store/digest",
             "store/schema")
 
