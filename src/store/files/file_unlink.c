@@ -10,6 +10,8 @@
 
 #include <errno.h>
 #include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define STEP_FILES 256
@@ -49,23 +51,54 @@ static void note_failure(struct unlinking *unlinking, const struct err *err) {
     unlinking->has_warned = unlinking->has_failed = true;
 }
 
-// A file that cannot be unlinked keeps its row for the next pass, and does not hold up the others.
-static int unlink_files(struct store *store, const struct uuid *ids, int count, struct err *err) {
+struct unlink_job {
+    char directory[FILE_PATH_SIZE];
+    struct uuid ids[STEP_FILES];
+    int count;                            // The work lowers it to the number of files that it has tried.
+    int errnums[STEP_FILES], sync_errnum; // 0 for a success
+};
+
+static void unlink_and_sync(void *context) {
+    struct unlink_job *job = context;
     char path[FILE_PATH_SIZE];
     uint64_t end_ms = clock_monotonic_ms() + STEP_MS;
-    for (int i = 0; i < count && (i == 0 || clock_monotonic_ms() < end_ms); i++) {
-        store->unlinking.after = ids[i];
-        missing_files_forget(&ids[i]);
-        file_path(store->directory, &ids[i], path);
-        if (unlink(path) != 0 && errno != ENOENT) {
-            (void)err_system(err, errno, "cannot remove %s", path);
+    int tried = 0;
+    do {
+        file_path(job->directory, &job->ids[tried], path);
+        job->errnums[tried++] = unlink(path) == 0 || errno == ENOENT ? 0 : errno;
+    } while (tried < job->count && clock_monotonic_ms() < end_ms);
+    job->count = tried;
+    job->sync_errnum = atomic_file_sync_name(path) == 0 || errno == ENOENT ? 0 : errno;
+}
+
+// A file that cannot be unlinked keeps its row for the next pass, and does not hold up the others.
+static int drop_rows(struct store *store, const struct unlink_job *job, struct err *err) {
+    char path[FILE_PATH_SIZE];
+    for (int i = 0; i < job->count; i++) {
+        store->unlinking.after = job->ids[i];
+        missing_files_forget(&job->ids[i]);
+        if (job->errnums[i] != 0) {
+            file_path(store->directory, &job->ids[i], path);
+            (void)err_system(err, job->errnums[i], "cannot remove %s", path);
             note_failure(&store->unlinking, err);
-        } else if (STORE_RUN(store, STATEMENT_DELETED_FILE_DROP, err, AS_ID(&ids[i])) != 0) {
+        } else if (STORE_RUN(store, STATEMENT_DELETED_FILE_DROP, err, AS_ID(&job->ids[i])) != 0) {
             return -1;
         }
     }
-    if (atomic_file_sync_name(path) == 0 || errno == ENOENT) return 0;
-    return err_system(err, errno, "cannot sync %s/" FILES_FOLDER, store->directory);
+    if (job->sync_errnum == 0) return 0;
+    return err_system(err, job->sync_errnum, "cannot sync %s/" FILES_FOLDER, store->directory);
+}
+
+static int unlink_files(struct store *store, const struct uuid *ids, int count, struct err *err) {
+    struct unlink_job *job = calloc(1, sizeof *job);
+    if (job == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    (void)str_copy(str_of(store->directory), job->directory, sizeof job->directory);
+    memcpy(job->ids, ids, (size_t)count * sizeof *ids);
+    job->count = count;
+    if (file_volume_run(unlink_and_sync, job, err) != 0) return -1;
+    int rc = drop_rows(store, job, err);
+    free(job);
+    return rc;
 }
 
 // Returns 1 if the pass continues, 0 at its end, or -1.

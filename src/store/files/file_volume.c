@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -119,6 +120,12 @@ static struct file_volume inspect(const char *directory) {
 
 // --- the thread ----------------------------------------------------------------------------------------------
 
+struct volume_job {
+    void (*work)(void *data); // NULL if there is no job
+    void *data;
+    bool has_begun, is_abandoned;
+};
+
 static struct {
     char directory[FILE_PATH_SIZE - 64];
     pthread_t thread;
@@ -126,26 +133,42 @@ static struct {
     pthread_cond_t changed;
     bool is_running;
     uint64_t requested, served; // the number of requests, and of those that `latest` has followed
-    uint64_t began_ms;          // of the running check, or 0
+    uint64_t began_ms;          // of the running check or job, or 0
+    struct volume_job job;
     struct file_volume latest;
 } watch = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+
+// The watch thread calls these two with the mutex, and they release it meanwhile.
+static void run_check(void) {
+    uint64_t requested = watch.requested;
+    bool was_down = watch.latest.space.is_down;
+    pthread_mutex_unlock(&watch.mutex);
+    const struct file_volume volume = inspect(watch.directory);
+    if (was_down && !volume.space.is_down) missing_files_request_scan(); // It may be another volume.
+    pthread_mutex_lock(&watch.mutex);
+    watch.latest = volume;
+    watch.served = requested;
+}
+
+static void run_job(void) {
+    const struct volume_job job = watch.job;
+    watch.job.has_begun = true;
+    pthread_mutex_unlock(&watch.mutex);
+    job.work(job.data);
+    pthread_mutex_lock(&watch.mutex);
+    if (watch.job.is_abandoned) free(job.data);
+    watch.job = (struct volume_job){0};
+}
 
 static void *watch_thread(void *context) {
     (void)context;
     pthread_mutex_lock(&watch.mutex);
     while (watch.is_running) {
-        uint64_t requested = watch.requested;
-        bool was_down = watch.latest.space.is_down;
         watch.began_ms = clock_monotonic_ms();
-        pthread_mutex_unlock(&watch.mutex);
-        const struct file_volume volume = inspect(watch.directory);
-        if (was_down && !volume.space.is_down) missing_files_request_scan(); // It may be another volume.
-        pthread_mutex_lock(&watch.mutex);
-        watch.latest = volume;
-        watch.served = requested;
+        (watch.job.work != NULL ? run_job : run_check)();
         watch.began_ms = 0;
         pthread_cond_broadcast(&watch.changed);
-        if (watch.is_running && watch.requested == requested)
+        if (watch.is_running && watch.requested == watch.served && watch.job.work == NULL)
             (void)thread_cond_wait(&watch.changed, &watch.mutex, CHECK_MS);
     }
     pthread_mutex_unlock(&watch.mutex);
@@ -193,6 +216,35 @@ struct file_volume file_volume_check(const char *directory) {
         (void)thread_cond_wait(&watch.changed, &watch.mutex, CHECK_MS / 10);
     pthread_mutex_unlock(&watch.mutex);
     return has_thread ? file_volume_latest() : inspect(directory);
+}
+
+bool file_volume_is_separate(void) {
+    pthread_mutex_lock(&watch.mutex);
+    bool is_separate = watch.is_running && !watch.latest.is_plain;
+    pthread_mutex_unlock(&watch.mutex);
+    return is_separate;
+}
+
+int file_volume_run(void (*work)(void *job), void *job, struct err *err) {
+    if (!file_volume_is_separate()) {
+        work(job);
+        return 0;
+    }
+    pthread_mutex_lock(&watch.mutex);
+    bool is_accepted = watch.job.work == NULL; // An abandoned job may still be running.
+    if (is_accepted) watch.job = (struct volume_job){.work = work, .data = job};
+    pthread_cond_broadcast(&watch.changed);
+    while (is_accepted && watch.job.work != NULL && !is_hung())
+        (void)thread_cond_wait(&watch.changed, &watch.mutex, CHECK_MS / 10);
+    bool is_done = is_accepted && watch.job.work == NULL, is_running = is_accepted && watch.job.has_begun;
+    if (is_running)
+        watch.job.is_abandoned = true;
+    else if (is_accepted)
+        watch.job = (struct volume_job){0};
+    pthread_mutex_unlock(&watch.mutex);
+    if (is_done) return 0;
+    if (!is_running) free(job);
+    return err_set(err, ERR_STORAGE, "the folder " FILES_FOLDER " does not respond");
 }
 
 struct file_volume store_file_volume(const struct store *store) {

@@ -1,7 +1,8 @@
 // Checks whether DATA/files is usable. The folder can be a volume of its own, which fails while the database works.
 //
-// One thread makes the checks, once a second and on request, so that a volume that hangs blocks only that thread. A
-// check writes a test file only at startup and after a failed write.
+// One thread makes the checks, once a second and on request, so that a volume that hangs blocks only that thread. It also
+// writes and unlinks files for the storage thread (file_volume_run). A check writes a test file only at startup and after a
+// failed write.
 //
 // An empty mount point looks like a folder that has lost its files. A folder that is a mount or a symbolic link therefore
 // gets the entry FILE_VOLUME_MARK, and DATA/FILE_VOLUME_RECORD says that this entry must exist. A mount or link that
@@ -19,7 +20,7 @@ enum volume_state {
     VOLUME_FULL,       // It is out of blocks, inodes or quota. Files can be read and unlinked.
     VOLUME_UNWRITABLE, // The system reports any other error, also for a symbolic link without a target.
     VOLUME_UNMOUNTED,  // The mark is missing.
-    VOLUME_HUNG,       // A check has been running for five seconds.
+    VOLUME_HUNG,       // A check or a job has been running for five seconds.
 };
 
 struct file_volume {
@@ -35,6 +36,13 @@ struct file_volume {
 int file_volume_watch(const char *directory, struct err *err);
 // Stops the thread, if there is one, or abandons it if it hangs. Call it after the threads that request checks have ended.
 void file_volume_unwatch(void);
+
+// Returns true if the thread runs, and the folder is not known to be plain. A plain folder hangs only with the database.
+bool file_volume_is_separate(void);
+// Calls work(job), on the thread if file_volume_is_separate. `job` comes from malloc, and must not point to other memory.
+// Returns 0 once the work is done, and the caller then still owns `job`. Returns -1 with ERR_STORAGE, and takes ownership, if
+// the volume hangs; the work may then still finish. Only the storage thread may call this.
+int file_volume_run(void (*work)(void *job), void *job, struct err *err);
 
 // Any thread may call the remaining functions.
 

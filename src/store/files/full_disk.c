@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -66,19 +67,66 @@ static int skip(const struct stored_file *file, struct err *err) {
     return missing_files_report(&file->id) ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
+struct chunk_job {
+    char directory[FILE_PATH_SIZE];
+    struct uuid file;
+    uint64_t offset;
+    int written, refusal; // the results of file_writer_put
+    struct err err;
+    size_t len;
+    char bytes[];
+};
+
+static void write_and_sync(void *context) {
+    struct chunk_job *job = context;
+    struct file_writer writer = {0};
+    const struct str bytes = {job->bytes, job->len};
+    job->written = file_writer_put(&writer, job->directory, &job->file, job->offset, bytes, &job->err);
+    job->refusal = writer.refusal;
+    if (job->written == 1 && file_writer_sync(&writer, job->directory, &job->err) != 0) job->written = -1;
+    file_writer_discard(&writer);
+}
+
+// Returns what file_writer_put returns, and its `refusal`, which is ETIMEDOUT if the volume hangs. A write that finishes
+// later does no harm: no other write reaches the volume before it, and the database does not count its bytes.
+static int write_chunk(struct store *store, const struct stored_file *file, struct str bytes, int *refusal,
+                       struct err *err) {
+    if (!file_volume_is_separate()) {
+        int written =
+            file_writer_put(&store->file_writer, store->directory, &file->id, file->received, bytes, err);
+        *refusal = store->file_writer.refusal;
+        return written;
+    }
+    struct chunk_job *job = malloc(sizeof *job + bytes.len);
+    *refusal = 0;
+    if (job == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    *job = (struct chunk_job){.file = file->id, .offset = file->received, .len = bytes.len};
+    (void)str_copy(str_of(store->directory), job->directory, sizeof job->directory);
+    if (bytes.len > 0) memcpy(job->bytes, bytes.ptr, bytes.len);
+    if (file_volume_run(write_and_sync, job, err) != 0) {
+        *refusal = ETIMEDOUT;
+        return -1;
+    }
+    int written = job->written;
+    *refusal = job->refusal;
+    if (written < 0 && err != NULL) *err = job->err;
+    free(job);
+    return written;
+}
+
 int full_disk_write_or_skip(struct store *store, const struct stored_file *file, struct str bytes,
                             struct err *err) {
     if (finder != NULL && store_file_volume(store).space.is_down) return skip(file, err);
     bool is_short = finder != NULL && !full_disk_has_space(store->directory, bytes.len);
     int skips = is_short ? may_skip(store, file, bytes.len, err) : 0;
     if (skips == 0) {
-        struct file_writer *writer = &store->file_writer;
-        int written = file_writer_put(writer, store->directory, &file->id, file->received, bytes, err);
+        int refusal, written = write_chunk(store, file, bytes, &refusal, err);
         if (written == 1) return 0;
-        // The file itself can have the wrong owner.
-        if (finder != NULL && (writer->refusal == EACCES || writer->refusal == EPERM)) return skip(file, err);
+        // The file itself can have the wrong owner, and the volume can begin to hang after its check.
+        if (finder != NULL && (refusal == EACCES || refusal == EPERM || refusal == ETIMEDOUT))
+            return skip(file, err);
         // A quota or a lack of inodes does not show in the free space.
-        bool is_full = written < 0 && finder != NULL && !is_short && file_error_is_full(writer->refusal);
+        bool is_full = written < 0 && finder != NULL && !is_short && file_error_is_full(refusal);
         skips = is_full ? may_skip(store, file, bytes.len, NULL) : written == 0;
     }
     return skips == 1 ? skip(file, err) : -1;

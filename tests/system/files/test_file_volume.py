@@ -16,7 +16,7 @@ from herald_harness.command import herald_run, url
 from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.file_folder import await_missing, read_folder
 from herald_harness.file_volume import FileVolume
-from herald_harness.files import CHUNK, Files, available, contents
+from herald_harness.files import CHUNK, Files, available, contents, path_on_disk
 from herald_harness.places import need_root
 from herald_harness.replicas import compact_log
 from herald_harness.rooms import School
@@ -213,16 +213,36 @@ def test_an_error_that_shows_only_in_a_write_is_listed_until_a_test_write_succee
     await_no_problem(ann.server)
 
 
+@contextlib.contextmanager
+def blocking(path):
+    """Opening the file for writing blocks meanwhile, and the write then fails."""
+    os.mkfifo(path)
+    yield
+    reader = os.open(path, os.O_RDONLY)
+    path.unlink()
+    os.close(reader)
+
+
 @long
-def test_a_volume_that_hangs_in_the_middle_of_a_write_is_named(volume, ann):
+def test_a_volume_that_hangs_in_the_middle_of_a_write_stops_only_uploads(volume, ann):
     file = ann.begin(1)
-    os.mkfifo(volume.inside() / file)  # Opening it blocks.
-    with ThreadPoolExecutor() as pool:
+    with blocking(volume.inside() / file):
+        assert ann.put(file, 0, b"x").status == 503
+        await_problem(ann.server, "uploads", "does not respond")
+        assert post(ann).status == 202 and set(problems(ann.server)) == {"uploads"}
+    await_no_problem(ann.server)
+    assert ann.write(file, 0, b"y") == 1 and ann.download(file).body == b"y"
+
+
+@long
+def test_a_write_that_hangs_in_a_plain_folder_is_named(start):
+    school = School(start(), {"team": ["ann"]})
+    ann = Files(school.server, school["ann"])
+    ann.upload(b"x")  # This creates the folder.
+    file = ann.begin(1)
+    with ThreadPoolExecutor() as pool, blocking(path_on_disk(ann.server, file)):
         pool.submit(ann.put, file, 0, b"x")
         await_problem(ann.server, "writes", "an uploaded file")
-        with volume.hung():
-            await_problem(ann.server, "writes", "the folder files does not respond")
-        os.close(os.open(volume.inside() / file, os.O_RDONLY))
 
 
 # --- clusters --------------------------------------------------------------------------------------------------------
@@ -262,6 +282,22 @@ def test_a_node_skips_files_applies_a_revocation_and_fetches_the_files_later(sta
     eventually(lambda: read_folder(volumes[1].inside()) == {file: DATA}, node.log_text)
     await_no_problem(ann.server)
     eventually(lambda: ann.create(1).status == 201, "uploads resume")
+
+
+@needs_etcd
+@long
+def test_a_coordinator_whose_volume_hangs_in_the_middle_of_a_write_stays_fit(start, tmp_path):
+    cluster, volumes, school = start_pair(start, tmp_path)
+    coordinator, standby = cluster.members
+    ann = Files(standby, school["ann"])
+    file = available(lambda: ann.create(1), 201).json["id"]
+    with blocking(volumes[0].inside() / file):
+        assert ann.write(file, 0, b"x") == 1
+        await_problem(coordinator, "uploads", "does not respond")
+        available(lambda: post(ann.at(coordinator)), 202)
+        assert cluster.is_ready(coordinator) and cluster.status()["coordinator"] == "s1"
+    await_missing(coordinator, 0)
+    assert read_folder(volumes[0].inside()) == {file: b"x"}
 
 
 @needs_etcd
