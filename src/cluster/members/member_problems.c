@@ -2,7 +2,6 @@
 #include "cluster/members/member_private.h"
 
 #include "base/clock.h"
-#include "store/signin/apps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -160,30 +159,6 @@ void member_note_url(struct member *member, const char *url) {
     pthread_mutex_lock(&member->mutex);
     (void)str_copy(str_of(url), member->url, sizeof member->url);
     pthread_mutex_unlock(&member->mutex);
-}
-
-// Returns an online node whose `address` differs from the one that this node has reported, or NULL.
-static const struct roster_member *find_other_url(const struct member *member) {
-    const struct member_view *view = &member->view;
-    const struct roster_member *own = roster_find(&view->roster, member->state.id);
-    for (size_t i = 0; own != NULL && own->wall_ms != 0 && i < view->roster.count; i++) {
-        const struct roster_member *other = &view->roster.members[i];
-        if (view->there[i] && other->wall_ms != 0 && strcmp(other->url, own->url) != 0) return other;
-    }
-    return NULL;
-}
-
-// The address is the issuer of ID tokens. As long as no application exists, each node may have its own.
-void member_check_urls(struct member *member) {
-    const struct roster_member *other = find_other_url(member);
-    struct store *store = member->election.reader;
-    char text[ROSTER_TROUBLE] = "";
-    if (other != NULL && store != NULL && store_has_apps(store, NULL) == 1)
-        (void)snprintf(text, sizeof text,
-                       "the option address is %s on %s and differs on this node, so applications reject some "
-                       "ID tokens: set the same address on all nodes",
-                       other->url[0] ? other->url : "not set", other->name);
-    (void)member_trouble(member, TROUBLE_URL, text);
 }
 
 // Lists the unreachable voting nodes, such as " (s2, s3)". The text is empty if their names do not all fit.

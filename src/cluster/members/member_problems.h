@@ -29,6 +29,8 @@ enum member_trouble {
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
     TROUBLE_CLOCK,   // this node's clock is wrong, or that of another node is ahead
     TROUBLE_URL,     // another node has a different `address`
+    TROUBLE_MAIL,    // another node has the option `smtp`, and this node lacks it
+    TROUBLE_VERSION, // another node runs a different release
     TROUBLE_COUNT
 };
 
@@ -49,8 +51,6 @@ void member_check_links(struct member *member);
 void member_advance_clocks(struct member *member, struct roster *roster);
 // Returns the other online node that has reported the latest wall clock time, or NULL if there is none.
 const struct roster_member *member_latest_clock(const struct member *member);
-// Updates TROUBLE_URL from the latest reports of the other nodes. Call it on the cluster thread.
-void member_check_urls(struct member *member);
 // Updates what member_is_stale returns. Call it on the cluster thread.
 void member_check_lag(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
@@ -58,13 +58,14 @@ void member_check_lag(struct member *member, struct proposer *proposer, uint64_t
 void member_tell_lost(struct member_view *view);
 
 // --- member_setup.c ----------------------------------------------------------------------------------------
-struct setup_check {           // It starts zeroed.
-    uint64_t enough_voters_ms; // when no voter was last missing
-    uint64_t probe_ms;         // when the next etcd port is due
-    unsigned voters, next;     // the number of voters to probe, and whose turn it is
-    unsigned failures;         // in a row, of that voter's peer port
+struct setup_check {              // It starts zeroed.
+    uint64_t enough_voters_ms;    // when no voter was last missing
+    uint64_t mail_ms, version_ms; // since when each of these has differed between the nodes, or 0
+    uint64_t probe_ms;            // when the next etcd port is due
+    unsigned voters, next;        // the number of voters to probe, and whose turn it is
+    unsigned failures;            // in a row, of that voter's peer port
 };
-// Updates TROUBLE_ADDRESS, TROUBLE_VOTERS and TROUBLE_PORTS. Call it on the cluster thread.
+// Updates TROUBLE_ADDRESS, TROUBLE_VOTERS, TROUBLE_PORTS and the differences between nodes. Call it on the cluster thread.
 void member_check_setup(struct member *member, uint64_t now_ms);
 // Returns a node whose cluster address is not on loopback, or NULL.
 const struct roster_member *member_find_remote(const struct roster *roster);

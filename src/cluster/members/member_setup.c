@@ -2,6 +2,7 @@
 #include "cluster/members/member_private.h"
 
 #include "cluster/members/recover_decide.h"
+#include "store/signin/apps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +12,8 @@
 #define PROBE_PAUSE_MS 2000u
 #define ROUND_PAUSE_MS 60000u
 #define PROBE_FAILURES 4u
+#define DIFFERENCE_MS                                                                                        \
+    10000u // A starting node reports its mail settings sooner, and a scripted change reaches every node.
 
 const struct roster_member *member_find_remote(const struct roster *roster) {
     for (size_t i = 0; i < roster->count; i++)
@@ -114,8 +117,77 @@ static void check_ports(struct member *member, uint64_t now_ms) {
     }
 }
 
+// --- differences between the nodes ------------------------------------------------------------------------
+
+typedef bool report_comparison(const struct roster_member *own, const struct roster_member *other);
+
+static bool has_other_url(const struct roster_member *own, const struct roster_member *other) {
+    return own->wall_ms != 0 && other->wall_ms != 0 && strcmp(other->url, own->url) != 0;
+}
+
+// The reports say only whether mail is configured, so no credential leaves its machine.
+static bool has_mail_unlike(const struct roster_member *own, const struct roster_member *other) {
+    return own->ready && own->mail.mailer == ROSTER_MAILER_OFF && other->mail.mailer != ROSTER_MAILER_OFF;
+}
+
+static bool has_other_version(const struct roster_member *own, const struct roster_member *other) {
+    return own->version[0] != '\0' && other->version[0] != '\0' && strcmp(other->version, own->version) != 0;
+}
+
+// Returns the first online node whose report differs from this node's report, or NULL.
+static const struct roster_member *find_different(const struct member *member, report_comparison *differs) {
+    const struct member_view *view = &member->view;
+    const struct roster_member *own = roster_find(&view->roster, member->state.id);
+    for (size_t i = 0; own != NULL && i < view->roster.count; i++)
+        if (view->there[i] && differs(own, &view->roster.members[i])) return &view->roster.members[i];
+    return NULL;
+}
+
+static bool has_lasted(const struct roster_member *different, uint64_t *since_ms, uint64_t now_ms) {
+    if (different == NULL || *since_ms == 0) *since_ms = different != NULL ? now_ms : 0;
+    return different != NULL && now_ms - *since_ms >= DIFFERENCE_MS;
+}
+
+// The address is the issuer of ID tokens. As long as no application exists, each node may have its own.
+static void check_urls(struct member *member) {
+    const struct roster_member *other = find_different(member, has_other_url);
+    struct store *store = member->election.reader;
+    char text[ROSTER_TROUBLE] = "";
+    if (other != NULL && store != NULL && store_has_apps(store, NULL) == 1)
+        (void)snprintf(text, sizeof text,
+                       "the option address is %s on %s and differs on this node, so applications reject some "
+                       "ID tokens: set the same address on all nodes",
+                       other->url[0] ? other->url : "not set", other->name);
+    (void)member_trouble(member, TROUBLE_URL, text);
+}
+
+static void check_mail(struct member *member, uint64_t now_ms) {
+    const struct roster_member *other = find_different(member, has_mail_unlike);
+    char text[ROSTER_TROUBLE] = "";
+    if (has_lasted(other, &member->setup.mail_ms, now_ms))
+        (void)snprintf(text, sizeof text,
+                       "the option smtp is set on %s but not on this node, which therefore sends no password "
+                       "resets or other e-mails: set the same mail options on all nodes, and reload them",
+                       other->name);
+    (void)member_trouble(member, TROUBLE_MAIL, text);
+}
+
+static void check_versions(struct member *member, uint64_t now_ms) {
+    const struct roster_member *other = find_different(member, has_other_version);
+    char text[ROSTER_TROUBLE] = "";
+    if (has_lasted(other, &member->setup.version_ms, now_ms))
+        (void)snprintf(text, sizeof text,
+                       "%s runs Herald %s and this node runs %s, so the newer release's features are off: "
+                       "upgrade and restart every node",
+                       other->name, other->version, member->settings.version);
+    (void)member_trouble(member, TROUBLE_VERSION, text);
+}
+
 void member_check_setup(struct member *member, uint64_t now_ms) {
     check_addresses(member);
     check_voters(member, now_ms);
     check_ports(member, now_ms);
+    check_urls(member);
+    check_mail(member, now_ms);
+    check_versions(member, now_ms);
 }

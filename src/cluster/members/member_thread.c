@@ -285,7 +285,6 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
     struct err err = {0};
     tend_child(member, now_ms);
     member_check_links(member);
-    member_check_urls(member);
     member_check_quorum(member);
     member_check_setup(member, now_ms);
     if (!member->etcd) move_etcd(member);

@@ -104,7 +104,10 @@ static void on_responded(struct mail *mail, void *context) {
     struct reset *reset = (struct reset *)mail;
     (void)context;
     struct http_worker *worker = reset->worker;
-    if (worker->draining) conclude(reset, "not_stored");
+    if (worker->draining)
+        conclude(reset, "not_stored");
+    else if (!mailer_is_enabled(worker->server->mailer))
+        conclude(reset, "mail_off");
     // Every request counts, so that the remaining allowance does not reveal which accounts exist.
     else if (mail_limits_reset(worker->server->mail_limits, &reset->from, worker->settings.resets_per_client,
                                clock_monotonic_ms()) > 0)
@@ -117,8 +120,8 @@ static void on_responded(struct mail *mail, void *context) {
 // requests depends on which accounts exist.
 static struct reset *reset_new(struct call *call, struct str login) {
     struct http_server *server = call->worker->server;
-    if (!mailer_is_enabled(server->mailer) || server->resets_pending >= RESETS_PENDING_MAX ||
-        login.len > CHANGE_EMAIL_MAX || memchr(login.ptr, '\0', login.len) != NULL)
+    if (server->resets_pending >= RESETS_PENDING_MAX || login.len > CHANGE_EMAIL_MAX ||
+        memchr(login.ptr, '\0', login.len) != NULL)
         return NULL;
     struct reset *reset = calloc(1, sizeof *reset);
     if (reset == NULL) return NULL;

@@ -38,6 +38,7 @@ def test_without_smtp_nothing_is_sent_and_admins_learn_why(start):
     user = add_user(site)
     assert "mail" not in site.manage("GET", "/v1/about") and not site.manage("GET", "/v1/mail")["enabled"]
     assert site.request("POST", "/v1/resets", {"login": user.login}).status == 202
+    eventually(lambda: site.server.count_log("result=mail_off") == 1, "the log has the dropped request")
     assert invite(site, user).code == send_test(site).code == "mail_off"
     assert site.request("GET", "/v1/mail", user=user.basic).status == 403
     assert site.request("POST", "/v1/mail/test", {"to": user.email}, user=user.basic).status == 403

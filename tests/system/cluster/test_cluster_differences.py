@@ -1,0 +1,40 @@
+"""The status names the nodes whose mail options or releases differ. test_openid_cluster.py covers the option `address`."""
+
+import pytest
+from herald_harness import binary
+from herald_harness.cluster import Cluster, await_health, needs_etcd
+from herald_harness.cluster_admin import await_status, status_of, upgrade
+from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier
+
+pytestmark = [needs_etcd, pytest.mark.long]
+
+
+def test_a_node_without_smtp_is_reported_until_it_has_the_option(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    first = cluster.found(smtp="smtp://127.0.0.1:1", mail_from="first@example.org")
+    cluster.join()
+    for number in range(2):
+        await_status(cluster, number, "the option smtp is set on s1 but not on this node")
+    assert "set the same mail options on all nodes" in status_of(cluster, 1) and "trouble" not in cluster.told(0)
+    assert cluster.is_ready(cluster.members[1])
+    cluster.members[1].stop()
+    second = cluster.back(1, smtp="smtp://127.0.0.1:2", mail_from="second@example.org")
+    for node in first, second:
+        await_health(node, 200)
+    assert "smtp is set" not in status_of(cluster, 0)
+
+
+@pytest.mark.parametrize(("commit", "version"), [(LEVEL_18, "0.3.0"), (LEVEL_23, "0.4.0")])
+def test_a_node_that_was_not_upgraded_is_reported(start, tmp_path, monkeypatch, commit, version):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(commit)))
+    cluster = Cluster(start, tmp_path)
+    cluster.found()
+    cluster.join()
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    upgraded = upgrade(cluster, 0)
+    await_status(cluster, 0, f"s2 runs Herald {version} and this node runs ")
+    assert f"s2 runs Herald {version}" in cluster.told(0)["trouble"] and cluster.is_ready(upgraded)
+    upgrade(cluster, 1)
+    await_health(upgraded, 200)
