@@ -137,8 +137,10 @@ static const struct {
 } answers[] = {
     {"no leader", "etcd has no leader", 14, ERR_BUSY},
     {"not supported for learner", "this etcd member is not a voter yet", 14, ERR_BUSY},
+    {"not supported for learner", "this etcd member is not a voter yet", 9, ERR_BUSY}, // etcd 3.6
     {"unhealthy cluster", "not all etcd members are connected yet", 14, ERR_BUSY},
     {"not capable", "etcd is starting", 14, ERR_BUSY},
+    {"not capable", "etcd is starting", 9, ERR_BUSY}, // etcd 3.6
     {"space exceeded", "etcd's database is full", 8, ERR_LIMIT},
     {"too many requests", "etcd is overloaded", 8, ERR_BUSY},
     {"in sync with leader", "the new etcd member has not caught up yet", 9, ERR_BUSY},

@@ -142,8 +142,8 @@ static const char *series_of(const struct member *member) {
 
 int member_check_etcd(const struct member *member, struct err *err) {
     char version[16];
-    return child_find(member->settings.etcd, version, err) == 0 ? child_check(version, series_of(member), err)
-                                                                : -1;
+    if (child_find(member->settings.etcd, version, err) != 0) return -1;
+    return member->state.id[0] ? child_check(version, series_of(member), err) : 0;
 }
 
 int member_run_etcd(struct member *member, bool founding, struct err *err) {

@@ -10,8 +10,10 @@ from pathlib import Path
 
 import pytest
 from herald_harness import admin, binary, eventually, reserve_port
+from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, ask, await_tree, needs_etcd
 from herald_harness.cluster_admin import addresses, remove
+from herald_harness.command import DONE, herald_run
 from herald_harness.faults import Named, Spread
 from herald_harness.freezer import halt
 from herald_harness.network import network
@@ -335,7 +337,7 @@ def test_when_the_last_member_leaves_it_is_a_server_by_itself(cluster, start):
     create(cluster.members[0], "carol")
 
 
-def relabelled(folder):
+def relabelled(folder, version):
     """An etcd that says that it is of the version in that folder."""
     folder.mkdir()
     program, etcd = folder / "etcd", shutil.which(os.environ.get("HERALD_ETCD", "etcd"))
@@ -344,15 +346,16 @@ def relabelled(folder):
 exec {shlex.quote(etcd)} "$@"
 """)
     program.chmod(0o755)
-    (folder / "version").write_text("3.5.16\n")
+    (folder / "version").write_text(f"{version}\n")
     return str(program)
 
 
 class Relabelled(Cluster):
     """Each member with an etcd of its own."""
+    version = "3.5.16"  # The next node gets this version.
 
     def _options(self):
-        return super()._options() | {"etcd": relabelled(self.folder / f"etcd{len(self.options)}")}
+        return super()._options() | {"etcd": relabelled(self.folder / f"etcd{len(self.options)}", self.version)}
 
 
 def install(cluster, number, version):
@@ -365,6 +368,43 @@ def install(cluster, number, version):
 def recover(cluster, number):
     eventually(lambda: at_home(cluster, number, "recover", "--yes").returncode == 0,
                lambda: at_home(cluster, number, "recover").stderr, 30)
+
+
+def test_a_new_cluster_takes_the_installed_etcd_and_admits_only_that_minor_version(start, tmp_path):
+    cluster = Relabelled(start, tmp_path)
+    cluster.version = "3.6.14"
+    cluster.found()
+    cluster.join()
+    cluster.await_ready()
+    create(cluster.members[1], "alice")
+    refused = run(data=tmp_path / "other", listen="127.0.0.1:0", http="127.0.0.1:0", join_file=cluster.token,
+                  **membership() | {"etcd": relabelled(tmp_path / "older", "3.5.16")})
+    assert refused.returncode == 1 and "this machine has etcd 3.5.16, but the cluster uses 3.6" in refused.stderr, refused
+
+
+def test_etcd_3_7_is_refused_before_a_new_cluster_has_any_files(tmp_path):
+    refused = run(data=tmp_path / "data", listen="127.0.0.1:0", http="127.0.0.1:0",
+                  **membership() | {"etcd": relabelled(tmp_path / "newer", "3.7.0")})
+    assert refused.returncode == 1 and "is etcd 3.7.0, and Herald works with 3.5 and 3.6" in refused.stderr, refused
+    assert not list(tmp_path.glob("data/state.db")) + list(tmp_path.glob("data/cluster"))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("origin", ["single server", "backup of a cluster with etcd 3.5"])
+def test_existing_data_becomes_a_cluster_with_etcd_3_6(start, home, tmp_path, origin):
+    data = tmp_path / "data"
+    old = start(data=data) if origin == "single server" else Cluster(start, tmp_path / "old").found(tmp_path / "old")
+    create(old, "alice")
+    if origin != "single server":
+        assert herald_run(home, "backup", tmp_path / "old.backup", "--data", old.directory).returncode == DONE
+        restore(home, tmp_path / "old.backup", data)
+    old.stop()
+    cluster = Relabelled(start, tmp_path)
+    cluster.version = "3.6.14"
+    cluster.found(data)
+    cluster.grow(3)
+    cluster.await_voters(3)
+    assert all(has(server, "alice") for server in cluster.members)
 
 
 @pytest.mark.long

@@ -1,4 +1,4 @@
-foreach name : ['etcd', 'find', 'journal', 'proto', 'trouble', 'wal', 'watch', 'words']
+foreach name : ['etcd', 'find', 'journal', 'proto', 'rpc', 'trouble', 'wal', 'watch', 'words']
   test('etcd ' + name, executable('etcd_' + name, name + '.c', dependencies: [etcd, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 # With certificates, which are made by the server's own means.
