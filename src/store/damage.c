@@ -96,6 +96,7 @@ bool store_suspend_failed_cleanup(struct store *writer) {
         [CLEANUP_SIGNUPS] = "removing expired sign-up requests",
         [CLEANUP_ACCOUNT_HISTORY] = "removing expired events of accounts",
         [CLEANUP_LOGOUTS] = "removing expired sessions of applications",
+        [CLEANUP_ENDED_SESSIONS] = "removing old records of ended sessions",
     };
     enum cleanup which = writer->failed_cleanup;
     writer->failed_cleanup = CLEANUP_NONE;

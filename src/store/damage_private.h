@@ -22,6 +22,7 @@ enum cleanup {
     CLEANUP_SIGNUPS,
     CLEANUP_ACCOUNT_HISTORY,
     CLEANUP_LOGOUTS,
+    CLEANUP_ENDED_SESSIONS,
     CLEANUP_COUNT
 };
 bool cleanup_is_suspended(const struct store *store, enum cleanup which);

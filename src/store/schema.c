@@ -381,6 +381,8 @@ static const struct {
     {25, MISSED_MAIL_MIGRATION},
     // The column behind batch level 23.
     {26, THREADS_MIGRATION},
+    // The table behind batch level 24.
+    {27, ENDED_SESSIONS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

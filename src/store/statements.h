@@ -23,6 +23,7 @@
 #include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
 #include "store/signin/due_logouts_sql.h"
+#include "store/signin/ended_sessions_sql.h"
 #include "store/signin/logouts_sql.h"
 #include "store/signin/push_sql.h"
 #include "store/signin/retired_secrets_sql.h"
@@ -78,6 +79,7 @@ enum {
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
     RETIRED_SECRET_STATEMENTS(X)                                                                             \
     LOGOUT_STATEMENTS(X)                                                                                     \
+    ENDED_SESSION_STATEMENTS(X)                                                                              \
     DUE_LOGOUT_STATEMENTS(X)                                                                                 \
     UNIX_STATEMENTS(X)                                                                                       \
     ACCOUNT_EXPIRY_STATEMENTS(X)                                                                             \

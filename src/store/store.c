@@ -13,6 +13,7 @@
 #include "store/directory/account_history.h"
 #include "store/files/files_private.h"
 #include "store/messages/message_index_private.h"
+#include "store/signin/ended_sessions.h"
 #include "store/signin/logouts.h"
 #include "store/signin/signups_private.h"
 
@@ -294,9 +295,11 @@ int store_tick(struct store *store, uint32_t ms, struct err *err) {
     int signups = signup_requests_age(store, meta->elapsed_ms + ms, err);
     int events = signups < 0 ? -1 : account_history_age(store, meta->elapsed_ms + ms, err);
     int logouts = events < 0 ? -1 : logouts_age(store, meta->elapsed_ms + ms, err);
-    if (logouts < 0) return -1;
-    if (signups == 0 && events == 0 && logouts == 0 && meta->requests == 0 && meta->reserved == 0 &&
-        meta->sessions == 0 && store->history.last_id == 0 && store->history.files == 0)
+    int ended = logouts < 0 ? -1 : ended_sessions_age(store, meta->elapsed_ms + ms, err);
+    if (ended < 0) return -1;
+    if (signups == 0 && events == 0 && logouts == 0 && ended == 0 && meta->requests == 0 &&
+        meta->reserved == 0 && meta->sessions == 0 && store->history.last_id == 0 &&
+        store->history.files == 0)
         return 0; // nothing could age
     store->meta.elapsed_ms += ms;
     store->changed = true;

@@ -18,6 +18,7 @@
 #include "wire/preference_change.h"
 #include "wire/push_change.h"
 #include "wire/send_cursor.h"
+#include "wire/session_end_change.h"
 #include "wire/signup_change.h"
 #include "wire/unix_change.h"
 #include "wire/user_room_change.h"
@@ -352,6 +353,7 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_EXTEND:
     case CHANGE_SESSION_END: code_session(coder, change); break;
+    case CHANGE_SESSIONS_MERGE: sessions_merge_code(coder, &change->value); break;
     case CHANGE_PUSH_KEY:
     case CHANGE_PUSH_SUBSCRIBE:
     case CHANGE_PUSH_REMOVE:

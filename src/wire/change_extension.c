@@ -38,6 +38,19 @@ bool change_can_keep_missed(const struct change *change) {
     return change->kind == CHANGE_SETTING_PUT && strcmp(change->setting, MISSED_SETTING) == 0;
 }
 
+bool change_can_end_sessions(const struct change *change) {
+    switch (change->kind) {
+    case CHANGE_MODIFY: return (change->sets & (CHANGE_SETS_SECRET | CHANGE_SETS_DISABLED)) != 0;
+    case CHANGE_SESSION_ADD: return !uuid_is_nil(&change->signin.session);
+    case CHANGE_DELETE:
+    case CHANGE_SESSION_END:
+    case CHANGE_CREDENTIAL_ADD:
+    case CHANGE_CREDENTIAL_REMOVE:
+    case CHANGE_CREDENTIAL_RESET: return true;
+    default: return false;
+    }
+}
+
 uint8_t change_extension_level(const struct change_extension *extension) {
     uint8_t needed = 0;
 #define EXTENSION_LEVEL(flag, level)                                                                         \
@@ -79,6 +92,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->retires_secret || change_can_retire_secret(change));
     coder_require(coder, !extension->erases_conversations || change->kind == CHANGE_USER_ERASE);
     coder_require(coder, !extension->keeps_missed || change_can_keep_missed(change));
+    coder_require(coder, !extension->remembers_ends || change_can_end_sessions(change));
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

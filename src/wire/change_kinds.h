@@ -66,6 +66,8 @@
     X(SESSION_ADD,       17, "session_add",       SESSION,     4, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(SESSION_END,       18, "session_end",       SESSION,     4, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(SESSION_EXTEND,    29, "session_extend",    SESSION,    13, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* session_end_change.h describes this kind. */                                                          \
+    X(SESSIONS_MERGE,   107, "sessions_merge",    SESSION,    24, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* push_change.h describes the next four kinds. */                                                       \
     X(PUSH_KEY,          70, "push_key",          PUSH,       11, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(PUSH_SUBSCRIBE,    71, "push_subscribe",    PUSH,       11, ACCOUNTS, NO_EVENT, PLAIN)                 \

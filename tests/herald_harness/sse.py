@@ -10,10 +10,10 @@ from .http import validate
 class Reader:
     """Begins at `place`, as a browser says it, or where `query` says."""
 
-    def __init__(self, server, query="", place="", port=None, **headers):
+    def __init__(self, server, query="", place="", port=None, host="127.0.0.1", **headers):
         self.place = place
         headers |= {"Last-Event-ID": place} if place else {}
-        address = f"http://127.0.0.1:{port or server.http_port}/v1/activities{query}"
+        address = f"http://{host}:{port or server.http_port}/v1/activities{query}"
         self.answer = urlopen(Request(address, headers=headers), timeout=Deadline().seconds)
 
     def event(self):

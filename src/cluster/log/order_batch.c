@@ -60,9 +60,16 @@ void batch_choose_rules(struct change *change, uint8_t level) {
     if (level < BATCH_PRIVACY) change->creator = CREATOR_UNKNOWN;
     // An older node would store the setting without enforcing it, so this write is refused instead.
     change->guarded = change_is_of_private_setting(change);
-    change->extension.recorded = false; // The storage thread decides this for each attempt.
-    change->extension.retires_secret = false;
-    change->extension.keeps_missed = false;
+    batch_choose_latest_rules(change, 0, false); // This clears the flags.
+}
+
+void batch_choose_latest_rules(struct change *change, uint8_t level, bool in_cluster) {
+    struct change_extension *extension = &change->extension;
+    extension->recorded = level >= BATCH_HISTORY && change_can_be_recorded(change);
+    extension->retires_secret = level >= BATCH_LEAVERS && change_can_retire_secret(change);
+    extension->keeps_missed = level >= BATCH_NOTIFICATIONS && change_can_keep_missed(change);
+    // A single server cannot split.
+    extension->remembers_ends = in_cluster && level >= BATCH_SESSION_ENDS && change_can_end_sessions(change);
 }
 
 static bool uses_site_passwords(const struct change *change) {

@@ -16,7 +16,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   23             // highest feature level that this node can apply
+#define BATCH_LEVEL   24             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -74,6 +74,7 @@ bool batch_only_reads(const struct proposal *first);
 //  21  back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations
 //  22  the default notification level of a room, and e-mails about missed messages and sign-ups
 //  23  replies in threads
+//  24  ended sessions and grants that are remembered for a merge, and the fitness of nodes in elections
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7
@@ -93,6 +94,8 @@ bool batch_only_reads(const struct proposal *first);
 #define BATCH_LEAVERS        21
 #define BATCH_NOTIFICATIONS  22
 #define BATCH_THREADS        23
+#define BATCH_SESSION_ENDS   24
+#define BATCH_FITNESS        24
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 uint8_t batch_level_of(enum change_kind kind);      // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
@@ -101,6 +104,9 @@ bool batch_enforces_moderation(const struct change *change, uint8_t level);
 // Sets the flags that select the newest rules that every node knows at `level`. While an older node is present, the
 // change keeps its earlier encoding and effect on every node.
 void batch_choose_rules(struct change *change, uint8_t level);
+// Sets the flags that the storage thread decides for each attempt, because a starting node queues changes before it
+// knows any level.
+void batch_choose_latest_rules(struct change *change, uint8_t level, bool in_cluster);
 uint8_t batch_level(const struct proposal *first); // the feature level that the whole list needs
 
 struct batch_header {

@@ -5,6 +5,7 @@
 #include "store/directory/account_history.h"
 #include "store/files/files.h"
 #include "store/messages/messages.h"
+#include "store/signin/ended_sessions.h"
 #include "store/signin/logouts.h"
 #include "store/signin/signups.h"
 
@@ -53,7 +54,8 @@ uint64_t tick_interval(struct store *store, const struct store_meta *meta, bool 
     if (accounts_ms == UINT64_MAX && store_has_signup_requests(store, NULL) == 1)
         accounts_ms = REPLICA_TICK_MS;
     if (accounts_ms == UINT64_MAX &&
-        (store_has_account_history(store, NULL) == 1 || store_has_logouts(store, NULL) == 1))
+        (store_has_account_history(store, NULL) == 1 || store_has_logouts(store, NULL) == 1 ||
+         store_has_ended_sessions(store, NULL) == 1))
         accounts_ms = HISTORY_TICK_MS;
     uint64_t contents_ms = interval_for_contents(store);
     return accounts_ms < contents_ms ? accounts_ms : contents_ms;

@@ -295,13 +295,7 @@ static int change_order(struct proposer *proposer, struct task *task) {
 static void refuse_outdated(struct proposer *proposer, struct proposal **batch) {
     while (*batch) {
         struct proposal *p = *batch;
-        // These flags follow the latest level, because a starting node queues changes before it knows any.
-        p->change.extension.recorded =
-            proposer->replica.level >= BATCH_HISTORY && change_can_be_recorded(&p->change);
-        p->change.extension.retires_secret =
-            proposer->replica.level >= BATCH_LEAVERS && change_can_retire_secret(&p->change);
-        p->change.extension.keeps_missed =
-            proposer->replica.level >= BATCH_NOTIFICATIONS && change_can_keep_missed(&p->change);
+        batch_choose_latest_rules(&p->change, proposer->replica.level, proposer->replica.order->encodes);
         uint8_t needed = batch_level_for(&p->change);
         if (needed < BATCH_REVISED || needed <= proposer->replica.level) {
             batch = &p->next;

@@ -224,18 +224,19 @@ static bool tell_conflicts(const struct member *member) {
     char path[CONFLICTS_PATH];
     struct err err;
     uint64_t count;
+    bool merges = member->settings.survive_ms > 0;
     int rc = conflicts_note(member->home, member->state.began, path, &count, &err);
     if (rc != 0)
         log_warn(L_MSG("cannot determine which local changes are missing from the cluster's database"),
                  L_STR("why", err.text), L_STR("before", path));
-    else if (count > 0 && member->merging.wanted)
+    else if (count > 0 && merges)
         log_info(L_MSG("merging changes that only this node accepted into the cluster's database"),
                  L_UINT("changes", count), L_STR("before", path));
     else if (count > 0)
         log_warn(L_MSG("changes that this node accepted are missing from the "
                        "cluster's database: run herald cluster conflicts"),
                  L_UINT("changes", count), L_STR("before", path));
-    if (rc == 0 && path[0] && !member->merging.wanted) tell_missing_messages(member, path);
+    if (rc == 0 && path[0] && !merges) tell_missing_messages(member, path);
     return rc == 0 && path[0];
 }
 
@@ -300,7 +301,7 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
 }
 
 void member_tell_conflicts(struct member *member) {
-    member->merging.wanted = member->settings.survive_ms > 0;
+    member->merging.wanted = true;
     while (tell_conflicts(member)) {
     }
 }

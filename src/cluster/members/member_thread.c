@@ -421,7 +421,7 @@ struct member *member_open(const struct member_settings *settings, struct err *e
     }
     member->settings = *settings; // its strings outlive startup
     member->number = secret_random_u64();
-    member->merging.wanted = settings->survive_ms > 0; // a merge may have been interrupted
+    member->merging.wanted = true; // a merge may have been interrupted
     member->view.election = election_name(&member->election.rule);
     pthread_mutex_init(&member->mutex, NULL);
     thread_cond_init(&member->changed);

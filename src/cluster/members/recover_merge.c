@@ -48,6 +48,10 @@ static int begin(struct member *member, struct err *err) {
 
 static void tell(const struct merger *merger) {
     struct merger_sum sum = merger_sum(merger);
+    if (sum.only_sessions) {
+        log_info(L_MSG("the sessions and grants that this node had ended are now ended in the cluster"));
+        return;
+    }
     log_info(L_MSG("merged the changes that only this node accepted into the cluster's database"),
              L_UINT("changes", sum.done), L_UINT("messages", sum.messages));
     if (sum.messages_left > 0)
@@ -80,6 +84,13 @@ static int go_on(struct member_merge *merge, struct proposer *proposer, struct e
     return more;
 }
 
+// A node that has not reported yet counts as an old one, and the merge would leave out what an old node lacks.
+static bool all_have_reported(const struct member *member, uint64_t now_ms) {
+    const struct roster_member *own = roster_find(&member->view.roster, member->state.id), *oldest;
+    (void)presence_level(&member->presence, &member->view.roster, now_ms, &oldest);
+    return own != NULL && own->report != 0 && (oldest == NULL || oldest->report != 0);
+}
+
 void member_merge(struct member *member, struct proposer *proposer) {
     struct member_merge *merge = member->merging.now;
     struct err err;
@@ -88,6 +99,7 @@ void member_merge(struct member *member, struct proposer *proposer) {
     if (!member->merging.wanted) proposer_hold_private(proposer, false);
     if (!member->merging.wanted || !proposer_is_current(proposer) || now_ms < member->merging.again_ms)
         return;
+    if (!all_have_reported(member, now_ms)) return;
     member->hurries |= merge != NULL;
     if (merge) mailbox_drain(merge->answers);
     if (merge && merger_waits(merge->merger)) return;
@@ -97,7 +109,9 @@ void member_merge(struct member *member, struct proposer *proposer) {
     } else {
         bool elsewhere = strcmp(merge->journal, member->state.journal) != 0; // the node has switched logs
         more = elsewhere ? 0 : go_on(merge, proposer, &err);
-        if (more <= 0) member_merge_end(member); // the next iteration looks for another merge
+        bool compares = more == 0 && merger_sum(merge->merger).only_sessions;
+        if (more <= 0) member_merge_end(member);  // the next iteration looks for another merge
+        if (compares) member_check_saved(member); // The saved database may have nothing else.
     }
     if (more >= 0) return;
     member->merging.again_ms = now_ms + AGAIN_MS;

@@ -7,6 +7,7 @@
 #include "store/backup/compare.h"
 #include "store/backup/image.h"
 #include "store/directory/directory.h"
+#include "store/signin/ended_sessions.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -250,6 +251,13 @@ static bool find_wrong(const char *path, void *context) {
     return true;
 }
 
+static int note_ended_sessions(const char *directory, const char *data, struct err *err) {
+    struct store *store = store_open_reader(data, err);
+    int found = store ? store_has_ended_sessions(store, err) : -1;
+    store_close(store);
+    return found == 1 ? write_clock(directory, "signouts", 0, err) : found;
+}
+
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
                    enum saved_reason reason, bool merges, struct err *err) {
     char directory[CONFLICTS_PATH], path[PATH_MOST], identity[STORE_JOURNAL_ID_SIZE];
@@ -265,7 +273,8 @@ int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t
     if (atomic_file_directory(directory, err) != 0 || saved_write_reason(directory, reason, err) != 0 ||
         atomic_file_write(path, 0600, str_of(identity), err) != 0 ||
         write_clock(directory, "since", since, err) != 0 ||
-        (merges && write_clock(directory, "merging", 0, err) != 0))
+        (merges && write_clock(directory, "merging", 0, err) != 0) ||
+        (!merges && reason == SAVED_REJOIN && note_ended_sessions(directory, data, err) != 0))
         return -1;
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE, directory);
     (void)unlink(path);
@@ -306,7 +315,8 @@ int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], 
 // Returns true if the comparison with the cluster's database may decide whether the saved database is deleted.
 static bool is_candidate(const char *path, uint64_t *shared) {
     return saved_reason(path) == SAVED_REJOIN && read_clock(path, "shared", shared) &&
-           has_file(path, STORE_FILE) && !has_file(path, "merging") && !has_file(path, "left");
+           has_file(path, STORE_FILE) && !has_file(path, "merging") && !has_file(path, "signouts") &&
+           !has_file(path, "left");
 }
 
 // Returns 1 if the saved database is a candidate without a listed conflict, 0 if not, and -1 on error. It migrates an
@@ -355,8 +365,9 @@ static int read_left(const char *path, int (*each)(uint64_t clock, void *context
 
 static bool find_merging(const char *path, void *context) {
     struct merging *merging = context;
-    if (!read_clock(path, "merging", &merging->at) || !read_clock(path, "shared", &merging->shared))
-        return true;
+    if (!read_clock(path, "shared", &merging->shared)) return true;
+    merging->only_sessions = !read_clock(path, "merging", &merging->at);
+    if (merging->only_sessions && !has_file(path, "signouts")) return true;
     (void)snprintf(merging->path, sizeof merging->path, "%s", path);
     return false;
 }
@@ -384,10 +395,17 @@ int merging_find(const char *home, struct merging *merging) {
     return -1;
 }
 
+static int remove_file(const char *directory, const char *name, struct err *err) {
+    char file[PATH_MOST];
+    (void)snprintf(file, sizeof file, "%s/%s", directory, name);
+    return unlink(file) == 0 ? 0 : err_system(err, errno, "cannot remove %s", file);
+}
+
 int merging_keep(const struct merging *merging, bool over, struct err *err) {
     char file[PATH_MOST];
     struct buf text = {0};
     int rc = 0;
+    if (merging->only_sessions) return over ? remove_file(merging->path, "signouts", err) : 0;
     for (size_t i = 0; i < merging->left_count; i++)
         rc |= buf_printf(&text, "%" PRIu64 "\n", merging->left[i]);
     (void)snprintf(file, sizeof file, "%s/left", merging->path);
@@ -398,8 +416,7 @@ int merging_keep(const struct merging *merging, bool over, struct err *err) {
     enum saved_reason reason = saved_reason(merging->path);
     if (merging->left_count == 0 && reason != SAVED_DIVERGENCE && reason != SAVED_DAMAGE)
         return saved_remove(merging->path, err);
-    (void)snprintf(file, sizeof file, "%s/merging", merging->path);
-    return unlink(file) == 0 ? 0 : err_system(err, errno, "cannot remove %s", file);
+    return remove_file(merging->path, "merging", err);
 }
 
 void merging_free(struct merging *merging) {

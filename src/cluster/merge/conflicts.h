@@ -8,6 +8,7 @@
 //                                /since        last revision up to which both sides may have the same changes
 //                                /shared       revision up to which they do; found once the cluster's database is here
 //                                /merging      progress of the merge into the cluster's database (merge.h)
+//                                /signouts     exists until the ended sessions are merged, if nothing else will be
 //                                /left         revisions of unmerged changes; if absent, all after `shared`
 //
 // NUMBER is the generation that the node left, or the next free number. The directory is deleted when all its
@@ -24,7 +25,8 @@
 #define CONFLICTS_WRONG 3
 
 // Saves the database in `data` before it is replaced. If `merges` is set, changes that the replacement lacks
-// will be merged into the replacement.
+// will be merged into the replacement. Otherwise a node that rejoins merges only its ended sessions, which an
+// operator can neither see among the conflicts nor repeat.
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
                    enum saved_reason reason, bool merges, struct err *err);
 // Finds and records the last revision that the cluster's database shares with this node's saved old database.
@@ -44,6 +46,7 @@ struct merging {
     uint64_t shared, at; // all changes up to revision `at` are merged, except those in `left`
     uint64_t *left;      // revisions of the changes that could not be merged
     size_t left_count;
+    bool only_sessions; // Only merge_sessions.h applies, and all other changes remain conflicts.
 };
 // Loads an unfinished merge. Returns 1 if there is one, 0 if not, and -1 if out of memory.
 int merging_find(const char *home, struct merging *merging);

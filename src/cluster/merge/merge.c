@@ -525,8 +525,8 @@ static int advise_token(const struct merge *merge, const struct logged *logged, 
 int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,
                  struct buf *value, struct err *err) {
     memset(change, 0, sizeof *change);
-    // A kind without an event never arrives here. Messages, their files and push subscriptions are merged from their
-    // rows instead (merge_messages.h, merge_push.h). What the other kinds stored in the abandoned database is lost.
+    // A kind without an event never arrives here. merge.h lists those that are merged from their rows instead.
+    // What the other kinds stored in the abandoned database is lost.
     switch (logged->kind) {
         SKIP_KINDS_WITHOUT_EVENT;
     case CHANGE_SETTING_PUT:

@@ -21,11 +21,10 @@
 // merge_signin.h has the rules for applications, credentials and keys, and merge_user_rooms.h those for user rooms.
 // merge_webhooks.h has those for webhooks, merge_avatars.h those for avatars, and merge_unix.h those for Unix accounts.
 //
-// Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
-// together with its verified flag.
+// An e-mail address is merged together with its verified flag.
 //
-// Push subscriptions (merge_push.h), the last activity (merge_last_active.h) and room messages with their files
-// (merge_messages.h) are merged last.
+// Ended sessions (merge_sessions.h), push subscriptions (merge_push.h), the last activity (merge_last_active.h) and
+// room messages with their files (merge_messages.h) are not in the change log, and are merged last.
 //
 // A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
 // (conflicts.h).
@@ -91,6 +90,7 @@ bool merger_waits(const struct merger *merger); // true while proposals are outs
 
 struct merger_sum {
     const char *before; // path of the abandoned database
+    bool only_sessions; // as in struct merging
     uint64_t done, left;
     uint64_t messages, messages_left; // room messages that were merged, and those whose room no longer exists
     uint64_t files_left;              // files of those messages that were missing or damaged

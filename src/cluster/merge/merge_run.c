@@ -7,6 +7,7 @@
 #include "cluster/merge/merge_last_active.h"
 #include "cluster/merge/merge_messages.h"
 #include "cluster/merge/merge_push.h"
+#include "cluster/merge/merge_sessions.h"
 #include "cluster/merge/merge_user_rooms.h"
 #include "store/signin/signups.h"
 
@@ -38,7 +39,15 @@ struct merger {
     struct message_merge *messages; // NULL until the change log has been merged
     uint64_t messages_done, messages_refused;
     // These stages follow the change log, in this order.
-    enum { STAGE_SIGNUPS, STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_LAST_ACTIVE, STAGE_MESSAGES } stage;
+    enum {
+        STAGE_SESSIONS,
+        STAGE_SIGNUPS,
+        STAGE_PRIVATE_ROOMS,
+        STAGE_PUSH,
+        STAGE_LAST_ACTIVE,
+        STAGE_MESSAGES
+    } stage;
+    struct session_scan sessions;
     struct private_room_scan private_rooms;
     uint64_t push_position, last_active_position;
     size_t page_bytes;
@@ -194,12 +203,15 @@ static int end_signups(struct merger *merger) {
 
 static int next_page_of_tables(struct merger *merger) {
     struct err *failure = &merger->message_failure;
+    if (merger->stage > STAGE_SESSIONS && merger->merging.only_sessions) return 0;
     if (merger->stage == STAGE_SIGNUPS) return end_signups(merger);
     if (merger->stage == STAGE_MESSAGES)
         return message_merge_step(merger->messages, want_message, merger, failure);
     const struct merge *rolls = &merger->rolls;
     int more = 0;
-    if (merger->stage == STAGE_PRIVATE_ROOMS)
+    if (merger->stage == STAGE_SESSIONS)
+        more = merge_sessions_step(rolls, &merger->sessions, want_message, merger, failure);
+    else if (merger->stage == STAGE_PRIVATE_ROOMS)
         more = merge_private_rooms_step(rolls, &merger->private_rooms, clock_wall_ms(), want_message, merger,
                                         failure);
     else if (merger->stage == STAGE_PUSH)
@@ -236,6 +248,7 @@ static int begin_messages(struct merger *merger, struct err *err) {
 // because the saved list is the only durable record of the changes that are still to be retried.
 static int go_on(struct merger *merger, struct err *err) {
     clear(merger);
+    if (merger->merging.only_sessions) return begin_messages(merger, err);
     if (!merger->again && merging_keep(&merger->merging, false, err) != 0) return -1;
     int more = take_page(merger, err);
     if (more < 0 && merger->open > 0) merger->unsure = true; // wait for the open proposals first
@@ -253,6 +266,7 @@ int merger_step(struct merger *merger, struct proposal **wanted, struct err *err
 
 struct merger_sum merger_sum(const struct merger *merger) {
     return (struct merger_sum){.before = merger->merging.path,
+                               .only_sessions = merger->merging.only_sessions,
                                .done = merger->done,
                                .left = merger->merging.left_count,
                                .messages = merger->messages_done,

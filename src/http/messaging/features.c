@@ -43,7 +43,9 @@
          "conversations.")                                                                                   \
     NEXT(notifications, BATCH_NOTIFICATIONS,                                                                 \
          "stands for the default notification level of a room, and e-mails about missed messages.")          \
-    NEXT(threads, BATCH_THREADS, "stands for the parameters `thread` and `fold`.")
+    NEXT(threads, BATCH_THREADS, "stands for the parameters `thread` and `fold`.")                           \
+    NEXT(merged_sign_outs, BATCH_SESSION_ENDS,                                                               \
+         "stands for ended sessions and grants that stay ended when a split cluster merges.")
 
 #define FEATURE_ROW(name, level, about)        {#name, level},
 #define FEATURE_SENTENCE(name, level, about)   " `" #name "` " about

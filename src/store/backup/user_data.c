@@ -12,6 +12,7 @@
 #define LEAVERS_SCHEMA 24 // `logouts` and `accounts.expires_ms`
 #define MISSED_SCHEMA  25 // `missed_mail`
 #define THREADS_SCHEMA 26 // `messages.thread`
+#define ENDED_SCHEMA   27 // `ended_sessions`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -94,6 +95,8 @@ static const char last_use[] =
 static const char application_sessions[] =
     RECORD("application_session") "'name', name, 'noted_at', " TIME("at_ms") ", 'logout_pending', " FLAG("due") ") "
     "FROM logouts JOIN apps ON uuid = app WHERE account = ?1 ORDER BY at_ms";
+static const char ended_sessions[] =
+    RECORD("ended_session") "'ended_at', " TIME("at_ms") ") FROM ended_sessions WHERE account = ?1 ORDER BY at_ms";
 static const char missed_mail[] =
     RECORD("missed_message_email") "'enabled', " FLAG("NOT turned_off") ", 'last_sent_at', " TIME("mailed_ms") ", "
     "'last_dropped_at', " TIME("dropped_ms") ") FROM missed_mail WHERE account = ?1";
@@ -280,6 +283,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
         rc = run_query(&reading, queries[i], err);
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, application_sessions, err);
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, expiry_query, err);
+    if (rc == 0 && reading.schema >= ENDED_SCHEMA) rc = run_query(&reading, ended_sessions, err);
     if (rc == 0 && reading.schema >= MISSED_SCHEMA) rc = run_query(&reading, missed_mail, err);
     if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);

@@ -88,5 +88,7 @@ enum outcome apply_user_erase(struct store *store, const struct change *change, 
     if (change->extension.erases_conversations &&
         retention_clear_conversations(store, &change->uuid, err) != 0)
         return OUTCOME_FAILED;
+    if (STORE_RUN(store, STATEMENT_ENDED_SESSIONS_ERASE, err, AS_ID(&change->uuid)) != 0)
+        return OUTCOME_FAILED;
     return blank_names(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

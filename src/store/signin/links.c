@@ -117,7 +117,7 @@ int link_spend(struct store *store, const struct change *change, const struct li
                struct account *account, struct err *err) {
     if (once_note(store, &change->signin.once, err) != 0) return -1;
     if (!use->verifies) return 0;
-    if (session_delete(store, &change->link, err) != 0) return -1;
+    if (session_delete(store, change, &change->link, END_ONE, err) != 0) return -1;
     // The address stays unverified if another account has verified it.
     if (STORE_RUN(store, STATEMENT_ADDRESS_VERIFY, err, AS_NATURAL(account->created)) != 0) return -1;
     account->verified = sqlite3_changes(store->db) > 0;

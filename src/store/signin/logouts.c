@@ -36,6 +36,29 @@ int store_has_logouts(struct store *store, struct err *err) {
     return row_exists(&row, err);
 }
 
+int store_next_app_session(struct store *store, struct app_session *session, struct err *err) {
+    const struct app_session after = *session;
+    struct row row = ROW_BEGIN(store, STATEMENT_APP_SESSION_NEXT, AS_ID(&after.account), AS_ID(&after.app),
+                               AS_NUMBER(after.due), AS_ID(&after.sid));
+    int found = row_next(&row, err);
+    if (found == 1) {
+        *session = (struct app_session){.due = row_number(&row, 2) != 0,
+                                        .offline = row_number(&row, 4) != 0,
+                                        .at_ms = row_number(&row, 5)};
+        if (!row_id(&row, 0, &session->account) || !row_id(&row, 1, &session->app) ||
+            !row_id(&row, 3, &session->sid))
+            found = row_damaged(&row, err);
+    }
+    row_end(&row);
+    return found;
+}
+
+int store_logout_is_pending(struct store *store, const struct app_session *session, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUT_PENDING, AS_ID(&session->account),
+                               AS_ID(&session->app), AS_ID(&session->sid));
+    return row_exists(&row, err);
+}
+
 // Advances *id to the next UUID that a query gives for `key`, so that the table can change between two calls. Returns
 // 1, 0 at the end, or -1.
 static int next_id(struct store *store, enum statement which, const struct uuid *key, struct uuid *id,
@@ -56,18 +79,23 @@ static int record_grants(struct store *store, const struct change *change, enum 
                      AS_NUMBER(change->at_ms), AS_NUMBER(store->meta.elapsed_ms + LOGOUT_OPEN_MS));
 }
 
+// Call it after adding one row. A deleted account has `created` 0.
+static int evict(struct store *store, const struct account *account, const struct uuid *app,
+                 struct err *err) {
+    struct logout_counts counts;
+    if (store_logouts_of(store, &account->uuid, app, &counts, err) != 0) return -1;
+    if (counts.open + counts.due <= LOGOUTS_MOST) return 0;
+    return STORE_RUN(store, STATEMENT_LOGOUT_EVICT, err, AS_ID(&account->uuid), AS_ID(app),
+                     AS_NATURAL(account->created));
+}
+
 int logouts_record(struct store *store, const struct change *change, const struct app *app,
                    const struct account *account, struct err *err) {
-    struct logout_counts counts;
     // A refresh can be applied just after the user has lost admission.
     int admits = has_url(app) ? store_app_admits(store, app, account, err) : 0;
     if (admits != 1) return admits;
-    if (record_grants(store, change, STATEMENT_LOGOUT_RECORD, err) != 0 ||
-        store_logouts_of(store, &account->uuid, &app->uuid, &counts, err) != 0)
-        return -1;
-    if (counts.open + counts.due <= LOGOUTS_MOST) return 0;
-    return STORE_RUN(store, STATEMENT_LOGOUT_EVICT, err, AS_ID(&account->uuid), AS_ID(&app->uuid),
-                     AS_NATURAL(account->created));
+    if (record_grants(store, change, STATEMENT_LOGOUT_RECORD, err) != 0) return -1;
+    return evict(store, account, &app->uuid, err);
 }
 
 int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err) {
@@ -85,6 +113,33 @@ int logouts_mark(struct store *store, const struct change *change, struct logout
                  struct err *err) {
     return STORE_RUN(store, STATEMENT_LOGOUTS_MARK, err, AS_SELECTION(&selection), AS_NUMBER(change->at_ms),
                      AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
+}
+
+// An open row stays if it is newer than the logout, because the user has signed in to the application again.
+static int add_due(struct store *store, const struct change *change, const struct session_end *end,
+                   struct err *err) {
+    struct app app;
+    struct account account = {.uuid = end->account};
+    int found = store_app(store, &end->app, &app, err);
+    if (found != 1 || !has_url(&app)) return found < 0 ? -1 : 0;
+    if (store_find_uuid(store, &end->account, &account, NULL, err) < 0 ||
+        STORE_RUN(store, STATEMENT_LOGOUT_CLOSE, err, AS_ID(&end->account), AS_ID(&end->app), AS_ID(&end->id),
+                  AS_NUMBER(end->at_ms)) != 0 ||
+        STORE_RUN(store, STATEMENT_LOGOUT_ADD_DUE, err, AS_ID(&end->account), AS_ID(&end->app),
+                  AS_ID(&end->id), AS_NUMBER(change->at_ms),
+                  AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS)) != 0)
+        return -1;
+    return evict(store, &account, &end->app, err);
+}
+
+int logouts_follow_merge(struct store *store, const struct change *change, const struct session_end *end,
+                         struct err *err) {
+    if (end->scope == END_LOGOUT) return add_due(store, change, end, err);
+    if (end->scope == END_SIGN_OUT)
+        return logouts_mark(store, change, (struct logout_selection){.account = end->account, .sid = end->id},
+                            err);
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_SID, err, AS_ID(&end->account), AS_ID(&end->id),
+                     AS_NUMBER(change->at_ms), AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
 }
 
 int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,

@@ -14,6 +14,7 @@
 //   disabling, deletion, a new password, a new authenticator app           all rows of the account
 //   leaving or deleting a group, new settings of an application            the rows that are no longer admitted
 //   a SESSION_END with extension.logs_out                                  the rows that it selects
+//   a SESSIONS_MERGE                                                       each `sid` that it ends or names
 //
 // The expiry or eviction of a session marks nothing. Neither does the end of a grant by itself, because some
 // applications revoke their tokens as soon as they have started their own session. A new grant never cancels a due
@@ -21,6 +22,7 @@
 #pragma once
 
 #include "store/signin/apps.h"
+#include "wire/session_end_change.h"
 
 #define LOGOUTS_MOST    400                       // rows for each account and application
 #define LOGOUT_OPEN_MS  (400 * INT64_C(86400000)) // elapsed time; browsers keep no cookie for longer
@@ -30,12 +32,22 @@ struct logout_counts {
     unsigned open, due;
 };
 
+struct app_session { // one row
+    struct uuid account, app, sid;
+    bool due, offline;
+    int64_t at_ms;
+};
+
 // Counts the rows of an account, which may have been deleted, for one application. Returns 0 or -1.
 int store_logouts_of(struct store *store, const struct uuid *account, const struct uuid *app,
                      struct logout_counts *counts, struct err *err);
-// These two return 1 if there is such a row, 0 if not, and -1 on error.
+// These functions return 1 if there is such a row, 0 if not, and -1 on error.
 int store_has_open_logouts(struct store *store, const struct logout_selection *selection, struct err *err);
 int store_has_logouts(struct store *store, struct err *err);
+// Advances *session to the next row. A zeroed *session yields the first row.
+int store_next_app_session(struct store *store, struct app_session *session, struct err *err);
+// Looks for a due row with the same account, application and `sid`.
+int store_logout_is_pending(struct store *store, const struct app_session *session, struct err *err);
 
 // --- while a change is applied; each returns 0 or -1 ---------------------------------------------------------
 
@@ -44,6 +56,9 @@ int logouts_record(struct store *store, const struct change *change, const struc
                    const struct account *account, struct err *err);
 int logouts_mark(struct store *store, const struct change *change, struct logout_selection selection,
                  struct err *err);
+// Call it for each end in a SESSIONS_MERGE, except those of END_ONE.
+int logouts_follow_merge(struct store *store, const struct change *change, const struct session_end *end,
+                         struct err *err);
 // Call it before the sessions of a removed passkey are deleted.
 int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,
                            struct err *err);

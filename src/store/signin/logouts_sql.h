@@ -42,6 +42,17 @@
     X(LOGOUTS_MARK_PASSKEY, false,                                                                           \
       LOGOUTS_MARK_WHERE "account = ?3 AND due = 0 AND sid IN "                                              \
                          "(SELECT coalesce(sid, parent, id) " SESSIONS_WITHOUT_PASSKEY ")")                  \
+    X(APP_SESSION_NEXT, true,                                                                                \
+      "SELECT account, app, due, sid, offline, at_ms FROM logouts "                                          \
+      "WHERE (account, app, due, sid) > (?1, ?2, ?3, ?4) ORDER BY account, app, due, sid LIMIT 1")           \
+    X(LOGOUT_PENDING, true,                                                                                  \
+      "SELECT 1 FROM logouts WHERE account = ?1 AND app = ?2 AND due = 1 AND sid = ?3")                      \
+    X(LOGOUTS_MARK_SID, false,                                                                               \
+      "UPDATE OR REPLACE logouts SET due = 1, at_ms = ?3, until_ms = ?4 "                                    \
+      "WHERE account = ?1 AND due = 0 AND sid = ?2")                                                         \
+    X(LOGOUT_CLOSE, false,                                                                                   \
+      "DELETE FROM logouts WHERE account = ?1 AND app = ?2 AND due = 0 AND sid = ?3 AND at_ms <= ?4")        \
+    X(LOGOUT_ADD_DUE, false, "INSERT INTO logouts VALUES (?1, ?2, ?3, 1, 0, ?4, ?5) ON CONFLICT DO NOTHING") \
     X(LOGOUTS_NEXT_APP, false,                                                                               \
       "SELECT app FROM logouts WHERE account = ?1 AND app > ?2 ORDER BY app LIMIT 1")                        \
     X(LOGOUTS_NEXT_ACCOUNT, false,                                                                           \

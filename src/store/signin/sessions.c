@@ -92,9 +92,10 @@ int sessions_drop(struct store *store, struct row *row, struct err *err) {
     return 0;
 }
 
-int session_delete(struct store *store, const struct uuid *id, struct err *err) {
+int session_delete(struct store *store, const struct change *change, const struct uuid *id,
+                   enum end_scope scope, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_SESSION_END, AS_ID(id));
-    return sessions_drop(store, &row, err);
+    return sessions_revoke(&row, change, scope, err);
 }
 
 int sessions_end(struct store *store, const struct change *change, const struct account *account,
@@ -104,7 +105,7 @@ int sessions_end(struct store *store, const struct change *change, const struct 
         return -1;
     if (store->meta.sessions == 0) return 0;
     struct row row = ROW_BEGIN(store, STATEMENT_SESSIONS_END, AS_NATURAL(account->created));
-    return sessions_drop(store, &row, err);
+    return sessions_revoke(&row, change, END_REVOKED, err);
 }
 
 int sessions_age(struct store *store, struct err *err) {
@@ -118,6 +119,7 @@ int sessions_forget(struct store *store, struct err *err) {
     if (push_lapse_all(store, err) != 0) return -1;
     store->changed |= store->meta.sessions > 0;
     store->meta.sessions = 0;
+    if (STORE_RUN(store, STATEMENT_ENDED_SESSIONS_FORGET, err) != 0) return -1;
     return STORE_RUN(store, STATEMENT_SESSIONS_FORGET, err);
 }
 
@@ -161,15 +163,17 @@ static int log_out_session(struct store *store, const struct change *change,
 
 // Moves the replaced session's `sid` and grants to the new session, or ends the grants if they are another user's.
 // Nothing is taken over from an ended session, because that would revive the cookies of protected sites.
+// Sets *signs_out if the replaced session is another user's.
 static int hand_over_grants(struct store *store, const struct change *change, uint64_t account,
-                            struct err *err) {
+                            bool *signs_out, struct err *err) {
     const struct uuid *replaced = &change->signin.session;
     if (change->signin.lifetimes) {
         struct stored_session session;
         struct account owner;
         int found = session_by_id(store, replaced, &session, &owner, err);
         if (found != 1) return found;
-        if (owner.created != account && log_out_session(store, change, &session, err) != 0) return -1;
+        *signs_out = owner.created != account;
+        if (*signs_out && log_out_session(store, change, &session, err) != 0) return -1;
         if (owner.created == account && change->at_ms >= session_ends_at(&session)) return 0;
         if (owner.created == account && change->extension.recorded &&
             set_sid(store, &change->uuid, &session.sid, err) != 0)
@@ -191,10 +195,11 @@ static int note_signin_fields(struct store *store, const struct change *change, 
         once_note(store, &signin->once, err) != 0 || passkey_note_use(store, change, err) != 0)
         return -1;
     if (change->session != SESSION_BROWSER || uuid_is_nil(&signin->session)) return 0;
-    if (hand_over_grants(store, change, account, err) != 0 ||
+    bool signs_out = false;
+    if (hand_over_grants(store, change, account, &signs_out, err) != 0 ||
         push_inherit(store, &signin->session, &change->uuid, err) != 0)
         return -1;
-    return session_delete(store, &signin->session, err);
+    return session_delete(store, change, &signin->session, signs_out ? END_SIGN_OUT : END_ONE, err);
 }
 
 // A link to an admin's account grants that admin's rights, so creating such a link needs a stricter permission
@@ -256,6 +261,7 @@ static enum outcome log_out_selection(struct store *store, const struct change *
     int found = store_find_uuid(store, &change->extension.logouts.account, &account, NULL, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     if (account.admin && !uuid_is_nil(&change->admin)) return OUTCOME_FORBIDDEN;
+    if (ended_sessions_follow_logout(store, change, err) != 0) return OUTCOME_FAILED;
     return logouts_mark(store, change, change->extension.logouts, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -274,7 +280,7 @@ enum outcome apply_session_end(struct store *store, const struct change *change,
     struct account owner;
     int found = session_by_id(store, &change->uuid, &session, &owner, err);
     if (found < 0 || (found == 1 && log_out_session(store, change, &session, err) != 0) ||
-        session_delete(store, &change->uuid, err) != 0)
+        session_delete(store, change, &change->uuid, END_SIGN_OUT, err) != 0)
         return OUTCOME_FAILED;
     if (store->meta.sessions == before) return of_selection;
     return grants_sign_out(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;

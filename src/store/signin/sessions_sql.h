@@ -44,7 +44,7 @@
     X(SESSION_ADD, false,                                                                                          \
       "INSERT INTO sessions (id, secret, kind, account, client, address, made_ms, lasts_ms, kept, keep_ms) "       \
       "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT DO NOTHING")                                   \
-    X(SESSION_END, false, "DELETE FROM sessions WHERE id = ?1")                                                    \
+    X(SESSION_END, false, "DELETE FROM sessions WHERE id = ?1" RETURNING_ENDED)                                    \
     X(SESSIONS_MOST, false,                                                                                        \
       "DELETE FROM sessions WHERE number IN (SELECT number FROM sessions WHERE account = ?1 AND kind = ?2 "        \
       "ORDER BY number DESC LIMIT -1 OFFSET ?3)")                                                                  \
@@ -69,7 +69,7 @@
       "EXISTS "                                                                                                    \
       "(SELECT 1 FROM sessions n WHERE n.parent = g.parent AND +n.app = ?2 AND n.for_site "                        \
       "AND n.number > g.number)), 0) DESC, refreshed_ms DESC, number DESC LIMIT -1 OFFSET ?4)")                    \
-    X(SESSIONS_END, false, "DELETE FROM sessions WHERE account = ?1")                                              \
+    X(SESSIONS_END, false, "DELETE FROM sessions WHERE account = ?1" RETURNING_ENDED)                              \
     X(SESSION_OWNER, true, "SELECT admin FROM sessions JOIN accounts ON created = account WHERE id = ?1")          \
     X(LINKS_END, false, "DELETE FROM sessions WHERE account = ?1 AND kind = ?2")                                   \
     X(LINKS_REVOKE, false, "DELETE FROM sessions WHERE client IN (?1, '') AND kind = ?2")                          \

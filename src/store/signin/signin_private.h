@@ -3,6 +3,7 @@
 #pragma once
 
 #include "store/internal.h"
+#include "wire/session_end_change.h"
 
 apply_function apply_app_add, apply_app_change;                                       // apps.c
 apply_function apply_keys_add, apply_keys_withdraw;                                   // keys.c
@@ -73,6 +74,13 @@ int grants_sign_out(struct store *store, const struct uuid *session, struct err 
 int grants_inherit(struct store *store, const struct uuid *from, const struct uuid *to, uint64_t account,
                    struct err *err);
 
+// --- ended_sessions.c --------------------------------------------------------------------------------------
+apply_function apply_sessions_merge;
+// Runs and ends a DELETE of sessions that has RETURNING_ENDED. `scope` applies to the browser sessions among the rows.
+int sessions_revoke(struct row *row, const struct change *change, enum end_scope scope, struct err *err);
+// Remembers the sign-out in extension.logouts, whose session may have expired only on this side of a split.
+int ended_sessions_follow_logout(struct store *store, const struct change *change, struct err *err);
+
 // --- push_subscriptions.c ----------------------------------------------------------------------------------
 apply_function apply_push_key, apply_push_subscribe, apply_push_remove, apply_push_remind;
 // Deleting a session removes its subscription. These two make subscriptions lapse instead, and must come first.
@@ -86,7 +94,8 @@ int push_drop_account(struct store *store, uint64_t account, struct err *err);
 // Finds a session, link or grant of an enabled account by its ID. Returns 1, 0 or -1.
 int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,
                   struct account *account, struct err *err);
-int session_delete(struct store *store, const struct uuid *id, struct err *err);
+int session_delete(struct store *store, const struct change *change, const struct uuid *id,
+                   enum end_scope scope, struct err *err);
 // Adds factors to a session, and sets the address to which a link was mailed ("" for none).
 int session_note(struct store *store, const struct uuid *id, unsigned factors, const char *mailed_to,
                  struct err *err);

@@ -153,7 +153,7 @@
     X(PASSKEYS_SUSPEND, false, "UPDATE credentials SET suspended = 1 WHERE account = ?1 AND kind = ?2")      \
     X(PASSKEY_RESUME, false, "UPDATE credentials SET suspended = 0 WHERE id = ?1 AND suspended")             \
     X(SESSION_PASSKEY, false, "UPDATE sessions SET passkey = ?2 WHERE id = ?1")                              \
-    X(PASSKEY_SESSIONS_END, false, "DELETE " SESSIONS_WITHOUT_PASSKEY)                                       \
+    X(PASSKEY_SESSIONS_END, false, "DELETE " SESSIONS_WITHOUT_PASSKEY RETURNING_ENDED)                       \
     X(SESSIONS_LOSE_FACTORS, false,                                                                          \
       "UPDATE sessions SET factors = factors & ~?2 WHERE account = ?1 AND factors & ?2")                     \
     X(ADDRESS_VERIFY, false, "UPDATE OR IGNORE accounts SET verified = 1 WHERE created = ?1")                \
@@ -182,7 +182,7 @@
       "SELECT " SESSION_ROW "WHERE (id = ?1 OR sid = ?1) AND kind = 1 AND NOT disabled")                     \
     X(SESSION_BY_ID, true, "SELECT " SESSION_ROW "WHERE id = ?1 AND NOT disabled")                           \
     X(SESSION_DETAILS, false, "UPDATE sessions SET factors = factors | ?2, mailed_to = ?3 WHERE id = ?1")    \
-    X(SESSIONS_END_OTHERS, false, "DELETE FROM sessions WHERE account = ?1 AND id <> ?2")                    \
+    X(SESSIONS_END_OTHERS, false, "DELETE FROM sessions WHERE account = ?1 AND id <> ?2" RETURNING_ENDED)    \
     X(LINK_RECENT, false,                                                                                    \
       "SELECT 1 FROM sessions WHERE account = ?1 AND client = ?2 AND made_ms > ?3 AND kind = ?4")            \
     X(LINKS_OTHERS_END, false,                                                                               \

@@ -208,7 +208,7 @@ static int revoke_sign_ins(struct store *store, const struct change *change, uin
         if (logouts_follow_passkey(store, change, account, err) != 0) return -1;
         struct row row =
             ROW_BEGIN(store, STATEMENT_PASSKEY_SESSIONS_END, AS_NATURAL(account), AS_NUMBER(FACTOR_PASSKEY));
-        if (sessions_drop(store, &row, err) != 0) return -1;
+        if (sessions_revoke(&row, change, END_REVOKED, err) != 0) return -1;
     }
     if ((removed & FACTOR_TOTP) == 0) return 0;
     return STORE_RUN(store, STATEMENT_SESSIONS_LOSE_FACTORS, err, AS_NATURAL(account),
@@ -327,7 +327,7 @@ static int end_password_access(struct store *store, const struct change *change,
         return -1;
     struct row others = ROW_BEGIN(store, STATEMENT_SESSIONS_END_OTHERS, AS_NATURAL(answer->account.created),
                                   AS_ID(&change->signin.session));
-    if (sessions_drop(store, &others, err) != 0 ||
+    if (sessions_revoke(&others, change, END_REVOKED, err) != 0 ||
         logouts_mark(store, change, (struct logout_selection){.account = change->member}, err) != 0)
         return -1;
     end_connections(answer);

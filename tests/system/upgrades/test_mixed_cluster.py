@@ -1,4 +1,4 @@
-"""Rolling upgrades from the releases 0.1.0c, 0.2.0 and 0.3.0, during which old and new nodes write every family of change.
+"""Rolling upgrades from the releases 0.1.0c to 0.4.0, during which old and new nodes write every family of change.
 
 To cover a new feature, write a function that takes a Site. Add it to FAMILIES if 0.1.0c has the feature, and otherwise call it
 after the upgrade. The test fails if a table stays empty, so it names a new table that nothing here writes."""
@@ -14,7 +14,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_6, LEVEL_12, LEVEL_18, earlier
+from herald_harness.earlier import LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.files import CHUNK, Files, bytes_on_disk, contents
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
@@ -43,7 +43,7 @@ pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
                      "erasure", "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins", "leavers",
-                     "notifications", "threads"]
+                     "notifications", "threads", "merged_sign_outs"]
 EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
 
 
@@ -492,7 +492,7 @@ def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start,
         if number == 2:
             expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details", "moderation", "erasure",
                                                      "mentions", "signups", "unix", "own_avatar", "account_history",
-                                                     "stable_signins", "leavers", "notifications", "threads"]
+                                                     "stable_signins", "leavers", "notifications", "threads", "merged_sign_outs"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
@@ -766,7 +766,8 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
         await_equal_tables(cluster)
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
-            expected["/v1/features"]["features"] += ["account_history", "stable_signins", "leavers", "notifications", "threads"]
+            expected["/v1/features"]["features"] += ["account_history", "stable_signins", "leavers", "notifications", "threads",
+                                                     "merged_sign_outs"]
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
@@ -781,6 +782,61 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     assert "notify_defaults" not in empty_tables(cluster.members[2])
     restart(cluster, 1)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def write_session_ends(site):
+    """Makes each change that can end a session or grant."""
+    for family in write_sessions, write_grants, write_credentials, write_logouts:
+        family(site)
+    user, other = site.add_user(), site.add_user()
+    site.sign_in(other, site.sign_in(user, site.sign_in(user)))
+    tokens = site.tokens(site.add_app(), site.sign_in(user))
+    assert site.visit("/oauth/logout", id_token_hint=tokens["id_token"]).status == 200 and not site.accepts(tokens)
+    site.sign_in(user)
+    site.manage("DELETE", f"/v1/identities/{user.uuid}")
+    site.manage("POST", f"/v1/identities/{other.uuid}/erasure")
+
+
+def test_ended_sessions_are_remembered_only_after_the_last_node_of_0_4_0(start, tmp_path, monkeypatch):
+    current, new = binary(), version()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_23)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    for upgraded in 0, 1:
+        restart(cluster, upgraded)
+        assert [cluster.told(number)["version"] for number in (upgraded, 2)] == [new, "0.4.0"] and new != "0.4.0"
+        for number in upgraded, 2:
+            write_session_ends(Site(cluster.members[number], ADDRESS))
+            await_equal_tables(cluster)
+        assert "merged_sign_outs" not in features_of(cluster.members[upgraded])
+        assert "ended_sessions" in empty_tables(cluster.members[upgraded])
+    write_at(cluster, 0, 2)
+    restart(cluster, 2)
+    eventually(lambda: "merged_sign_outs" in features_of(cluster.members[0]), "the feature is listed")
+    write_session_ends(Site(cluster.members[0], ADDRESS))
+    await_equal_tables(cluster)
+    assert "ended_sessions" not in empty_tables(cluster.members[2])
+    restart(cluster, 1)
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def test_a_sign_out_at_an_upgraded_node_that_continued_alone_reaches_the_nodes_of_0_4_0(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_23)))
+    with network(3) as machines:
+        cluster = Surviving.founded(lambda **options: start(address=ADDRESS, **options), tmp_path, machines)
+        monkeypatch.setenv("HERALDD", str(current))
+        alone = Site(upgrade(cluster, 0), ADDRESS)
+        cookie = alone.sign_in(alone.add_user())
+        await_equal_tables(cluster)
+        cluster.cut_off(0)
+        cluster.goes_on(0)
+        eventually(lambda: "merged_sign_outs" in features_of(alone.server), "the node uses its own batch level")
+        alone.sign_out(cookie)
+        cluster.come_together()
+        await_equal_tables(cluster)
+        assert not any(alone.at(node).is_signed_in(cookie) for node in cluster.members)
 
 
 def request_collaboration_writes(school, service):

@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_26(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE ended_sessions", NULL), 0);
+}
+
 static inline void undo_migrations_after_25(struct store *store) {
+    undo_migrations_after_26(store);
     const char *of_threads =
         "DROP INDEX messages_thread; DROP INDEX messages_fold; ALTER TABLE messages DROP COLUMN thread";
     assert_int_equal(store_exec(store, of_threads, NULL), 0);

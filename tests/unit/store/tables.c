@@ -107,6 +107,7 @@ static const struct account_table {
     {"blocks", DELETES, NOTHING},
     {"changes", NOTHING, UPDATES, .remains = "The events keep the UUID, so that mirrors can follow them."},
     {"credentials", DELETES, NOTHING},
+    {"ended_sessions", NOTHING, DELETES},
     {"file_usage", DELETES, DELETES, .not_exported = "It only adds up `files`."},
     {"files", DELETES, DELETES},
     {"former_logins", NOTHING, NOTHING,
