@@ -240,7 +240,7 @@ static void start_again(struct child *child, uint64_t now_ms) {
 
 static void take_end(struct child *child, int status, uint64_t now_ms) {
     listen_to(child, true, now_ms);
-    process_kill(&child->process); // the process has exited, so this only closes the pipe
+    process_kill(&child->process); // If the process has exited, this only closes the pipe.
     child->state = words_end(child->words, status, child->why, sizeof child->why);
     if (child->state == CHILD_WAITS)
         child->again = now_ms + AGAIN_MS;
@@ -258,7 +258,8 @@ enum child_state child_step(struct child *child, uint64_t now_ms) {
         look_for_log(child);
         bool ended = process_ended(&child->process, &status);
         listen_to(child, now_ms < child->started + STARTING_MS, now_ms);
-        if (ended) take_end(child, status, now_ms);
+        // A removed etcd waits for its requests before it exits, and one to a dead machine has no timeout.
+        if (ended || words_report_removal(child->words)) take_end(child, ended ? status : SIGKILL, now_ms);
     } else if (child->state != CHILD_REMOVED && now_ms >= child->again) {
         start(child, now_ms);
     }
@@ -449,6 +450,10 @@ void words_take(struct words *words, struct str text, bool quiet, uint64_t now_m
     if (fails && words->end == ENDS) str_copy(line ? error : text, words->detail, sizeof words->detail);
     if (line) tell(words, line, quiet, now_ms);
     parser_forget(words->parser);
+}
+
+bool words_report_removal(const struct words *words) {
+    return words->end < ENDS && ends[words->end].state == CHILD_REMOVED;
 }
 
 void words_say(struct words *words, const char *text, uint64_t now_ms) {

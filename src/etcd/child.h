@@ -76,6 +76,9 @@ void words_begin(struct words *words);
 // when its warnings are expected.
 void words_take(struct words *words, struct str line, bool quiet, uint64_t now_ms);
 
+// Returns true if etcd has reported, since words_begin, that it was removed from the cluster.
+bool words_report_removal(const struct words *words);
+
 // Logs one of Herald's own messages about etcd, at most once a minute for the same text.
 void words_say(struct words *words, const char *text, uint64_t now_ms);
 

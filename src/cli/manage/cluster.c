@@ -53,6 +53,23 @@ static int add_address(struct buf *line, const struct value *member) {
     return plain_append_after(line, "  ", hidden ? cluster : http);
 }
 
+static bool is_away(const struct value *member) {
+    return str_equal_text(value_member_text(member, "state"), "away");
+}
+
+// Marks the entry of a dead node whose replacement has the same address.
+static int add_replacement(struct buf *line, const struct value *cluster, const struct value *member) {
+    struct str address = value_member_text(member, "address");
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    for (const struct value *other;
+         is_away(member) && address.len > 0 && (other = value_next(&walk)) != NULL;)
+        if (!is_away(other) && str_equal(value_member_text(other, "address"), address))
+            return plain_append_after(line, "\n    ", value_member_text(other, "name")) ||
+                   plain_append_after(line, " has joined at this address; run herald cluster remove ",
+                                      value_member_text(member, "name"));
+    return 0;
+}
+
 static int add_member(struct buf *line, const struct value *member) {
     struct str state = value_member_text(member, "state"), role = value_member_text(member, "role");
     return plain_append(line, value_member_text(member, "name")) ||
@@ -76,7 +93,8 @@ int cluster_write(const struct value *cluster, struct buf *out) {
              add_trouble(out, cluster);
     struct value_walk walk = value_walk(value_member(cluster, "members"));
     const struct value *member;
-    while (!rc && (member = value_next(&walk))) rc = buf_append_text(out, "\n") || add_member(out, member);
+    while (!rc && (member = value_next(&walk)))
+        rc = buf_append_text(out, "\n") || add_member(out, member) || add_replacement(out, cluster, member);
     return rc ? -1 : 0;
 }
 
@@ -289,7 +307,9 @@ static const struct cli_row subcommands[] = {
      .more = "Pass the token to heraldd --join-file within an hour. Run the command on a node's machine, or "
              "use an admin's --user. An admin token works only while no application exists."},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
-     .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN},
+     .more = "The node keeps its copy of the database and stops. To replace a node, add the new node first, "
+             "because "
+             "two nodes have only one voter.\n" NEEDS_ADMIN},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,
      .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "

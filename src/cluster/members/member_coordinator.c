@@ -61,9 +61,18 @@ struct staff {
     const struct roster_member *learner, *next, *last,
         *lost; // lost: the voter that has been offline longest
     const struct roster_member *odd;
+    bool has_spare; // A standby could vote, perhaps only after the voter at its address has been demoted.
     size_t voters, there, staying; // there: online voters, except one whose etcd data diverged
     uint64_t lost_ms;
 };
+
+// A replacement can join at the address of a dead node. etcd identifies its members by their addresses, so the
+// replacement would inherit that node's vote without its data.
+static bool is_address_in_etcd(const struct roster *roster, const char *address) {
+    for (size_t i = 0; i < roster->count; i++)
+        if (roster->members[i].etcd != 0 && strcmp(roster->members[i].address, address) == 0) return true;
+    return false;
+}
 
 static struct staff count_staff(const struct roster *roster, const struct presence *presence,
                                 const char *self, uint64_t now_ms) {
@@ -76,8 +85,9 @@ static struct staff count_staff(const struct roster *roster, const struct presen
         // flag may only have meant a slow disk, not that etcd cannot run.
         bool unable = member->unfit && member->report > member->record;
         if (member->role == ROSTER_VOTER || (member->role != ROSTER_LEAVING && !unable)) staff.staying++;
-        if (member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit && !staff.next)
-            staff.next = member;
+        bool is_spare = member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit;
+        staff.has_spare |= is_spare;
+        if (is_spare && !staff.next && !is_address_in_etcd(roster, member->address)) staff.next = member;
         if (!decides(member)) continue;
         staff.voters++;
         if (strcmp(member->id, self) != 0) staff.last = member;
@@ -110,7 +120,8 @@ static struct decision choose_voters(const struct policy *policy, const struct r
     size_t wanted = policy_voters(policy, staff.staying);
     if (staff.voters < wanted && staff.next) return of(MEMBERSHIP_ADD, staff.next);
     if (staff.voters > wanted && staff.last) return of(MEMBERSHIP_DEMOTE, staff.last);
-    bool replaced = policy->replace_after_ms > 0 && staff.lost_ms >= policy->replace_after_ms && staff.next;
+    bool replaced =
+        policy->replace_after_ms > 0 && staff.lost_ms >= policy->replace_after_ms && staff.has_spare;
     if (replaced && enough) return of(MEMBERSHIP_DEMOTE, staff.lost);
     return of(MEMBERSHIP_NONE, NULL);
 }

@@ -15,7 +15,8 @@
 //  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three
 //     or one, because with two voters either failure would stop both. A policy of two accepts that for
 //     the sake of a second copy, and still gives a third node a vote. To add a voter, the online standby with
-//     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted.
+//     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted. A standby at
+//     the address of a dead voter is promoted only after that voter has been removed or demoted.
 //  6. Voters change one at a time: a learner (a new etcd member without a vote) is promoted or demoted before
 //     the next change starts. A node whose etcd does not run (`unfit`) is demoted, skipped and not counted in
 //     rule 5 until it reports otherwise.

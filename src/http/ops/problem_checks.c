@@ -486,7 +486,8 @@ static void check_nodes(struct problem_checks *checks) {
     (void)snprintf(cause + end, sizeof cause - end, " %s not responded", count == 1 ? "has" : "have");
     bool offline = has_lasted(checks, LISTED_OFFLINE, count > 0, CLUSTER_DELAY_MS);
     report(LISTED_OFFLINE, offline && !is_ignored(checks, LISTED_OFFLINE), cause,
-           "start the node; if it is lost for good, run herald cluster remove NODE" LISTED_AS_ADMIN);
+           "start the node; if it is lost for good, first add its replacement, and then run herald cluster "
+           "remove NODE" LISTED_AS_ADMIN);
 }
 
 static void check_two_nodes(struct problem_checks *checks) {

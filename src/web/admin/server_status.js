@@ -31,7 +31,7 @@ function trouble(cluster) {
       spare > 0
         ? "The cluster still works."
         : `The cluster still works. If ${listed(there)} also fails, accounts become read-only.`,
-      "Check that the machine is on, and run systemctl start herald there. If it is permanently lost, remove it here and add a new node.",
+      "Check that the machine is on, and run systemctl start herald there. If it is permanently lost, first add a new node, and then remove the lost one here.",
     ];
   }
   return spare > 0

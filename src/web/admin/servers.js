@@ -61,6 +61,7 @@ function remove(herald, who, close) {
   const dialog = box(
     `Remove ${who}?`,
     make("p", {}, "The node stops voting and replicating. Its copy of the database stays on its disk."),
+    make("p", {}, "To replace this node, add the new node first. Otherwise a healthy node can lose its vote."),
     when(
       destructive(
         form(

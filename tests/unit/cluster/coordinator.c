@@ -336,6 +336,31 @@ static void rule_7_who_is_away_for_long_is_replaced(void **state) {
     assert_int_equal(whose, 4);
 }
 
+static void rule_5_a_replacement_waits_until_its_address_is_free_in_etcd(void **state) {
+    (void)state;
+    struct world world = {.policy = {.voters = 5, .replace_after_ms = 60000}};
+    struct roster_member *nodes = world.roster.members;
+    unsigned whose;
+    for (unsigned rank = 1; rank <= 5; rank++) {
+        add(&world, rank, rank <= 3 ? ROSTER_VOTER : ROSTER_STANDBY);
+        nodes[rank - 1].etcd = rank <= 3 ? rank : 0;
+        snprintf(nodes[rank - 1].address, ROSTER_ADDRESS, "10.0.0.%u:3782", rank == 4 ? 2 : rank);
+    }
+    pass(&world, 10000, 2);
+    coordinates(&world, 1);
+    assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_ADD);
+    assert_int_equal(whose, 5);
+    nodes[4].role = ROSTER_VOTER;
+    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
+    pass(&world, 70000, 2);
+    assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
+    assert_int_equal(whose, 2);
+    nodes[1].role = ROSTER_STANDBY;
+    nodes[1].etcd = 0;
+    assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_ADD);
+    assert_int_equal(whose, 4);
+}
+
 static struct etcd_holding holds(uint64_t etcd, uint64_t compacted, uint32_t hash) {
     return (struct etcd_holding){etcd, true, {.revision = 9, .compacted = compacted, .hash = hash}};
 }
@@ -508,6 +533,7 @@ int main(void) {
         cmocka_unit_test(rule_6_whose_etcd_does_not_run_holds_up_nobody),
         cmocka_unit_test(rule_6_who_was_slow_as_a_voter_is_counted_until_it_reports_as_a_standby),
         cmocka_unit_test(rule_7_who_is_away_for_long_is_replaced),
+        cmocka_unit_test(rule_5_a_replacement_waits_until_its_address_is_free_in_etcd),
         cmocka_unit_test(rule_8_the_odd_one_stands_against_most),
         cmocka_unit_test(rule_8_whose_etcd_differs_begins_anew),
         cmocka_unit_test(rule_5_the_last_of_it_is_kept),

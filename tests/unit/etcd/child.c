@@ -330,6 +330,27 @@ static void one_that_always_ends_is_given_up_and_tried_all_the_same(void **state
     keep_ready(keep);
 }
 
+// A removed etcd cannot exit while one of its requests waits for a machine that has lost power.
+static void an_etcd_that_reports_its_removal_is_killed(void **state) {
+    struct keep *keep = *state;
+    char path[200];
+    pid_t pid;
+    snprintf(path, sizeof path, "%s/program", keep->machine.scratch.root);
+    int fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0700);
+    assert_true(
+        dprintf(fd,
+                "#!/bin/sh\n[ \"$1\" = --version ] || echo '{\"level\":\"warn\",\"msg\":\"server error\","
+                "\"error\":\"the member has been permanently removed from the cluster\"}' >&2\n"
+                "exec %s \"$@\"\n",
+                machine_need()) > 0);
+    close(fd);
+    keep->settings.program = path;
+    keep_open(keep);
+    keep_until(keep, CHILD_REMOVED);
+    assert_string_equal(child_why(keep->child), "this node's etcd was removed from the cluster");
+    assert_false(runs(keep, &pid));
+}
+
 // One that has lost its log must not found a cluster of its own.
 static void it_founds_once(void **state) {
     struct keep *keep = *state;
@@ -438,6 +459,7 @@ int main(void) {
         STORY(a_damaged_folder_is_told),
         STORY(one_that_is_killed_is_started_again_however_often),
         STORY(one_that_always_ends_is_given_up_and_tried_all_the_same),
+        STORY(an_etcd_that_reports_its_removal_is_killed),
         STORY(it_founds_once),
         STORY(a_program_that_goes_away_is_missed),
         STORY(one_of_another_series_is_not_started),

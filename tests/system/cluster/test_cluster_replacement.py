@@ -1,0 +1,76 @@
+"""Replacing a machine leaves the other nodes alone: the replacement joins first, and the dead node is removed afterwards."""
+
+import shutil
+
+import pytest
+from herald_harness import eventually
+from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
+from herald_harness.cluster_admin import addresses, at_home, await_status, remove
+from herald_harness.faults import Spread
+from herald_harness.network import network
+
+pytestmark = needs_etcd
+
+
+def find_coordinator(cluster):
+    name = eventually(lambda: cluster.status()["coordinator"], "the cluster has a coordinator")
+    return name, cluster.number_of(name)
+
+
+def new_token(cluster):
+    """The command fails during an election."""
+    number = cluster.members.index(cluster.living()[0])
+    token = eventually(lambda: at_home(cluster, number, "token").stdout, "a node creates a token")
+    file = cluster.folder / "replacement.token"
+    file.touch(0o600)
+    file.write_text(token, encoding="utf-8")
+    return file
+
+
+def finish_replacement(cluster, dead, healthy):
+    remove(cluster, dead)
+    cluster.await_voters(3)
+    cluster.await_ready()
+    assert len(addresses(cluster)) == 3
+    for node in healthy:
+        assert node.count_log("now a standby") == node.count_log("abandoning this node's etcd") == 0, node.log_text()
+
+
+def test_a_machine_that_lost_its_data_rejoins_at_its_own_address(cluster):
+    dead, number = find_coordinator(cluster)
+    cluster.kill(number)
+    shutil.rmtree(cluster.options[number]["data"])
+    healthy = cluster.living()
+    cluster.back(number, join_file=new_token(cluster))
+    hint = f"s4 has joined at this address; run herald cluster remove {dead}"
+    eventually(lambda: hint in at_home(cluster, number, "status").stdout, lambda: at_home(cluster, number, "status").stdout)
+    assert at_home(cluster, number, "status").stdout.count("has joined") == 1
+    finish_replacement(cluster, dead, healthy)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("address", ["new", "own"])
+def test_a_coordinator_without_power_is_replaced_at_once(start, tmp_path, address):
+    with network(4) as machines:
+        cluster = Spread.founded(start, tmp_path, machines[:3])
+        cluster.machines = machines
+        dead, number = find_coordinator(cluster)
+        machines[number].pull()
+        cluster.kill(number)
+        healthy, writer = cluster.living(), Writer(cluster, "user")
+        writer.start()
+        if address == "own":
+            machines[3].readdress(machines[number].address)
+        new = cluster.join(new_token(cluster))
+        finish_replacement(cluster, dead, healthy)
+        made = writer.stop()
+        cluster.kill(cluster.members.index(healthy[0]))  # The remaining node needs the replacement's vote.
+        eventually(lambda: ask(new, "POST", "/v1/identities", {"login": "last"})[0] in (201, 409), "writes resume")
+        assert made and all(ask(new, "GET", f"/v1/identities?login={login}")[0] == 200 for login in made)
+
+
+@pytest.mark.long
+def test_the_status_advises_to_add_the_replacement_first(start, tmp_path):
+    cluster = Cluster.of_three(start, tmp_path)
+    cluster.kill(2)
+    await_status(cluster, 0, "first add its replacement, and then run herald cluster remove NODE")
