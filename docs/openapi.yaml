@@ -2066,6 +2066,10 @@ paths:
         Returns the nodes of the cluster in the order in which they joined, as this node sees them.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
+        - name: election
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add what decides the election of the coordinator."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -7995,6 +7999,10 @@ components:
         http: {type: string, description: "The HOST:PORT of the HTTP API. Empty if it is disabled."}
         stream: {type: string, description: "The HOST:PORT of the stream protocol."}
         version: {type: string}
+        fitness:
+          type: string
+          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.
+          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, wrong_clock]
         trouble: {type: string, description: "A problem with this node and its remedy. Absent if there is none."}
     Servers:
       type: object

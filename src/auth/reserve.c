@@ -13,6 +13,7 @@
 #include "auth/desk_private.h"
 
 #include "base/clock.h"
+#include "cluster/log/propose_health.h"
 #include "store/directory/reserved.h"
 
 #include <stdlib.h>

@@ -273,7 +273,7 @@ static const struct route routes[] = {
      .about = "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
      .gives = "200 Load"},
     {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
-     .operation = "getCluster", .tag = "cluster", .summary = "Get the cluster status",
+     .query = "election", .operation = "getCluster", .tag = "cluster", .summary = "Get the cluster status",
      .about = "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
      .gives = "200 Cluster,404"},
     {METHOD_POST, "/v1/cluster/tokens", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = cluster_token,

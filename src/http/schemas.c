@@ -448,6 +448,11 @@ const char *const core_schemas[] = {
     "        http: {type: string, description: \"The HOST:PORT of the HTTP API. Empty if it is disabled.\"}",
     "        stream: {type: string, description: \"The HOST:PORT of the stream protocol.\"}",
     "        version: {type: string}",
+    "        fitness:",
+    "          type: string",
+    "          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.",
+    ("          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, "
+     "wrong_clock]"),
     ("        trouble: {type: string, description: \"A problem with this node and its remedy. Absent if "
      "there is none.\"}"),
     "    Servers:",

@@ -8,6 +8,7 @@
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "cluster/log/propose.h"
+#include "cluster/log/propose_health.h"
 #include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"

@@ -70,6 +70,13 @@ static int add_replacement(struct buf *line, const struct value *cluster, const 
     return 0;
 }
 
+// The other reasons for which a node is unfit are in its field `trouble`.
+static int add_recovery(struct buf *line, const struct value *member) {
+    if (!str_equal_text(value_member_text(member, "fitness"), "recovering") || is_away(member)) return 0;
+    return buf_append_text(
+        line, "\n    this node was unfit within the last minute, so elections prefer the other nodes");
+}
+
 static int add_member(struct buf *line, const struct value *member) {
     struct str state = value_member_text(member, "state"), role = value_member_text(member, "role");
     return plain_append(line, value_member_text(member, "name")) ||
@@ -77,7 +84,7 @@ static int add_member(struct buf *line, const struct value *member) {
                       role.len ? role.ptr : "") ||
            plain_append_after(line, "clock ", value_member_text(member, "clock")) ||
            add_lag(line, value_member_text(member, "lag_ms")) || add_address(line, member) ||
-           add_trouble(line, member);
+           add_trouble(line, member) || add_recovery(line, member);
 }
 
 int cluster_write(const struct value *cluster, struct buf *out) {
@@ -111,14 +118,27 @@ void cluster_warn_of_two_nodes(const struct value *cluster) {
     buf_free(&name);
 }
 
-static enum exits status(struct api *api) {
+enum exits cluster_read(struct api *api, bool with_election, const struct value **cluster) {
     struct ask ask;
+    enum exits outcome = EXIT_DONE;
+    *cluster = NULL;
+    if (with_election) {
+        api_fill(api, &ask, "GET", CLUSTER "?election=true", (struct str){0});
+        outcome = exchange_try_send(api, &ask, cluster);
+    }
+    if (outcome == EXIT_DONE && *cluster == NULL) {
+        api_fill(api, &ask, "GET", CLUSTER, (struct str){0});
+        outcome = exchange_send(api, &ask, cluster);
+    }
+    if (outcome == EXIT_DONE) known_nodes_take(api, *cluster, ask.server);
+    return outcome;
+}
+
+static enum exits status(struct api *api) {
     struct buf lines = {0};
     const struct value *cluster;
-    api_fill(api, &ask, "GET", CLUSTER, (struct str){0});
-    enum exits outcome = exchange_send(api, &ask, &cluster);
+    enum exits outcome = cluster_read(api, !api->args->json, &cluster);
     if (outcome != EXIT_DONE) return outcome;
-    known_nodes_take(api, cluster, ask.server);
     if (api->args->json) return output_json(api->parser, cluster);
     outcome = output_line(&lines, cluster_write(cluster, &lines));
     cluster_warn_of_two_nodes(cluster);

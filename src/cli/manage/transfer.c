@@ -35,24 +35,29 @@ static const struct value *find_member(const struct value *cluster, const char *
     return member;
 }
 
+// Returns why the node cannot become the coordinator now, or NULL. An older server reports no fitness.
+static const char *find_obstacle(const struct value *member) {
+    struct str state = value_member_text(member, "state"), fitness = value_member_text(member, "fitness");
+    if (member == NULL) return "is not in the cluster; herald cluster status lists the nodes";
+    if (str_equal_text(state, "away")) return "is offline; only an online node can be the coordinator";
+    if (str_equal_text(state, "joining")) return "has not caught up yet; try again later";
+    if (str_equal_text(state, "coordinator") || fitness.len == 0 || str_equal_text(fitness, "fit"))
+        return NULL;
+    return str_equal_text(fitness, "recovering") ? "was unfit within the last minute; try again later"
+                                                 : "is unfit; herald cluster status gives the reason";
+}
+
 static enum exits look(struct transfer *transfer) {
-    struct ask ask;
-    api_fill(transfer->api, &ask, "GET", "/v1/cluster", (struct str){0});
-    enum exits outcome = api_ask(transfer->api, &ask);
-    const struct value *cluster = outcome == EXIT_DONE ? api_value(transfer->api, &ask) : NULL;
+    const struct value *cluster;
+    enum exits outcome = cluster_read(transfer->api, true, &cluster);
     const struct value *member = find_member(cluster, transfer->name);
-    struct str state = value_member_text(member, "state");
     bool led = transfer->leads;
     transfer->absent = cluster && !member;
     transfer->leads = str_equal_text(value_member_text(cluster, "coordinator"), transfer->name);
     // The vote stays where it is, so the admin may still be unable to stop the former coordinator.
     if (transfer->leads && !led) cluster_warn_of_two_nodes(cluster);
-    transfer->why = !member ? "is not in the cluster; herald cluster status lists the nodes"
-                    : str_equal_text(state, "away") ? "is offline; only an online node can be the coordinator"
-                    : str_equal_text(state, "joining") ? "has not caught up yet; try again later"
-                                                       : NULL;
-    ask_fini(&ask);
-    return outcome == EXIT_DONE && !cluster ? EXIT_REFUSED : outcome;
+    transfer->why = find_obstacle(member);
+    return outcome;
 }
 
 // Waits until the node is the coordinator (if `role` is set) or is able to become the coordinator. A busy

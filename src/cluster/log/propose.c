@@ -213,6 +213,8 @@ static void checkpoint(struct proposer *proposer) {
     bool failed = store_checkpoint(proposer->replica.store, WAL_MAX, &err) != 0;
     const char *trouble = proposer_lasting_trouble(proposer, now_us() / 1000);
     note_health(proposer, failed ? err.text : trouble);
+    const struct replica *replica = &proposer->replica;
+    proposer->database_fails = failed || replica->failing || replica->unsynced || replica->stopped;
 }
 
 // One step in a turn, so that nobody waits for more than that.

@@ -160,11 +160,6 @@ struct watch *proposer_watch(struct proposer *proposer, struct mailbox *mailbox,
 // On the mailbox's thread, before the mailbox is closed: no callback follows. NULL is fine.
 void proposer_unwatch(struct proposer *proposer, struct watch *watch);
 
-// Returns what prevents writes, such as a full disk, or an empty text. An error of etcd appears only after at least a
-// second. On an idle node, only member_say_trouble reports that etcd does not respond. Any thread may call this.
-void proposer_trouble(struct proposer *proposer, char *text, size_t capacity);
-// Returns how long the storage thread has spent on its current work, or 0 if it is idle. Any thread may call this.
-uint64_t proposer_busy_ms(struct proposer *proposer);
 // The roll becomes that of an image (store/backup/image.h). Any thread but the storage thread; waits for the end.
 int proposer_take_image(struct proposer *proposer, const char *path, struct err *err);
 typedef int writer_work(void *context, struct store *writer, struct err *err);

@@ -41,9 +41,10 @@ struct proposer {
     char trouble[240];
     char older[PROPOSER_WHY]; // names the node that limits `level`; empty if there is none or it is unknown
     bool closing, news;
-    atomic_bool congested;     // a copy of queue_is_congested
-    atomic_bool lifts_rates;   // see proposer_lift_rates
-    atomic_bool holds_private; // see proposer_hold_private
+    atomic_bool database_fails; // The last turn could not commit, sync or checkpoint.
+    atomic_bool congested;      // a copy of queue_is_congested
+    atomic_bool lifts_rates;    // see proposer_lift_rates
+    atomic_bool holds_private;  // see proposer_hold_private
     _Atomic uint8_t level;
     _Atomic bool knows_level;
     _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cluster/log/order_watch.h"
+#include "cluster/log/propose_health.h"
 #include "store/damage.h"
 
 #include <stdio.h>
@@ -114,6 +115,10 @@ void proposer_trouble(struct proposer *proposer, char *text, size_t capacity) {
     pthread_mutex_lock(&proposer->mutex);
     (void)snprintf(text, capacity, "%s", proposer->trouble);
     pthread_mutex_unlock(&proposer->mutex);
+}
+
+bool proposer_is_failing(struct proposer *proposer) {
+    return atomic_load(&proposer->database_fails) || store_trouble(proposer->replica.store) != NULL;
 }
 
 uint64_t proposer_busy_ms(struct proposer *proposer) {

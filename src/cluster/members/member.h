@@ -116,10 +116,6 @@ bool member_is_starting(struct member *member);
 // Returns true if this node has known for a minute that another node has newer data. A node that reaches no other
 // node does not know that. Returns false for NULL.
 bool member_is_stale(struct member *member);
-// Returns true if the other nodes outvote this node's system clock (member_clock.h). Returns false for NULL.
-bool member_has_wrong_clock(struct member *member);
-// Returns true if this node's disk makes writes time out while other nodes are faster. Returns false for NULL.
-bool member_is_too_slow(struct member *member);
 // Returns true if the option `survive` is set and a node is offline or was left out by a recovery, so that another part
 // of the cluster may accept writes. Returns false for NULL.
 bool member_may_be_split(struct member *member);

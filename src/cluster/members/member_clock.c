@@ -115,10 +115,10 @@ static bool choose_time(struct member *member, int64_t own_ms, uint64_t now_ms) 
     bool differs = check->offset_ms != 0 && llabs(own_ms - check->offset_ms) >= limit_ms;
     if (differs || peers.count - count_near(own_ms, peers.ms, peers.count, limit_ms) >= 2) {
         if (now_ms < check->again_ms && differs == check->overrides)
-            return atomic_load(&member->clock_outvoted);
+            return atomic_load(&member->clock.is_outvoted);
         const struct offsets fresh = ask_online_peers(member, now_ms);
         if (llabs(own_offset() - own_ms) >= CLOCKS_APART_MS) // The clock was set meanwhile.
-            return atomic_load(&member->clock_outvoted);
+            return atomic_load(&member->clock.is_outvoted);
         if (follow_majority(member, own_ms, &fresh)) return true;
         peers = reported_offsets(member, now_ms);
     }
@@ -203,12 +203,8 @@ void member_check_clocks(struct member *member, uint64_t now_ms) {
     int64_t own_ms = own_offset();
     bool is_outvoted = choose_time(member, own_ms, now_ms);
     // The health check quotes the report, which must therefore exist for as long as the flag is set.
-    if (!is_outvoted) atomic_store(&member->clock_outvoted, false);
+    if (!is_outvoted) atomic_store(&member->clock.is_outvoted, false);
     report(member, own_ms);
-    atomic_store(&member->clock_outvoted, is_outvoted);
+    atomic_store(&member->clock.is_outvoted, is_outvoted);
     confirm_time(member, now_ms);
-}
-
-bool member_has_wrong_clock(struct member *member) {
-    return member != NULL && atomic_load(&member->clock_outvoted);
 }

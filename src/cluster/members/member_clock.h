@@ -5,8 +5,8 @@
 //
 // Rules:
 //  1. A node is outvoted if at least two other nodes agree with each other, differ from its system clock by a minute,
-//     and outnumber the nodes that agree with that clock. It then uses their time and fails /health/ready. It stays
-//     ready in the roster, because replication needs no wall clock.
+//     and outnumber the nodes that agree with that clock. It then uses their time and is unfit (member_fitness.h).
+//     It stays ready in the roster, because replication needs no wall clock.
 //  2. Only direct status responses count for rule 1. An idle node's report in the roster can be minutes old.
 //  3. While two other nodes are online, a node ignores a jump of its system clock from the first moment, so that
 //     nothing expires before it has asked them.
@@ -32,6 +32,7 @@ struct clock_check {   // It starts zeroed.
     int64_t offset_ms; // of the time that this node uses, or 0 if it follows its system clock unconditionally
     uint64_t again_ms; // the earliest time for the next status requests
     bool overrides;    // This node does not use its system clock.
+    atomic_bool is_outvoted; // Rule 1 applies. Other threads read this field.
 
     // These fields are for rule 5. Other threads use the atomic ones.
     atomic_bool wants_confirmation;

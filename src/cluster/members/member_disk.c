@@ -111,10 +111,6 @@ void member_check_disk(struct member *member) {
                         !roster_has_slow_quorum(&member->view.roster);
 }
 
-bool member_is_too_slow(struct member *member) {
-    return member != NULL && member->slow.is_too_slow;
-}
-
 bool member_is_only_slow(struct member *member, struct proposer *proposer, uint64_t read_ms) {
     struct slow_disk *slow = &member->slow;
     uint64_t before = slow->applied, now_ms = clock_monotonic_ms();

@@ -21,7 +21,7 @@ struct proposer;
 struct slow_disk {             // It starts zeroed.
     struct disk_probe *probe;  // NULL until a request has been slow
     _Atomic bool is_patient;   // This node waits longer for etcd. The storage thread also reads it.
-    _Atomic bool is_too_slow;  // for member_is_too_slow
+    _Atomic bool is_too_slow;  // Its writes time out while other nodes are faster. Any thread reads it.
     unsigned late_requests;    // consecutive requests that took longer than a client waits for a write
     unsigned late_reads;       // consecutive reads of the roster that reached the usual timeout
     uint64_t delayed_until_ms; // Until then, this node waits longer because of such reads.

@@ -65,7 +65,6 @@ struct member {
     _Atomic uint64_t term,
         term_ms; // member_coordinator_term and the end of its confirmation; read without the mutex
     _Atomic uint64_t behind_ms; // a copy of lag.own.behind_ms; it is read without the mutex
-    atomic_bool clock_outvoted; // for member_has_wrong_clock, which reads it without the mutex
     bool stopping, left;        // left: this node makes no more changes to the cluster
     struct proposer *proposer;  // NULL before member_serve and after member_leave_off
     struct member_served served;
@@ -100,6 +99,7 @@ struct member {
     struct presence presence;
     struct report_lease lease;
     struct clock_check clock;
+    struct fitness_history fitness;
     struct setup_check setup;
     struct token_times tokens;
     struct member_copies copies;

@@ -16,6 +16,7 @@ static void join(char text[ROSTER_TROUBLE], struct str part) {
 void member_own_trouble(const struct member *member, char text[]) {
     text[0] = '\0';
     for (unsigned i = 0; i < TROUBLE_COUNT; i++) join(text, str_of(member->troubles[i]));
+    join(text, str_of(fitness_sentence(member->fitness.reported)));
 }
 
 // --- the list of problems ---------------------------------------------------------------------------------

@@ -37,7 +37,7 @@ enum member_trouble {
 // Sets a problem of this node, or clears it if `text` is empty. Returns true if the text changed, so that the
 // caller can log it. Call it on the cluster thread, without the mutex.
 bool member_trouble(struct member *member, enum member_trouble which, const char *text);
-// Joins all problems into `text`, which has ROSTER_TROUBLE bytes; empty if there are none.
+// Joins all problems, and the reason why this node is unfit, into `text`, which has ROSTER_TROUBLE bytes. It can be empty.
 void member_own_trouble(const struct member *member, char text[]);
 // Adds those problems, the list of problems and the state of mail to this node's report.
 void member_report_problems(struct member *member, struct roster_member *report);

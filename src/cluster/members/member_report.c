@@ -72,6 +72,8 @@ static void write_report(struct member *member, const struct roster_member *repo
 void member_send_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
     if (!own) return;
+    enum fitness current = proposer ? member_fitness(member, proposer) : FITNESS_CATCHING_UP;
+    fitness_history_note(&member->fitness, current, now_ms);
     bool slowed = member->slow.is_patient && roster_is_slowed(&member->view.roster, own);
     if (now_ms - member->last.reported_ms < (slowed ? SLOW_DISK_REPORT_MS : MEMBER_REPORT_MS)) return;
     struct roster_member now = *own;
@@ -79,6 +81,7 @@ void member_send_report(struct member *member, struct proposer *proposer, uint64
     now.wall_ms = (uint64_t)clock_system_ms();
     now.roll = member_roll(member);
     now.number = member->number;
+    now.fitness = member->fitness.reported;
     now.space = file_volume_latest().space;
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
     bool slow = member->state.votes && now_ms < member->slow.until_ms;

@@ -122,6 +122,7 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->clock = read_number(value, "clock");
     member->epoch = read_number(value, "epoch");
     member->ready = read_number(value, "ready") == 1;
+    member->fitness = fitness_parse(value_member_text(value, "fitness"));
     member->wall_ms = read_number(value, "time");
     member->unfit = read_number(value, "unfit") == 1;
     member->knows_leases = read_number(value, "leases") == 1;
@@ -309,6 +310,7 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
            write_space(&member->space, out) | write_text(out, "digest", member->roll.digest) |
            write_text(out, "http", member->http) | write_text(out, "stream", member->stream) |
            write_text(out, "server", member->server) | write_text(out, "version", member->version) |
+           write_text(out, "fitness", fitness_name(member->fitness)) |
            (member->url[0] ? write_text(out, "url", member->url) : 0) |
            (member->trouble[0] ? write_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }

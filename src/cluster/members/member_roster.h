@@ -13,6 +13,7 @@
 
 #include "base/problem_list.h"
 #include "base/secret.h"
+#include "cluster/members/member_fitness.h"
 #include "etcd/etcd.h"
 #include "store/files/file_space.h"
 #include "store/journal.h"
@@ -81,8 +82,9 @@ struct roster_member {
     uint64_t lease_term;     // etcd's Raft term in which the report got its lease; 0 if it has no lease
     bool knows_leases;       // It counts other nodes with a lease as online. Older releases do not.
     bool ready;
-    bool unfit; // its etcd should not lead, because its disk is slow or etcd is not running
-    bool odd;   // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
+    enum fitness fitness; // of its database and clock
+    bool unfit;           // its etcd should not lead, because its disk is slow or etcd is not running
+    bool odd;             // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
     char trouble[ROSTER_TROUBLE];   // its problems with the cluster and their remedies; empty if none
     int64_t problems[LISTED_COUNT]; // since when it has listed each problem, in Unix milliseconds, or 0
     struct roster_mail mail;

@@ -2,6 +2,7 @@
 #include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
+#include "http/call_read.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "http/signin/local_token.h"
@@ -39,7 +40,7 @@ static int put_text(struct buf *out, const char *name, const char *text) {
     return buf_printf(out, ",\"%s\":", name) | value_write_text(out, str_of(text));
 }
 
-static int put_member(struct buf *out, const struct member_view *view, size_t i) {
+static int put_member(struct buf *out, const struct member_view *view, size_t i, bool with_election) {
     const struct roster_member *member = &view->roster.members[i];
     const char *role = member->role == ROSTER_VOTER ? "voter" : "standby";
     return buf_printf(out, "%s{\"rank\":%u,\"clock\":%" PRIu64 ",\"lag_ms\":%" PRIu64, i > 0 ? "," : "",
@@ -48,10 +49,12 @@ static int put_member(struct buf *out, const struct member_view *view, size_t i)
            put_text(out, "state", member_state(view, i)) | put_text(out, "address", member->address) |
            put_text(out, "http", member->http) | put_text(out, "stream", member->stream) |
            put_text(out, "version", member->version) |
+           (with_election ? put_text(out, "fitness", fitness_name(member->fitness)) : 0) |
            (member->trouble[0] ? put_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }
 
-static int put_cluster(struct buf *out, const struct member_view *view, struct proposer *proposer) {
+static int put_cluster(struct buf *out, const struct member_view *view, struct proposer *proposer,
+                       bool with_election) {
     const struct roster_member *coordinator = roster_find(&view->roster, view->roster.coordinator);
     int rc = buf_printf(out, "{\"id\":\"%s\",\"epoch\":%" PRIu64 ",\"clock\":%" PRIu64 ",\"majority\":%s",
                         view->roster.journal, proposer_epoch(proposer), proposer_clock(proposer),
@@ -59,7 +62,7 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
              put_text(out, "election", view->election) |
              put_text(out, "coordinator", coordinator != NULL && view->reached ? coordinator->name : "") |
              buf_append_text(out, ",\"members\":[");
-    for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i);
+    for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i, with_election);
     rc |= buf_append_text(out, "]");
     if (view->trouble[0]) rc |= put_text(out, "trouble", view->trouble);
     return rc | buf_append_text(out, "}");
@@ -67,11 +70,13 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
 
 void cluster_get(struct call *call) {
     struct http_worker *worker = call->worker;
-    if (!is_member(call)) return;
+    bool with_election;
+    if (!is_member(call) || !call_switch(call, "election", &with_election)) return;
     struct member_view *view = malloc(sizeof *view);
     call_fresh(call);
     if (view != NULL) member_look(worker->server->member, view);
-    if (view == NULL || put_cluster(&worker->body, view, worker->proposer) != 0) call->conn->doomed = true;
+    if (view == NULL || put_cluster(&worker->body, view, worker->proposer, with_election) != 0)
+        call->conn->doomed = true;
     free(view);
     call_json(call, 200);
 }

@@ -2,6 +2,7 @@
 #include "http/handlers.h"
 
 #include "base/text.h"
+#include "cluster/log/propose_health.h"
 #include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -118,17 +119,18 @@ static enum problem find_obstacle(struct http_worker *worker, char detail[DETAIL
     if (trouble != NULL)
         return tell(detail, PROBLEM_STORAGE, trouble, ": reads work, but writes are rejected");
     if (worker->server->member == NULL && store_is_damaged(store)) return PROBLEM_COUNT;
+    enum fitness fitness = member_fitness(worker->server->member, worker->proposer);
+    if (member_say_trouble(worker->server->member, detail) || fitness == FITNESS_WRONG_CLOCK ||
+        fitness == FITNESS_SLOW_DISK)
+        return PROBLEM_STORAGE;
+    if (fitness == FITNESS_HUNG) return tell(detail, PROBLEM_STORAGE, fitness_sentence(fitness), "");
     // A node retries by itself, so its error is current. Only the log has the error, because it may name files.
-    bool is_unfit =
-        member_has_wrong_clock(worker->server->member) || member_is_too_slow(worker->server->member);
-    if (member_say_trouble(worker->server->member, detail) || is_unfit) return PROBLEM_STORAGE;
     if (worker->server->member != NULL) proposer_trouble(worker->proposer, why, sizeof why);
     if (why[0] && strstr(detail, STORE_DAMAGED) != NULL) return PROBLEM_STORAGE;
-    if (why[0])
+    if (why[0] || fitness == FITNESS_FAILING)
         return tell(detail, PROBLEM_STORAGE,
                     "writes are currently rejected; see the server log for the cause", "");
-    if (!proposer_is_current(worker->proposer) || !proposer_knows_level(worker->proposer) ||
-        member_is_stale(worker->server->member))
+    if (fitness != FITNESS_FIT || !proposer_knows_level(worker->proposer))
         return tell(detail, PROBLEM_STORAGE, "this node is catching up with the cluster", "");
     return PROBLEM_COUNT;
 }

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/size_text.h"
 #include "base/two_nodes.h"
+#include "cluster/log/propose_health.h"
 #include "cluster/log/propose_space.h"
 #include "cluster/members/member.h"
 #include "http/server_private.h"
@@ -35,7 +36,6 @@
 #define MESSAGE_SPACE    (UINT64_C(64) << 10) // With less spare disk space, even short messages are refused.
 #define CLUSTER_DELAY_MS 10000                // An election or the restart of a node takes less time.
 #define DEFERRAL_MS      (15 * 60 * 1000)     // Greylisting takes less time.
-#define HUNG_MS          10000                // No commit on a working disk takes this long.
 #define PUSH_OUTAGE_MS   10000                // A push has had four attempts by then.
 #define PROGRESS_MS      60000                // between two log lines about a removal
 #define CLOCK_LEAD_MS    10000
@@ -345,7 +345,8 @@ static void check_writes(struct problem_checks *checks) {
     if (disk != NULL || volume != VOLUME_USABLE) checks->excused_failures = failures;
     bool fails = why[0] != '\0' && failures != checks->excused_failures;
     if (checks->view != NULL) {
-        bool stalls = why[0] != '\0' || !proposer_is_current(proposer) || !proposer_knows_level(proposer);
+        bool stalls = why[0] != '\0' || !proposer_is_current(proposer) || !proposer_knows_level(proposer) ||
+                      member_is_stale(checks->server->member);
         fails =
             has_lasted(checks, LISTED_WRITES, stalls && !problem_list_has(LISTED_QUORUM), CLUSTER_DELAY_MS);
     }
@@ -354,11 +355,7 @@ static void check_writes(struct problem_checks *checks) {
     else if (disk != NULL)
         problem_list_set(LISTED_WRITES, disk,
                          "make the disk of the data directory writable, and free space on it");
-    else if (proposer_busy_ms(proposer) >= HUNG_MS && volume == VOLUME_HUNG)
-        problem_list_set(LISTED_WRITES,
-                         "a write has not finished for ten seconds, and the folder files does not respond",
-                         volume_remedies[VOLUME_HUNG]);
-    else if (proposer_busy_ms(proposer) >= HUNG_MS)
+    else if (proposer_busy_ms(proposer) >= FITNESS_HUNG_MS)
         problem_list_set(
             LISTED_WRITES, "a write to the database or to an uploaded file has not finished for ten seconds",
             "check whether the disk of the data directory or of its folder files hangs or is overloaded");

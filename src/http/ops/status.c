@@ -37,7 +37,8 @@ static void put_problem(struct json_writer *json, const struct listed_problem *p
 // release reports only that text.
 static void put_problems_of(struct json_writer *json, const struct roster_member *node) {
     const uint64_t described = LISTED_BIT(LISTED_CLUSTER) | LISTED_BIT(LISTED_DAMAGE) |
-                               LISTED_BIT(LISTED_CLOCK_SKEW) | LISTED_BIT(LISTED_SLOW_DISK);
+                               LISTED_BIT(LISTED_CLOCK_SKEW) | LISTED_BIT(LISTED_SLOW_DISK) |
+                               (fitness_sentence(node->fitness)[0] != '\0' ? LISTED_BIT(LISTED_WRITES) : 0);
     bool unnamed = node->trouble[0] != '\0';
     for (enum listed_id id = 0; id < LISTED_COUNT; id++)
         if ((LISTED_BIT(id) & described) != 0 && node->problems[id] != 0) unnamed = false;

@@ -47,7 +47,7 @@ class Perishables:
         assert node.verify(self.tokens["id_token"])
 
 
-def test_a_coordinator_with_a_wrong_clock_is_not_ready_and_expires_nothing(cluster):
+def test_a_coordinator_with_a_wrong_clock_is_not_ready_is_replaced_and_expires_nothing(cluster):
     assert cluster.elect("chain s1").status == 201
     wrong, perishables = cluster.members[0], Perishables(cluster)
     eventually(lambda: cluster.status()["coordinator"] == "s1", "the first node coordinates")
@@ -57,6 +57,7 @@ def test_a_coordinator_with_a_wrong_clock_is_not_ready_and_expires_nothing(clust
     for node in cluster.members[1:]:
         await_health(node, 200, "the clock of s1 is more than 10 seconds ahead")
     perishables.check(wrong)
+    eventually(lambda: cluster.status()["coordinator"] == "s2", "a node with the right time coordinates")
     assert [report["ready"] for report in reports(wrong)] == [1, 1, 1]
     cluster.clocks[0].jump(0)
     await_health(wrong, 200)
