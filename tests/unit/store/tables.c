@@ -102,6 +102,8 @@ static const struct account_table {
     {"annotations", UPDATES, DELETES,
      .remains = "A pin on another user's message belongs to its room, and keeps the number of the account.",
      .not_exported = "A pin belongs to its room."},
+    {"apps", NOTHING, NOTHING,
+     .remains = "An application keeps the UUID of the account as which it acts, until an admin changes it."},
     {"attributes", DELETES, NOTHING},
     {"avatars", DELETES, NOTHING, .not_exported = "The export has the image, from `files`."},
     {"blocks", DELETES, NOTHING},
@@ -150,7 +152,6 @@ static const struct account_table {
 
 // These patterns name all other tables. The two search indexes follow `found` and `messages`.
 static const char *const other_tables[] = {
-    "apps",
     "deleted_files",
     "found_*",
     "general",
