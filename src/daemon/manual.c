@@ -112,12 +112,11 @@ static const char *const more[OPTION_COUNT] = {
         "`smtp_password_file` and `join_file`. Do not set both `secret` and `secret_file` in the same source "
         "(flags, "
         "environment or file).",
-    [OPTION_join_file] = "Keep this option on every node, also after you have deleted the file. A node "
-                         "ignores a missing or empty "
-                         "file. Any other server then refuses to start, so a node that has lost its data "
-                         "cannot create a second "
-                         "cluster. Only a database that `herald restore` has just produced creates a cluster "
-                         "despite the option.",
+    [OPTION_join_file] =
+        "Keep this option on every node, also after you have deleted the file. A node ignores a missing or "
+        "empty file. Any other server then refuses to start, so a node that has lost its data cannot create "
+        "a second cluster. Only a database that `herald restore` has just produced creates a cluster despite "
+        "the option.",
     [OPTION_connect] =
         "Give several on separate lines or separated by commas. The first server that responds becomes the "
         "parent. After losing the link, the server retries from the top of the list, with a backoff of up to "

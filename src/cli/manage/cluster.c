@@ -328,8 +328,7 @@ static const struct cli_row subcommands[] = {
              "use an admin's --user. An admin token works only while no application exists."},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
      .more = "The node keeps its copy of the database and stops. To replace a node, add the new node first, "
-             "because "
-             "two nodes have only one voter.\n" NEEDS_ADMIN},
+             "because two nodes have only one voter.\n" NEEDS_ADMIN},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,
      .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "

@@ -14,8 +14,7 @@ static void report(const struct args *args, const char *directory, const char *f
         say("that folder keeps messages and accounts that are deleted later, so remove it when you no longer "
             "need it");
         say("uploaded files stay in %s/files; the server deletes those that only the old database names "
-            "after "
-            "30 days",
+            "after 30 days",
             directory);
     }
     say("to join a cluster, run herald cluster token on one of its nodes, save the token in this server's "

@@ -12,8 +12,8 @@
 #define PROBE_PAUSE_MS 2000u
 #define ROUND_PAUSE_MS 60000u
 #define PROBE_FAILURES 4u
-#define DIFFERENCE_MS                                                                                        \
-    10000u // A starting node reports its mail settings sooner, and a scripted change reaches every node.
+// A starting node reports its mail settings sooner than this, and a scripted change reaches every node sooner.
+#define DIFFERENCE_MS 10000u
 
 const struct roster_member *member_find_remote(const struct roster *roster) {
     for (size_t i = 0; i < roster->count; i++)
@@ -126,7 +126,7 @@ static bool has_other_url(const struct roster_member *own, const struct roster_m
 }
 
 // The reports say only whether mail is configured, so no credential leaves its machine.
-static bool has_mail_unlike(const struct roster_member *own, const struct roster_member *other) {
+static bool has_mail_only_there(const struct roster_member *own, const struct roster_member *other) {
     return own->ready && own->mail.mailer == ROSTER_MAILER_OFF && other->mail.mailer != ROSTER_MAILER_OFF;
 }
 
@@ -144,7 +144,8 @@ static const struct roster_member *find_different(const struct member *member, r
 }
 
 static bool has_lasted(const struct roster_member *different, uint64_t *since_ms, uint64_t now_ms) {
-    if (different == NULL || *since_ms == 0) *since_ms = different != NULL ? now_ms : 0;
+    if (different == NULL) *since_ms = 0;
+    if (different != NULL && *since_ms == 0) *since_ms = now_ms;
     return different != NULL && now_ms - *since_ms >= DIFFERENCE_MS;
 }
 
@@ -162,7 +163,7 @@ static void check_urls(struct member *member) {
 }
 
 static void check_mail(struct member *member, uint64_t now_ms) {
-    const struct roster_member *other = find_different(member, has_mail_unlike);
+    const struct roster_member *other = find_different(member, has_mail_only_there);
     char text[ROSTER_TROUBLE] = "";
     if (has_lasted(other, &member->setup.mail_ms, now_ms))
         (void)snprintf(text, sizeof text,
@@ -177,7 +178,7 @@ static void check_versions(struct member *member, uint64_t now_ms) {
     char text[ROSTER_TROUBLE] = "";
     if (has_lasted(other, &member->setup.version_ms, now_ms))
         (void)snprintf(text, sizeof text,
-                       "%s runs Herald %s and this node runs %s, so the newer release's features are off: "
+                       "%s runs Herald %s and this node runs %s, so new features may be off: "
                        "upgrade and restart every node",
                        other->name, other->version, member->settings.version);
     (void)member_trouble(member, TROUBLE_VERSION, text);

@@ -446,8 +446,8 @@ int member_start(struct member *member, struct err *err) {
     bool is_new = !member_is_there(settings->data), has_token = settings->token && settings->token[0];
     choose_address(member);
     if (member_check_address(member, err) != 0) return -1;
-    if (is_new && !has_token && member_check_etcd(member, err) != 0)
-        return -1; // fail before creating any files
+    // A new cluster with an unsupported etcd must fail before it creates any files.
+    if (is_new && !has_token && member_check_etcd(member, err) != 0) return -1;
     if (enter(member, is_new && has_token, err) != 0 ||
         state_read(member->home, member->parser, &member->state, err) != 0)
         return -1;
