@@ -1,9 +1,11 @@
 """Backups with uploaded files: the commands, the route, the schedule, and disks that are too small."""
 
+import contextlib
 import fcntl
 import os
 import shutil
 import signal
+import sqlite3
 import subprocess
 import uuid
 
@@ -13,7 +15,7 @@ from herald_harness.avatars import avatar_path, png
 from herald_harness.backups import backup_problem, restore, uploader
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
-from herald_harness.earlier import LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, earlier
+from herald_harness.earlier import LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, earlier
 from herald_harness.files import bytes_on_disk, contents, path_on_disk
 from herald_harness.places import Tmpfs, Volume, need_root
 
@@ -146,15 +148,22 @@ def test_the_released_command_saves_a_backup_with_files(start, home, tmp_path):
     assert (tmp_path / "restored" / "files" / picture).read_bytes() == PICTURE
 
 
+def schema_of(data):
+    with contextlib.closing(sqlite3.connect(f"file:{data}/state.db?mode=ro", uri=True)) as database:
+        return database.execute("PRAGMA user_version").fetchone()[0]
+
+
 @pytest.mark.long
-@pytest.mark.parametrize("release", [LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18], ids=["0.1.0b", "0.1.0c", "0.2.0", "0.3.0"])
+@pytest.mark.parametrize("release", [LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23],
+                         ids=["0.1.0b", "0.1.0c", "0.2.0", "0.3.0", "0.4.0"])
 def test_the_backup_of_every_release_restores(start, home, tmp_path, monkeypatch, release):
     with monkeypatch.context() as patch:
         patch.setenv("HERALDD", str(earlier(release)))
         old = start(data=tmp_path / "old")
     user = old.register()
     back_up(home, old, tmp_path / "old.backup")
-    assert "migrated the restored database" in restore(home, tmp_path / "old.backup", tmp_path / "restored")
+    printed = restore(home, tmp_path / "old.backup", tmp_path / "restored")
+    assert ("migrated the restored database" in printed) == (schema_of(tmp_path / "old") < schema_of(start().directory))
     assert start(data=tmp_path / "restored").lets_in(*user)
 
 
