@@ -14,9 +14,10 @@ foreach shell, place : completions
 endforeach
 
 conf = get_option('prefix') / get_option('sysconfdir') / 'herald/herald.conf'
+# The package's postinst copies this file, so it cannot be in share/doc, which slim systems omit.
 custom_target('herald.conf', command: [tables, 'conf'], capture: true, output: 'herald.conf',
-  install: true, install_dir: share / 'doc/herald/examples')
-meson.add_install_script('installed', conf, get_option('prefix') / share / 'doc/herald/examples/herald.conf')
+  install: true, install_dir: share / 'herald')
+meson.add_install_script('installed', conf, get_option('prefix') / share / 'herald/herald.conf')
 
 # These files go in prefix/lib even if libraries go elsewhere: see systemd(1) and sysusers.d(5).
 units = {

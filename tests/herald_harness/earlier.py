@@ -1,8 +1,10 @@
-"""Builds the programs of a recorded release from the git history, for tests of upgrades."""
+"""Builds the programs or the Debian package of a recorded release from the git history, for tests of upgrades."""
 
 import fcntl
+import os
 import shutil
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -19,19 +21,39 @@ LEVEL_23 = "bbf802a293650df3e62821c181e62fc064db1c47"  # Release 0.4.0 knows bat
 
 def earlier(commit: str, name: str = "heraldd") -> Path:
     """Returns the path of that commit's heraldd or herald. The first call builds it in build-COMMIT, and later calls reuse it."""
+    def build(source: Path) -> Path:
+        subprocess.run(["meson", "setup", "build", "--buildtype=plain"], cwd=source, check=True)
+        subprocess.run(["ninja", "-C", "build", name], cwd=source, check=True)
+        return source / "build" / name
+    return _built_once(commit, name, build)
+
+
+def earlier_package(commit: str) -> Path:
+    """Returns the path of the package herald, as that commit's scripts/package builds it, but without optimization."""
+    def build(source: Path) -> Path:
+        (source / "scripts/release").write_text("--buildtype=plain\n")
+        cheap = {"DEB_BUILD_OPTIONS": "noopt noautodbgsym", "DEB_CFLAGS_APPEND": "-g0", "XZ_OPT": "-0"}
+        subprocess.run(["scripts/package", "--here"], cwd=source, env=os.environ | cheap, check=True)
+        return next((source / "build/packages").glob("herald_*.deb"))
+    return _built_once(commit, "herald.deb", build)
+
+
+def _built_once(commit: str, name: str, build: Callable[[Path], Path]) -> Path:
     assert any(commit.startswith(recording.name) for recording in RELEASED.iterdir()), \
         f"upgrade tests start from recorded releases only, and tests/released has no recording of {commit}"
     folder = ROOT / f"build-{commit[:7]}"
-    program = folder / name
+    result, source = folder / name, folder / "source"
     folder.mkdir(exist_ok=True)
     with open(folder / "lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not program.exists():
-            _build(commit, folder / "source", program)
-    return program
+        if not result.exists():
+            _check_out(commit, source)
+            build(source).rename(result)
+            shutil.rmtree(source)
+    return result
 
 
-def _build(commit: str, source: Path, program: Path) -> None:
+def _check_out(commit: str, source: Path) -> None:
     if not shutil.which("git"):
         pytest.skip(f"git is not installed, so commit {commit[:7]} cannot be built")
     # The tests may run as another user than the owner of the clone.
@@ -42,7 +64,3 @@ def _build(commit: str, source: Path, program: Path) -> None:
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir()
     subprocess.run(["tar", "-x"], input=archive.stdout, cwd=source, check=True)
-    subprocess.run(["meson", "setup", "build", "--buildtype=plain"], cwd=source, check=True)
-    subprocess.run(["ninja", "-C", "build", program.name], cwd=source, check=True)
-    (source / "build" / program.name).rename(program)
-    shutil.rmtree(source)

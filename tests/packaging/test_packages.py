@@ -69,6 +69,10 @@ def test_a_program_finds_the_library_that_meson_has_installed(plain, tmp_path):
         (root / conf).write_text("max_message = 2MiB")
         shell("chroot", root, "sh", "-ec", install)
         assert (root / conf).read_text() == "max_message = 2MiB"
+        (root / conf).unlink()
+        (root / conf).symlink_to("/mnt/unmounted/herald.conf")
+        shell("chroot", root, "sh", "-ec", install)
+        assert (root / conf).is_symlink()
         return shell("chroot", root, "sh", "-ec", BUILD)
     assert in_a_copy(tmp_path, body) == VERSION
 

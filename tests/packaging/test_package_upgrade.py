@@ -1,0 +1,165 @@
+"""Installing and upgrading the Debian package asks nothing, and never changes an existing herald.conf."""
+
+import shutil
+import subprocess
+
+import pytest
+from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier_package
+from herald_harness.machine import Machine, need_root
+
+CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
+RELEASES = {"0.3.0": LEVEL_18, "0.4.0": LEVEL_23}
+each_release = pytest.mark.parametrize("release", RELEASES)
+
+
+def write_next_package(current, result, folder):
+    """Imitates a later release, which has another option."""
+    subprocess.run(["dpkg-deb", "--raw-extract", current, folder], check=True)
+    subprocess.run(["sed", "-i", "s/^Version: .*/&+next/", folder / "DEBIAN/control"], check=True)
+    examples = [path for path in folder.rglob("herald.conf") if "#max_message" in path.read_text()]
+    assert examples
+    for path in examples:
+        path.write_text(path.read_text() + "#later_option = no\n")
+    subprocess.run(["dpkg-deb", "-Znone", "--build", folder, result], check=True)
+
+
+@pytest.fixture(scope="module")
+def shared_machine(packages, tmp_path_factory):
+    """Has the files /srv/NAME.deb for each release, and for the names `current` and `next`."""
+    need_root()
+    [current] = packages.glob("herald_*.deb")
+    files = {"current": current} | {release: earlier_package(commit) for release, commit in RELEASES.items()}
+    machine = Machine(tmp_path_factory.mktemp("upgrades"))
+    try:
+        for name, path in files.items():
+            shutil.copy(path, machine.path(f"/srv/{name}.deb"))
+        write_next_package(current, machine.path("/srv/next.deb"), tmp_path_factory.mktemp("next") / "files")
+        yield machine
+    finally:
+        machine.close()
+
+
+@pytest.fixture
+def machine(shared_machine):
+    yield shared_machine
+    shared_machine.run("dpkg", "--purge", "herald", DEBIAN_FRONTEND="noninteractive")
+    shared_machine.run("rm", "-rf", "/etc/herald", "/var/lib/herald")
+    shared_machine.run("systemctl", "reset-failed")
+
+
+def apt_install(machine, name, *options):
+    """Runs apt without a terminal. debconf would print even a question of low priority."""
+    return machine.run("apt-get", "-qy", "--no-install-recommends", *options, "install", f"/srv/{name}.deb", check=False,
+                       net=True, DEBIAN_FRONTEND="teletype", DEBIAN_PRIORITY="low")
+
+
+def install(machine, name, *options):
+    done = apt_install(machine, name, *options)
+    output = done.stdout + done.stderr
+    assert done.returncode == 0 and "?" not in output and "dpkg: warning: unable" not in output, output
+    assert machine.run("dpkg-query", "-W", "-f", "${db:Status-Status}", "herald").stdout == "installed"
+
+
+def edit(machine):
+    text = machine.path(CONF).read_text() + "private = yes\n"
+    machine.path(CONF).write_text(text)
+    machine.path(CONF).chmod(0o640)
+    machine.run("chgrp", "herald", CONF)
+    return text
+
+
+def check_running(machine, private):
+    """The service must run the installed program, with the options of herald.conf."""
+    pid = machine.run("systemctl", "show", "--value", "-p", "MainPID", "herald").stdout.strip()
+    assert machine.run("readlink", f"/proc/{pid}/exe").stdout == "/usr/bin/heraldd\n"  # A replaced file is marked "(deleted)".
+    assert machine.run("herald", "settings", "list", "--server", "127.0.0.1", check=False).returncode == (1 if private else 0)
+
+
+def configuration_files(machine):
+    return {path.name: path.read_text() for path in machine.path("/etc/herald").iterdir()}
+
+
+def test_the_packages_have_no_conffiles(packages):
+    """dpkg asks about an edited conffile whenever a release changes that file."""
+    for path in packages.glob("*.deb"):
+        listing = subprocess.check_output(["dpkg-deb", "--info", path], text=True)
+        assert "md5sums" in listing and "conffiles" not in listing, path
+
+
+@pytest.mark.parametrize("release", [*RELEASES, "current"])
+def test_upgrades_keep_an_edited_file(machine, release):
+    install(machine, release)
+    machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
+    text = edit(machine)
+    for name in ("current", "next"):
+        if name != release:
+            install(machine, name)
+            assert configuration_files(machine) == {"herald.conf": text}
+            assert machine.run("stat", "-c", "%U:%G %a", CONF).stdout == "root:herald 640\n"
+            check_running(machine, private=True)
+            assert "Alice Liddell" in machine.run("herald", "user", "show", "alice", "--data", "/var/lib/herald").stdout
+
+
+@each_release
+def test_an_upgrade_keeps_an_unedited_file(machine, release):
+    install(machine, release)
+    before = configuration_files(machine)
+    install(machine, "current")
+    assert configuration_files(machine) == before
+    check_running(machine, private=False)
+
+
+@each_release
+def test_an_upgrade_does_not_start_the_server_with_defaults_in_place_of_a_deleted_file(machine, release):
+    install(machine, release)
+    machine.path(CONF).unlink()
+    install(machine, "current")
+    assert configuration_files(machine) == {}
+    assert machine.run("systemctl", "is-active", "herald", check=False).stdout == "failed\n"
+    assert f"{CONF}: No such file" in machine.run("journalctl", "--invocation=0", "-u", "herald").stdout
+
+
+def test_an_upgrade_completes_one_that_stopped_at_the_question_of_0_4_0(machine):
+    install(machine, "0.3.0")
+    text = edit(machine)
+    stopped = apt_install(machine, "0.4.0")
+    assert stopped.returncode != 0 and "What would you like to do about it ?" in stopped.stdout + stopped.stderr
+    install(machine, "current")
+    assert machine.path(CONF).read_text() == text
+    check_running(machine, private=True)
+
+
+def test_the_documented_rollback_keeps_the_file(machine):
+    install(machine, "current")
+    text = edit(machine)
+    install(machine, "0.4.0", "--allow-downgrades", "-o", "Dpkg::Options::=--force-confold")
+    assert machine.path(CONF).read_text() == text
+    check_running(machine, private=True)
+
+
+def test_the_first_installation_creates_the_file(machine):
+    install(machine, "current")
+    assert configuration_files(machine) == {"herald.conf": machine.path(DEFAULTS).read_text()}
+    assert machine.run("stat", "-c", "%U:%G %a", CONF).stdout == "root:root 644\n"
+    check_running(machine, private=False)
+
+
+def test_the_first_installation_keeps_a_prepared_file(machine):
+    machine.path("/etc/herald").mkdir()
+    machine.path(CONF).write_text("private = yes\n")
+    install(machine, "current")
+    assert configuration_files(machine) == {"herald.conf": "private = yes\n"}
+    check_running(machine, private=True)
+
+
+@pytest.mark.parametrize("first", ["0.4.0", "current"])
+def test_a_removal_keeps_the_file_and_a_purge_deletes_it(machine, first):
+    install(machine, first)
+    text = edit(machine)
+    install(machine, "next")
+    machine.apt("remove", "herald")
+    install(machine, "next")
+    assert configuration_files(machine) == {"herald.conf": text}
+    machine.apt("remove", "herald")
+    machine.apt("purge", "herald")
+    assert not machine.path("/etc/herald").exists()
