@@ -1,6 +1,7 @@
 """Replacing a machine leaves the other nodes alone: the replacement joins first, and the dead node is removed afterwards."""
 
 import shutil
+import uuid
 
 import pytest
 from herald_harness import eventually
@@ -36,6 +37,7 @@ def finish_replacement(cluster, dead, healthy):
         assert node.count_log("now a standby") == node.count_log("abandoning this node's etcd") == 0, node.log_text()
 
 
+@pytest.mark.long
 def test_a_machine_that_lost_its_data_rejoins_at_its_own_address(cluster):
     dead, number = find_coordinator(cluster)
     cluster.kill(number)
@@ -46,6 +48,21 @@ def test_a_machine_that_lost_its_data_rejoins_at_its_own_address(cluster):
     eventually(lambda: hint in at_home(cluster, number, "status").stdout, lambda: at_home(cluster, number, "status").stdout)
     assert at_home(cluster, number, "status").stdout.count("has joined") == 1
     finish_replacement(cluster, dead, healthy)
+
+
+@pytest.mark.long
+def test_a_reset_node_rejoins_and_keeps_its_old_uploads_for_30_days(cluster):
+    old, data = cluster.told(2)["name"], cluster.options[2]["data"]
+    cluster.members[2].stop()
+    cluster.members[2] = None
+    healthy, upload = cluster.living(), data / "files" / str(uuid.uuid4())
+    upload.parent.mkdir(0o700, exist_ok=True)
+    upload.write_text("The cluster's database does not name this file.")
+    assert at_home(cluster, 2, "reset").returncode == 0
+    node = cluster.back(2, join_file=new_token(cluster))
+    finish_replacement(cluster, old, healthy)
+    node.wait_log("they are kept for 30 days")
+    assert upload.exists() and not (data / "was_reset").exists()
 
 
 @pytest.mark.long
