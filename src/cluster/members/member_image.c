@@ -220,11 +220,10 @@ static void tell_missing_messages(const struct member *member, const char *path)
 }
 
 // Logs the changes that only one saved old database has. Returns true if there may be another saved database.
-static bool tell_conflicts(const struct member *member) {
+static bool tell_conflicts(const struct member *member, bool merges) {
     char path[CONFLICTS_PATH];
     struct err err;
     uint64_t count;
-    bool merges = member->settings.survive_ms > 0;
     int rc = conflicts_note(member->home, member->state.began, path, &count, &err);
     if (rc != 0)
         log_warn(L_MSG("cannot determine which local changes are missing from the cluster's database"),
@@ -296,13 +295,13 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
         log_info(L_MSG("installed a database snapshot from another node"));
     else
         log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", err.text));
-    while (rc == 0 && tell_conflicts(member)) { // conflicts of a diverged database
+    while (rc == 0 && tell_conflicts(member, false)) { // A diverged database is never merged.
     }
 }
 
 void member_tell_conflicts(struct member *member) {
     member->merging.wanted = true;
-    while (tell_conflicts(member)) {
+    while (tell_conflicts(member, member->settings.survive_ms > 0)) {
     }
 }
 

@@ -409,6 +409,23 @@ def test_a_roll_that_differs_from_that_of_most_is_set_aside_and_mended(start, tm
 
 
 @pytest.mark.long
+def test_a_diverged_node_with_survive_warns_of_its_own_changes_because_it_does_not_merge_them(start, tmp_path):
+    cluster = Cluster.of_three(lambda **options: start(survive="1h", **options), tmp_path)
+    create(cluster.members[0], "alice")
+    cluster.await_same()
+    with sqlite3.connect(cluster.options[2]["data"] / "state.db", timeout=20) as database:
+        for table in "accounts", "changes":
+            assert database.execute(f"UPDATE {table} SET uuid = ? WHERE login = 'alice'", (b"u" * 16,)).rowcount == 1
+    database.close()
+    cluster.kill(1)
+    cluster.back(1)  # A restart causes a comparison.
+    diverged = cluster.members[2]
+    diverged.wait_log(msg="installed a database snapshot from another node", seconds=60)
+    eventually(lambda: diverged.count_log("run herald cluster conflicts"), diverged.log_text)
+    assert not diverged.count_log("merging changes")
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("table", ["accounts", "accounts_email"])
 def test_a_roll_that_cannot_be_read_any_more_is_taken_from_the_others(start, tmp_path, table):
     """The digest that nodes compare covers `accounts`, but not the index `accounts_email`."""
