@@ -20,28 +20,54 @@ static int needs_logout(const struct merge *merge, const struct app_session *ses
     return is_due < 0 ? -1 : !is_due;
 }
 
+// Rule 6. Examines one of the cluster's sessions and grants, and sets *end if it must end. Returns 1 or -1.
+static int next_replaced_end(const struct merge *merge, struct session_scan *scan, struct session_end *end,
+                             struct err *err) {
+    struct replaced_ends *replaced = &scan->replaced;
+    struct session_end next = {
+        .account = scan->end.account, .at_ms = replaced->until_ms, .keep_ms = ENDED_SESSIONS_KEEP_MS};
+    int found = store_next_session_to_end(merge->has, &replaced->position, &next, err);
+    replaced->are_pending = found != 0;
+    if (found != 1) return found < 0 ? -1 : 1;
+    int stays = store_has_session(merge->had, &replaced->position, err);
+    if (stays == 0) *end = next;
+    return stays < 0 ? -1 : 1;
+}
+
+// Like next_end, but without the logouts.
+static int next_session_end(const struct merge *merge, struct session_scan *scan, struct session_end *end,
+                            struct err *err) {
+    if (scan->replaced.are_pending) return next_replaced_end(merge, scan, end, err);
+    const struct uuid previous = scan->end.account;
+    int found = store_next_ended_session(merge->had, &scan->end, err);
+    if (found != 1) return found;
+    if (!uuid_equal(&previous, &scan->end.account)) {
+        scan->replaced = (struct replaced_ends){0};
+        found = store_has_replaced_ends(merge->had, &scan->end.account, &scan->replaced.until_ms, err);
+        if (found < 0) return -1;
+        scan->replaced.are_pending = found == 1;
+    }
+    int known = store_remembers_end(merge->has, &scan->end, err);
+    if (known == 0) *end = scan->end;
+    return known < 0 ? -1 : 1;
+}
+
 // Examines one row, and sets *end if the cluster lacks it. Returns 1, 0 at the end, or -1. The logouts come first, so
 // that a logout is not sent again after the end of its session has caused it.
 static int next_end(const struct merge *merge, struct session_scan *scan, struct session_end *end,
                     struct err *err) {
-    if (!scan->has_read_logouts) {
-        struct app_session *session = &scan->app_session;
-        int found = store_next_app_session(merge->had, session, err);
-        scan->has_read_logouts = found == 0;
-        int needs = found == 1 ? needs_logout(merge, session, err) : found;
-        if (needs == 1)
-            *end = (struct session_end){.account = session->account,
-                                        .id = session->sid,
-                                        .app = session->app,
-                                        .scope = END_LOGOUT,
-                                        .at_ms = session->at_ms};
-        return needs < 0 ? -1 : 1;
-    }
-    int found = store_next_ended_session(merge->had, &scan->end, err);
-    if (found != 1) return found;
-    int known = store_remembers_end(merge->has, &scan->end, err);
-    if (known == 0) *end = scan->end;
-    return known < 0 ? -1 : 1;
+    if (scan->has_read_logouts) return next_session_end(merge, scan, end, err);
+    struct app_session *session = &scan->app_session;
+    int found = store_next_app_session(merge->had, session, err);
+    scan->has_read_logouts = found == 0;
+    int needs = found == 1 ? needs_logout(merge, session, err) : found;
+    if (needs == 1)
+        *end = (struct session_end){.account = session->account,
+                                    .id = session->sid,
+                                    .app = session->app,
+                                    .scope = END_LOGOUT,
+                                    .at_ms = session->at_ms};
+    return needs < 0 ? -1 : 1;
 }
 
 // Rule 5. Returns 1 and sets *id if the cluster still has what has ended, 0 if not, and -1 on error.
@@ -61,9 +87,10 @@ static int step_for_older_cluster(const struct merge *merge, struct session_scan
                                   void *context, struct err *err) {
     for (unsigned rows = 0; rows < STEP_ROWS; rows++) {
         struct change change = {.kind = CHANGE_SESSION_END, .at_ms = clock_wall_ms()};
-        int found = store_next_ended_session(merge->had, &scan->end, err);
+        struct session_end end = {0};
+        int found = next_session_end(merge, scan, &end, err);
         if (found != 1) return found;
-        found = find_remainder(merge, &scan->end, &change.uuid, err);
+        found = end.scope != 0 ? find_remainder(merge, &end, &change.uuid, err) : 0;
         if (found < 0) return -1;
         if (found == 1 && !emit(&change, context)) break;
     }

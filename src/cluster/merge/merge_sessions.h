@@ -8,6 +8,9 @@
 //     its browser session. The cluster forgets a delivered logout, so the application may receive that logout twice.
 //  4. The changes are idempotent, so an interrupted merge starts over.
 //  5. A cluster that lacks BATCH_SESSION_ENDS gets a SESSION_END for each ended session and grant that it still has.
+//  6. If an account's records are full, the ends that they have replaced are unknown. The merge then ends each session
+//     and grant that the abandoned side lacks and that is older than those records. Otherwise an intruder could revive a
+//     revoked grant by ending many others.
 #pragma once
 
 #include "cluster/merge/merge.h"
@@ -19,6 +22,11 @@ struct session_scan {
     struct app_session app_session;
     bool has_read_logouts;
     struct session_end end;
+    struct replaced_ends { // Rule 6, for the account in `end`.
+        bool are_pending;
+        int64_t until_ms;
+        struct uuid position; // among the cluster's sessions and grants
+    } replaced;
 };
 
 // Works like message_merge_step.

@@ -40,6 +40,37 @@ int store_remembers_end(struct store *store, const struct session_end *end, stru
     return row_exists(&row, err);
 }
 
+// Rows can leave a full list again, because a sign-out raises the scope of a replaced session's row.
+int store_has_replaced_ends(struct store *store, const struct uuid *account, int64_t *until_ms,
+                            struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_ENDED_SESSIONS_TRIMMED, AS_ID(account),
+                               AS_NUMBER(ENDED_SESSIONS_MOST - ACCOUNT_SESSIONS_MOST));
+    int found = row_next(&row, err);
+    if (found == 1) *until_ms = row_number(&row, 0);
+    row_end(&row);
+    return found;
+}
+
+int store_next_session_to_end(struct store *store, struct uuid *id, struct session_end *end,
+                              struct err *err) {
+    const struct uuid after = *id;
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSION_NEXT_UNTIL, AS_ID(&end->account), AS_ID(&after),
+                               AS_NUMBER(end->at_ms));
+    int found = row_next(&row, err);
+    if (found == 1) {
+        end->scope = row_number(&row, 2) == SESSION_BROWSER ? END_SIGN_OUT : END_ONE;
+        if (!row_id(&row, 0, id) || !row_id(&row, end->scope == END_ONE ? 0 : 1, &end->id))
+            found = row_damaged(&row, err);
+    }
+    row_end(&row);
+    return found;
+}
+
+int store_has_session(struct store *store, const struct uuid *id, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_SESSION_EXISTS, AS_ID(id));
+    return row_exists(&row, err);
+}
+
 // --- recording and ageing ----------------------------------------------------------------------------------
 
 static int remember(struct store *store, const struct session_end *end, struct err *err) {

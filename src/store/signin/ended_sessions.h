@@ -28,5 +28,15 @@ int store_next_ended_session(struct store *store, struct session_end *end, struc
 // Looks for a row with the account and ID of `end`, and with at least its scope.
 int store_remembers_end(struct store *store, const struct session_end *end, struct err *err);
 
+// Returns 1 if newer rows may have replaced some of an account's rows, and sets *until_ms to a wall clock time after
+// which none of the replaced rows ended. Returns 0 if not, and -1 on error.
+int store_has_replaced_ends(struct store *store, const struct uuid *account, int64_t *until_ms,
+                            struct err *err);
+// Advances *id to the next session, grant or link that end->account had created by end->at_ms, and sets the ID and
+// scope in *end that would end it. Returns 1, 0 at the end, or -1.
+int store_next_session_to_end(struct store *store, struct uuid *id, struct session_end *end, struct err *err);
+// Looks for a session, grant or link. Returns 1, 0 or -1.
+int store_has_session(struct store *store, const struct uuid *id, struct err *err);
+
 // Removes the rows that have expired by `elapsed_ms`. Returns 1 if the table had rows, 0 if not, and -1 on error.
 int ended_sessions_age(struct store *store, int64_t elapsed_ms, struct err *err);

@@ -21,6 +21,13 @@
     X(ENDED_SESSION_NEXT, true,                                                                              \
       "SELECT account, id, scope, at_ms, max(until_ms - (SELECT elapsed_ms FROM meta), 0) "                  \
       "FROM ended_sessions WHERE (account, id) > (?1, ?2) ORDER BY account, id LIMIT 1")                     \
+    X(ENDED_SESSIONS_TRIMMED, true,                                                                          \
+      "SELECT min(at_ms) FROM ended_sessions WHERE account = ?1 "                                            \
+      "GROUP BY scope = 1 HAVING count(*) >= ?2 ORDER BY 1 DESC LIMIT 1")                                    \
+    X(SESSION_NEXT_UNTIL, true,                                                                              \
+      "SELECT id, coalesce(sid, id), kind " SESSIONS_OF_UUID                                                 \
+      "AND +id > ?2 AND made_ms <= ?3 ORDER BY +id LIMIT 1")                                                 \
+    X(SESSION_EXISTS, true, "SELECT 1 FROM sessions WHERE id = ?1")                                          \
     X(ENDED_SESSION_ADD, false,                                                                              \
       "INSERT INTO ended_sessions VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE SET "                    \
       "scope = max(scope, ?3), at_ms = max(at_ms, ?4), until_ms = max(until_ms, ?5)")                        \

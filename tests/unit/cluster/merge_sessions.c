@@ -67,7 +67,7 @@ static int split(void **state) {
     alone = NULL;
     level = BATCH_LEVEL;
     proposed = 0;
-    now_ms = NOW_MS;
+    now_ms = NOW_MS + 1000; // after the changes of set_up
     (void)snprintf(data, sizeof data, "%s", ((struct place *)*state)->scratch.directory);
     (void)snprintf(home, sizeof home, "%s/cluster", data);
     (void)snprintf(alone_data, sizeof alone_data, "%s/alone", data);
@@ -392,16 +392,61 @@ static void an_end_is_remembered_for_90_days_or_while_its_session_could_be_exten
     assert_int_equal(remembered(cluster), 0);
 }
 
-static void revoked_grants_replace_the_oldest_ones_and_never_a_sign_out(void **state) {
-    (void)state;
-    write_to(alone, ending(PHONE));
-    write_to(alone, ending(GRANT));
-    write_to(alone, ending(OFFLINE));
-    for (unsigned i = 1; i < ENDED_SESSIONS_MOST; i++) {
+// Fills Ann's records of grants, as an intruder with her laptop's session could.
+static void revoke_many_grants(void) {
+    for (unsigned i = 0; i < ENDED_SESSIONS_MOST; i++) {
         write_to(alone, grant(MANY + i, LAPTOP, 0));
         write_to(alone, ending(MANY + i));
     }
+}
+
+static bool remembers(struct store *store, unsigned number) {
+    const struct session_end end = {.account = id_of(ANN), .id = id_of(number), .scope = END_ONE};
+    return store_remembers_end(store, &end, NULL) == 1;
+}
+
+static void revoked_grants_replace_the_oldest_ones_and_never_a_sign_out(void **state) {
+    (void)state;
+    write_to(alone, ending(PHONE));
+    write_to(alone, ending(OFFLINE));
+    revoke_many_grants();
     assert_int_equal(remembered(alone), ENDED_SESSIONS_MOST + 1);
+    assert_true(remembers(alone, PHONE) && !remembers(alone, OFFLINE));
+}
+
+static void a_grant_whose_record_was_replaced_stays_ended(void **state) {
+    (void)state;
+    write_to(cluster, session(cluster, DERIVED, BOB));
+    write_to(alone, ending(OFFLINE));
+    revoke_many_grants();
+    write_to(cluster, session(cluster, TABLET, ANN));
+    merge();
+    assert_left(LAPTOP, PHONE, GRANT, DERIVED, TABLET);
+}
+
+static void a_session_whose_record_was_replaced_stays_ended(void **state) {
+    (void)state;
+    write_to(alone, ending(LAPTOP));
+    deliver_logouts(alone);
+    for (unsigned i = 0; i < ENDED_SESSIONS_MOST; i++) {
+        write_to(alone, session(alone, MANY + i, ANN));
+        write_to(alone, ending(MANY + i));
+    }
+    write_to(cluster, grant(DERIVED, LAPTOP, 0));
+    assert_false(remembers(alone, LAPTOP));
+    merge();
+    assert_left(PHONE, OFFLINE);
+    assert_true(is_due(LAPTOP));
+}
+
+// The sign-out moves the record of the replaced session from the grants' records to those of the sign-outs.
+static void a_later_sign_out_does_not_hide_that_records_were_replaced(void **state) {
+    (void)state;
+    write_to(alone, ending(OFFLINE));
+    revoke_many_grants();
+    write_to(alone, replacing(alone, PHONE, TABLET, ANN));
+    write_to(alone, ending(TABLET));
+    level = BATCH_SESSION_ENDS - 1; // An older cluster gets the same ends.
     merge();
     assert_left(LAPTOP, GRANT);
 }
@@ -478,6 +523,9 @@ int main(void) {
         SPLIT_TEST(an_older_cluster_ends_the_sessions_and_remembers_nothing),
         SPLIT_TEST(an_end_is_remembered_for_90_days_or_while_its_session_could_be_extended),
         SPLIT_TEST(revoked_grants_replace_the_oldest_ones_and_never_a_sign_out),
+        SPLIT_TEST(a_grant_whose_record_was_replaced_stays_ended),
+        SPLIT_TEST(a_session_whose_record_was_replaced_stays_ended),
+        SPLIT_TEST(a_later_sign_out_does_not_hide_that_records_were_replaced),
         SPLIT_TEST(an_erasure_removes_the_records_and_a_merge_does_not_bring_them_back),
         SPLIT_TEST(a_single_server_and_an_older_cluster_remember_nothing),
         SPLIT_TEST(a_database_of_schema_26_keeps_its_sessions_and_then_remembers_their_ends),
