@@ -10,7 +10,7 @@ static void report(const struct args *args, const char *directory, const char *f
     if (folder[0] == '\0') {
         say("%s has no data to set aside", directory);
     } else {
-        say("moved this server's database and cluster membership to %s/%s", directory, folder);
+        say("moved this server's database, public messages, ID and membership to %s/%s", directory, folder);
         say("that folder keeps messages and accounts that are deleted later, so remove it when you no longer "
             "need it");
         say("uploaded files stay in %s/files; the server deletes those that only the old database names "

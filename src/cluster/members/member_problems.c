@@ -15,8 +15,11 @@ static void join(char text[ROSTER_TROUBLE], struct str part) {
 
 void member_own_trouble(const struct member *member, char text[]) {
     text[0] = '\0';
-    for (unsigned i = 0; i < TROUBLE_COUNT; i++) join(text, str_of(member->troubles[i]));
-    join(text, str_of(fitness_sentence(member->fitness.reported)));
+    for (unsigned i = 0; i < TROUBLE_COUNT; i++) {
+        join(text, str_of(member->troubles[i]));
+        // Later problems may not fit, and only lost or damaged data is more serious.
+        if (i == TROUBLE_DAMAGE) join(text, str_of(fitness_sentence(member->fitness.reported)));
+    }
 }
 
 // --- the list of problems ---------------------------------------------------------------------------------

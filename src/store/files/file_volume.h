@@ -1,8 +1,9 @@
 // Checks whether DATA/files is usable. The folder can be a volume of its own, which fails while the database works.
 //
 // One thread makes the checks, once a second and on request, so that a volume that hangs blocks only that thread. It also
-// writes and unlinks files for the storage thread (file_volume_run). A check writes a test file only at startup and after a
-// failed write.
+// writes, renames and unlinks files for the storage thread (file_volume_run), which itself only reads a size or the free
+// space, directly after a check. A hang that begins in that instant stops all writes, like a hung database. A check writes
+// a test file only at startup and after a failed write.
 //
 // An empty mount point looks like a folder that has lost its files. A folder that is a mount or a symbolic link therefore
 // gets the entry FILE_VOLUME_MARK, and DATA/FILE_VOLUME_RECORD says that this entry must exist. A mount or link that

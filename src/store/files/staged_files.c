@@ -2,6 +2,7 @@
 #include "store/files/staged_files.h"
 
 #include "base/atomic_file.h"
+#include "store/files/file_volume.h"
 #include "store/files/files_private.h"
 #include "store/files/missing_files.h"
 
@@ -9,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -62,15 +64,39 @@ void staged_clear(struct staging staging) {
     (void)rmdir(path);
 }
 
+struct install_job {
+    char directory[FILE_PATH_SIZE];
+    struct uuid id;
+    int rc;
+    struct err err;
+};
+
+static void install_and_sync(void *context) {
+    struct install_job *job = context;
+    const struct staging staging = {job->directory, STAGING_REPAIR};
+    job->rc = staged_install(staging, &job->id, &job->err) == 0 ? staged_sync(staging, &job->err) : -1;
+}
+
+// If the volume hangs, the file stays listed as missing, so the repair checks whatever a late rename has installed.
+static int install_repair(const char *directory, const struct uuid *id, struct err *err) {
+    struct install_job *job = calloc(1, sizeof *job);
+    if (job == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    (void)str_copy(str_of(directory), job->directory, sizeof job->directory);
+    job->id = *id;
+    if (file_volume_run(install_and_sync, job, err) != 0) return -1;
+    int rc = job->rc;
+    if (rc != 0 && err != NULL) *err = job->err;
+    free(job);
+    return rc;
+}
+
 int staged_end_repair(struct store *writer, const struct stored_file *file, bool is_staged, struct err *err) {
-    const struct staging staging = {writer->directory, STAGING_REPAIR};
     struct stored_file now;
     int found = store_file(writer, &file->id, &now, err);
     if (found == 0) missing_files_forget(&file->id);
     if (found != 1) return found;
     if (now.received != file->received || now.crc != file->crc) return 0;
-    if (is_staged && (staged_install(staging, &file->id, err) != 0 || staged_sync(staging, err) != 0))
-        return -1;
+    if (is_staged && install_repair(writer->directory, &file->id, err) != 0) return -1;
     missing_files_forget(&file->id);
     return 1;
 }
