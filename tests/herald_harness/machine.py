@@ -5,6 +5,7 @@
 
 Only root may have one; others skip the test."""
 
+import contextlib
 import fcntl
 import os
 import shutil
@@ -92,6 +93,17 @@ def debian(release=13):
     return place
 
 
+@contextlib.contextmanager
+def blank_disk(image):
+    """Yields the device number of a loop device with ext4."""
+    subprocess.run(["mkfs.ext4", "-qF", image, "4G"], check=True, capture_output=True)  # The file is sparse.
+    device = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+    try:
+        yield os.stat(device).st_rdev
+    finally:
+        subprocess.run(["losetup", "--detach", device], check=True)
+
+
 class Machine:
     """Runs until close(). It has a loopback of its own, and apt() is given our network.
 
@@ -128,6 +140,17 @@ class Machine:
                         "peer", "name", "eth0", "address", hardware_address, "netns", self.first], check=True)
         subprocess.run(["nsenter", f"--target={self.first}", "--net", "ip", "-batch", "-"], text=True, check=True,
                        input=f"address add {self.address}/24 dev eth0\nlink set eth0 up\n")
+
+    @contextlib.contextmanager
+    def cut_off(self, paused):
+        """Meanwhile, no packet passes, although the link stays up. `paused` also stops all processes, as a hypervisor does."""
+        (self.cgroup / "cgroup.freeze").write_text("1" if paused else "0")
+        subprocess.run(["ip", "link", "set", f"to{self.first}", "nomaster"], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["ip", "link", "set", f"to{self.first}", "master", "bridge"], check=True)
+            (self.cgroup / "cgroup.freeze").write_text("0")
 
     def _cut_power(self):
         (self.cgroup / "cgroup.freeze").write_text("1")

@@ -11,6 +11,8 @@ import re
 import shutil
 import socket
 import ssl
+import stat
+import subprocess
 from contextlib import closing
 from http.client import HTTPResponse, HTTPSConnection
 from pathlib import Path
@@ -67,12 +69,33 @@ def copy_packages(machine: Machine, packages: Path) -> None:
         shutil.copy(path, machine.path(f"{CLONE}/build/packages"))
 
 
+def paste(machine: Machine, step: Step, *options: str) -> subprocess.CompletedProcess[str]:
+    """Runs one block of a page in the clone. Without `options` for bash, it continues after a failure, as a terminal does."""
+    done: subprocess.CompletedProcess[str] = machine.run(
+        "bash", *options, "-c", f"HOME=~root; cd {CLONE}; exec 2>&1\n{step.text}", net=step.text.startswith("apt "),
+        check=False, DEBIAN_FRONTEND="noninteractive")
+    return done
+
+
 def follow(machine: Machine, step: Step) -> str:
-    """Runs one block of a page in the clone, and returns its output."""
-    done = machine.run("bash", "-ec", f"HOME=~root; cd {CLONE}; exec 2>&1\n{step.text}", net=step.text.startswith("apt "),
-                       check=False, DEBIAN_FRONTEND="noninteractive")
+    """Runs one block of a page, all of whose commands must succeed, and returns its output."""
+    done = paste(machine, step, "-e")
     assert done.returncode == 0 and shows_documented_output(step, done.stdout), step.text + done.stdout[-3000:]
-    return str(done.stdout)
+    return done.stdout
+
+
+def inline_code(page: str, start: str) -> str:
+    (code,) = re.findall(rf"`({re.escape(start)}[^`]*)`", (ROOT / "docs" / page).read_text())
+    return str(code)
+
+
+def plug_in(machine: Machine, disk: int, mount_point: str, device: str = "/disk") -> None:
+    """Mounts a blank_disk() as installation.md says. Without udev, /etc/fstab names a device file outside /dev."""
+    os.mknod(machine.path(device), stat.S_IFBLK | 0o600, disk)
+    fstab = machine.path("/etc/fstab")
+    line = f"{device} {mount_point} ext4 {inline_code('admin/installation.md', 'nofail')}\n"
+    fstab.write_text(fstab.read_text().replace(line, "") + line)
+    machine.run("sh", "-ec", f"systemctl reset-failed; mkdir -p {mount_point}; systemctl daemon-reload; mount {mount_point}")
 
 
 def with_text(step: Step, old: str, new: str) -> Step:

@@ -14,13 +14,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from .clock import eventually, set_patience
-from .machine import Machine, debian
+from .machine import Machine, blank_disk, debian
 from .network import network
 from .pages import ROOT
-from .production import CLONE, copy_packages
+from .production import CLONE, copy_packages, plug_in
 
 ADDRESSES = "10.0.0.1", "10.0.0.2", "10.0.0.3"
-FLOATING, OUTSIDE, CLIENT = "10.0.0.10", "10.0.0.100", "10.0.0.254"
+SPARE, FLOATING, OUTSIDE, CLIENT = "10.0.0.4", "10.0.0.10", "10.0.0.100", "10.0.0.254"
 HERALD, TV, WIKI = "herald.example.org", "tv.example.net", "wiki.example.org"
 CERTIFICATE, KEY = "/srv/outside.crt", "/srv/outside.key"
 PEBBLE = {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificate": CERTIFICATE, "privateKey": KEY,
@@ -28,20 +28,44 @@ PEBBLE = {"listenAddress": ":14000", "managementListenAddress": ":15000", "certi
 
 
 class ThreeMachines:
-    """`authority` is Pebble's root certificate, which every machine trusts. Root can use SSH from the first machine."""
+    """`authority` is Pebble's root certificate, which every machine trusts. Root can use SSH between the `machines`."""
 
-    def __init__(self, machines: list[Machine], outside: Machine) -> None:
-        self.machines, self.outside = machines, outside
+    def __init__(self, stack: contextlib.ExitStack, folder: Path, packages: Path) -> None:
+        self.stack, self.folder, self.packages = stack, folder, packages
+        self.machines: list[Machine] = []
+        self.ssh_key = ""
+        self.outside = self._boot(OUTSIDE)
         self.point_names_at(ADDRESSES[0])
-        for machine in *machines, outside:
-            machine.apt("update")
         self.authority = self._start_pebble()
-        self._use_pebble()
-        self._allow_ssh()
+        self._trust_pebble(self.outside)
+        self.machines = [self.blank_machine(address) for address in ADDRESSES]
+
+    def blank_machine(self, address: str) -> Machine:
+        machine = self._boot(address)
+        copy_packages(machine, self.packages)
+        machine.path("/etc/hosts").write_text(self.outside.path("/etc/hosts").read_text())
+        self._trust_pebble(machine)
+        machine.path("/etc/caddy").mkdir()
+        machine.path("/etc/caddy/Caddyfile").write_text(f"{{\n\tacme_ca https://{OUTSIDE}:14000/dir\n}}\n")
+        machine.path("/etc/dpkg/dpkg.cfg.d/keep-caddyfile").write_text("force-confold\n")
+        self._allow_ssh(machine)
+        return machine
+
+    def add_disk(self, machine: Machine, mount_point: str) -> None:
+        """Unlike the system disk, this disk loses nothing in lose_power()."""
+        name = mount_point.replace("/", "-")
+        image = machine.folder / f"disk{name}"
+        self.stack.callback(image.unlink, missing_ok=True)
+        plug_in(machine, self.stack.enter_context(blank_disk(image)), mount_point, f"/disk{name}")
 
     def point_names_at(self, address: str) -> None:
         for machine in *self.machines, self.outside:
             machine.path("/etc/hosts").write_text(f"127.0.0.1 localhost machine\n{OUTSIDE} {WIKI}\n{address} {HERALD} {TV}\n")
+
+    def _boot(self, address: str) -> Machine:
+        machine = self.stack.enter_context(contextlib.closing(Machine(self.folder / address, address)))
+        machine.apt("update")
+        return machine
 
     def _start_pebble(self) -> str:
         outside = self.outside
@@ -54,24 +78,18 @@ class ThreeMachines:
         fetch = "curl", "-fs", "--cacert", CERTIFICATE, f"https://{OUTSIDE}:15000/roots/0"
         return str(eventually(lambda: outside.run(*fetch, check=False).stdout, "Pebble serves its root certificate"))
 
-    def _use_pebble(self) -> None:
-        for machine in *self.machines, self.outside:
-            for name, text in ("pebble", self.authority), ("outside", self.outside.path(CERTIFICATE).read_text()):
-                machine.path(f"/usr/local/share/ca-certificates/{name}.crt").write_text(text)
-            machine.run("update-ca-certificates")
-        for machine in self.machines:
-            machine.path("/etc/caddy").mkdir()
-            machine.path("/etc/caddy/Caddyfile").write_text(f"{{\n\tacme_ca https://{OUTSIDE}:14000/dir\n}}\n")
-            machine.path("/etc/dpkg/dpkg.cfg.d/keep-caddyfile").write_text("force-confold\n")
+    def _trust_pebble(self, machine: Machine) -> None:
+        for name, text in ("pebble", self.authority), ("outside", self.outside.path(CERTIFICATE).read_text()):
+            machine.path(f"/usr/local/share/ca-certificates/{name}.crt").write_text(text)
+        machine.run("update-ca-certificates")
 
-    def _allow_ssh(self) -> None:
-        first = self.machines[0]
-        for machine in self.machines:
-            machine.apt("install", "--no-install-recommends", "openssh-server", "iproute2")
-        key = first.run("sh", "-ec", "mkdir -p ~root/.ssh; cd ~root/.ssh; echo StrictHostKeyChecking accept-new >config\n"
-                                     "ssh-keygen -qt ed25519 -N '' -f id_ed25519; cat id_ed25519.pub").stdout
-        for machine in self.machines:
-            machine.run("sh", "-ec", "mkdir -p ~root/.ssh; cat >~root/.ssh/authorized_keys", input=key)
+    def _allow_ssh(self, machine: Machine) -> None:
+        """All machines share one key, which the first machine creates."""
+        machine.apt("install", "--no-install-recommends", "openssh-server", "iproute2")
+        create = "cat >id_ed25519" if self.ssh_key else "ssh-keygen -qt ed25519 -N '' -f id_ed25519"
+        self.ssh_key = machine.run(
+            "sh", "-ec", f"umask 077; mkdir -p ~root/.ssh; cd ~root/.ssh; {create}; ssh-keygen -yf id_ed25519 >authorized_keys\n"
+                         "echo StrictHostKeyChecking accept-new >config; cat id_ed25519", input=self.ssh_key).stdout
 
 
 @contextlib.contextmanager
@@ -83,11 +101,7 @@ def three_machines(folder: Path, packages: Path) -> Iterator[ThreeMachines]:
         subprocess.run(["ip", "address", "add", f"{CLIENT}/24", "dev", "bridge"], check=True)
         # A bridge otherwise borrows the hardware address of a port, and changes it when that machine loses power.
         subprocess.run(["ip", "link", "set", "bridge", "address", "02:00:00:00:00:01"], check=True)
-        *machines, outside = (stack.enter_context(contextlib.closing(Machine(folder / address, address)))
-                              for address in (*ADDRESSES, OUTSIDE))
-        for machine in machines:
-            copy_packages(machine, packages)
-        yield ThreeMachines(machines, outside)
+        yield ThreeMachines(stack, folder, packages)
 
 
 def main() -> None:

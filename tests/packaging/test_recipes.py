@@ -5,7 +5,6 @@ import json
 import os
 import re
 import shutil
-import stat
 import subprocess
 from http.client import HTTPConnection
 
@@ -13,10 +12,10 @@ import pytest
 from herald_harness import Deadline, eventually
 from herald_harness.daemons import code_block
 from herald_harness.http import basic
-from herald_harness.machine import Machine
+from herald_harness.machine import Machine, blank_disk
 from herald_harness.network import HOME, network
 from herald_harness.pages import ROOT, Step
-from herald_harness.production import CLONE, copy_packages, follow
+from herald_harness.production import CLONE, copy_packages, follow, inline_code, plug_in
 
 ANN = ("ann", "the password of ann")
 AS_ANN = ["--user", ANN[0], "--password", ANN[1]]
@@ -37,19 +36,8 @@ def host(packages, tmp_path):
 @pytest.fixture
 def disks(tmp_path):
     """The device numbers of two loop devices with ext4."""
-    with contextlib.ExitStack() as stack:
-        numbers = []
-        for image in tmp_path / "first.img", tmp_path / "second.img":
-            subprocess.run(["mkfs.ext4", "-qF", image, "4G"], check=True, capture_output=True)  # The file is sparse.
-            device = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
-            stack.callback(subprocess.run, ["losetup", "--detach", device], check=True)
-            numbers.append(os.stat(device).st_rdev)
-        yield numbers
-
-
-def inline_code(page, start):
-    (code,) = re.findall(rf"`({re.escape(start)}[^`]*)`", (ROOT / "docs" / page).read_text())
-    return code
+    with blank_disk(tmp_path / "first.img") as first, blank_disk(tmp_path / "second.img") as second:
+        yield first, second
 
 
 def shell(host, script):
@@ -60,13 +48,6 @@ def shell(host, script):
 def configure(host, *lines):
     with host.path("/etc/herald/herald.conf").open("a") as file:
         print(*lines, sep="\n", file=file)
-
-
-def plug_in(host, disk, mount_point):
-    """The machine has no udev, so /etc/fstab names a device file outside /dev."""
-    os.mknod(host.path("/disk"), stat.S_IFBLK | 0o600, disk)
-    host.path("/etc/fstab").write_text(f"/disk {mount_point} ext4 {inline_code('admin/installation.md', 'nofail')}\n")
-    shell(host, f"mkdir -p {mount_point}; systemctl daemon-reload; mount {mount_point}")
 
 
 def unplug(host):
