@@ -318,7 +318,9 @@ def test_a_full_disk_is_as_if_that_member_had_died(start, tmp_path, number):
     cluster, disk = Cluster(start, tmp_path), Tmpfs(tmp_path / "small", size="320m")
     small = {"data": disk.directory, "under": disk.under}
     cluster.found(**(small if number == 0 else {}))
-    token = disk.inside(cluster.members[0]) / "cluster.token" if number == 0 else cluster.token
+    token = cluster.token
+    if number == 0:  # A confined server cannot read another server's mounts.
+        token = shutil.copy(disk.inside(cluster.members[0]) / "cluster.token", tmp_path)
     cluster.join(token, **(small if number == 1 else {}))
     cluster.join(token)
     cluster.await_ready()

@@ -44,9 +44,10 @@ def test_a_node_a_year_ahead_of_two_others_disables_nobody_early(start, tmp_path
     cluster.clocks[2].jump(YEAR)
     wrong = cluster.back(2) if restarts else cluster.members[2]
     await_health(wrong, 503, "a minute ahead")
-    for hours, coordinator in enumerate([name, "s1", name]):
+    for hours, preferred in enumerate([name, "s1", name]):
         cluster.clocks[2].jump(YEAR + 2 * hours * HOUR)
-        elect(cluster, coordinator)
+        assert cluster.elect(f"chain {preferred}").status == 200
+        eventually(lambda: cluster.status()["coordinator"] == "s1", "a node with the right time coordinates")
         expire_another(site)
         assert "disabled" not in site.at(wrong).request("GET", path_of(user), token=token).json
     assert site.at(wrong).request("GET", "/v1/status", token=token).status == 200

@@ -74,7 +74,7 @@ def test_either_of_two_voters_can_be_removed(start, tmp_path, leaver):
     assert cluster.members[leaver].wait_exit() == 0
     cluster.members[leaver] = None
     Writer(cluster, "writer").make("ann")
-    assert len(cluster.status()["members"]) == 1
+    eventually(lambda: len(cluster.status()["members"]) == 1, "the remaining node has read the list of nodes again")
 
 
 @pytest.mark.long

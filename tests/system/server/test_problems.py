@@ -594,19 +594,20 @@ def test_nodes_see_each_others_problems_and_mail_a_shared_problem_once(site, sta
     second, third = cluster.join(**options), cluster.join(env=clock.env)
     cluster.await_ready()
     cluster.await_voters(3)
+    assert "Node:    s3" in site.mail.wait(ADMIN).text  # The third node lacks smtp, so another node tells the admin.
     site.fill_history(85)
-    for node in first, second, third:
-        await_problems(node, "history")
-    site.mail.wait(ADMIN)
-    clock.jump(-30)  # The third node has no mail server, so another node tells the admin.
+    for node, lack in (first, "cluster@s3"), (second, "cluster@s3"), (third, "cluster"):
+        await_problems(node, "history", lack)
+    site.mail.wait(ADMIN, 2)
+    clock.jump(-30)
     eventually(lambda: "clock_skew" in problems(third) and "clock_skew@s3" in problems(second), lambda: problems(second))
     assert "seconds ahead" in trouble(third) and "seconds ahead" not in trouble(second) and metrics(third)["clock_skew"]
-    assert "Node:    s3" in site.mail.wait(ADMIN, 2).text
+    assert "Node:    s3" in site.mail.wait(ADMIN, 3).text
     clock.jump(0)
-    await_problems(second, "history")
+    await_problems(second, "history", "cluster@s3")
 
     cluster.kill(0)  # The second node takes over the e-mails, and knows which have been sent.
-    await_problems(second, "offline", "history", seconds=60)
+    await_problems(second, "offline", "history", "cluster@s3", seconds=60)
     assert problems(second)["offline"]["cause"] == "s1 has not responded" and "s1" not in trouble(second)
     eventually(lambda: "offline" in site.mailed()[-1][0], site.mailed, 90)
     assert sum(site.mailed(), []).count(HISTORY) == 1
@@ -615,8 +616,8 @@ def test_nodes_see_each_others_problems_and_mail_a_shared_problem_once(site, sta
     assert "herald cluster recover" in eventually(lambda: "voters" in problems(second)["quorum"]["cause"] and
                                                   problems(second)["quorum"]["remedy"], "the lost nodes are known", 60)
     assert metrics(second)["quorum"] == 1 and second.count_log("problem=quorum ")
-    cluster.back(0)
-    cluster.back(2)
+    cluster.back(0, **options)
+    cluster.back(2, **options)
     await_problems(second, "history", seconds=60)
 
 
