@@ -195,7 +195,10 @@ class Machine:
         assert self.process.poll() is None, self._story()
         pid = self.process.pid
         children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-        return children and Path(f"/proc/{children[0]}/comm").read_text().strip() == "systemd" and children[0]
+        try:
+            return children and Path(f"/proc/{children[0]}/comm").read_text().strip() == "systemd" and children[0]
+        except (FileNotFoundError, ProcessLookupError):  # A short command of the boot script has ended.
+            return False
 
     def _booted(self):
         return self.run("systemctl", "is-system-running", check=False).stdout.strip() in ("running", "degraded")

@@ -79,7 +79,7 @@ def test_a_process_of_another_user_counts(build):
 
 
 def test_paths_run_with_the_coverage_build_and_stages_of_other_builds_are_refused(monkeypatch, capsys):
-    monkeypatch.setattr(stages, "pytest_path", lambda path, test, folder, with_long: folder)
+    monkeypatch.setattr(stages, "pytest_path", lambda path, test, folder, with_long, count: folder)
     first, path, last = stages.choose_stages(["--coverage", "tests/system/signin"])
     assert (first, path(), last) == (stages.cover_build, "build-coverage", stages.cover_report)
     with pytest.raises(SystemExit, match="2"):

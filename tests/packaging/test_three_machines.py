@@ -388,7 +388,7 @@ def break_failover(site):
     """Step 5 reports whatever would prevent a failover, and the services return after a crash."""
     def check_failure(cause, step=step_5(site)):
         done = paste(site.machines[0], step)
-        assert done.returncode != 0 and cause in done.stdout, done.stdout
+        assert done.returncode != 0 and re.search(cause, done.stdout), done.stdout
 
     def nft(command):
         for machine in site.machines:
@@ -397,7 +397,7 @@ def break_failover(site):
     spare = without(site.machines, holder_among(site.machines))[0]
     for unit, cause in ("keepalived", "Error: keepalived is down"), ("caddy", "curl: "):
         spare.run("systemctl", "stop", unit)
-        check_failure(f"Checking {spare.address}\n{cause}")
+        check_failure(f"Checking {spare.address}\n(?:(?!Checking).*\n)*{cause}")
         spare.run("systemctl", "start", unit)
     await_step_5(site)
     check_failure("Holder: none\nError: exactly one", with_text(step_5(site), FLOATING, "10.0.0.11"))
@@ -435,6 +435,27 @@ def start_without_data(site, data_directories):
             assert process_of(others[0], "herald") == process and not others[0].path("/etc/herald/cluster.token").exists()
             machine.run("sh", "-ec", f"systemctl stop herald; umount {data}; systemctl start herald")
             await_no_problems(site)
+
+
+def undo_mistaken_join(site):
+    """The join block refuses a running node. A node that was reset while it was stopped returns, even after a failed join."""
+    working, victim, other = site.machines
+    process = process_of(victim, "herald")
+    refused = paste(working, join_block(victim))
+    assert refused.returncode != 0 and "already a running node" in refused.stdout and process_of(victim, "herald") == process
+    token = working.run("herald", "cluster", "token").stdout
+    for machine in victim, other:
+        machine.run("systemctl", "stop", "herald.socket", "herald")
+    eventually(lambda: "problem quorum" in working.run("herald", "status", check=False).stdout, "the quorum is lost")
+    folder = re.search(r"reset-\w+", victim.run("sh", "-c", "herald cluster reset 2>&1").stdout)[0]
+    victim.run("install", "-m600", "-oherald", "/dev/stdin", "/etc/herald/cluster.token", input=token)
+    start = time.time()
+    assert victim.run("systemctl", "start", "herald", check=False).returncode != 0
+    assert f"{victim.address}:3782: nothing is listening" not in log_since(victim, start)
+    follow(victim, with_text(page_sections(RECOVERY)["Undo a reset"][0], "reset-TIME", folder))
+    visit(site, victim.address)  # Quorum needs its vote.
+    other.run("systemctl", "start", "herald")
+    await_no_problems(site)
 
 
 def move_to_other_disk(site, machine, page):
@@ -546,6 +567,7 @@ def test_three_machines_set_up_as_documented_survive_their_first_year(site):
         cut_off_holder(site, writer)
         break_failover(site)
         start_without_data(site, {})
+        undo_mistaken_join(site)
         users.check(writer)
         replace_machine_and_add_disks(site, writer)
         users.check(writer)

@@ -344,10 +344,11 @@ static const struct cli_row subcommands[] = {
          "and deletes nothing. The server then starts only with a join token or a restored backup.",
      .manual =
          "Run it as the server's user or as root, and repeat it if it was interrupted. The public messages "
-         "and "
-         "the server ID move too. Uploaded files and the TLS key stay. The server deletes the uploads that "
+         "and the server ID move too. Uploaded files and the TLS key stay. The server deletes the uploads "
+         "that "
          "only the old database names after 30 days. To start a new, empty server instead, delete the file "
-         "`was_reset`. To undo the reset, also move the folder's contents back."},
+         "`was_reset`. To undo the reset, also move the folder's contents back; after a failed join, reset "
+         "again first."},
     {"recover", "", 0, 0, "restart the cluster after quorum is lost for good", .run = recover_run,
      .options = "--data --yes",
      .more = "Run it on a surviving node. Without --yes, it only shows which changes may be lost.\n"

@@ -13,6 +13,7 @@ static void report(const struct args *args, const char *directory, const char *f
         say("moved this server's database, public messages, ID and membership to %s/%s", directory, folder);
         say("that folder keeps messages and accounts that are deleted later, so remove it when you no longer "
             "need it");
+        say("to undo this, see docs/cluster/cluster-recovery.md#undo-a-reset");
         say("uploaded files stay in %s/files; the server deletes those that only the old database names "
             "after 30 days",
             directory);

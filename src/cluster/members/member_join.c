@@ -128,6 +128,8 @@ static int ask_with_token(struct member *member, const char *address, const stru
 static int ask_all(struct member *member, const struct token *token, bool *is_known, struct err *err) {
     uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
     for (size_t i = 0;; i = (i + 1) % token->count) { // a new token may not be on every node
+        // A former node finds its own address in the token. That failure would hide the other nodes' reasons.
+        if (i > 0 && strcmp(token->addresses[i], member->address) == 0) continue;
         if (ask_with_token(member, token->addresses[i], token, is_known, err) == 0) return 0;
         if (err->code != ERR_BUSY || clock_monotonic_ms() > end_ms) return -1;
         member_pause(100);

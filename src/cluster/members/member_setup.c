@@ -167,9 +167,9 @@ static void check_mail(struct member *member, uint64_t now_ms) {
     char text[ROSTER_TROUBLE] = "";
     if (has_lasted(other, &member->setup.mail_ms, now_ms))
         (void)snprintf(text, sizeof text,
-                       "the option smtp is set on %s but not on this node, which therefore sends no password "
+                       "the option smtp is set on %s but not on %s, which therefore sends no password "
                        "resets or other e-mails: set the same mail options on all nodes, and reload them",
-                       other->name);
+                       other->name, member->state.name);
     (void)member_trouble(member, TROUBLE_MAIL, text);
 }
 
@@ -178,9 +178,9 @@ static void check_versions(struct member *member, uint64_t now_ms) {
     char text[ROSTER_TROUBLE] = "";
     if (has_lasted(other, &member->setup.version_ms, now_ms))
         (void)snprintf(text, sizeof text,
-                       "%s runs Herald %s and this node runs %s, so new features may be off: "
+                       "%s runs Herald %s and %s runs %s, so new features may be off: "
                        "upgrade and restart every node",
-                       other->name, other->version, member->settings.version);
+                       other->name, other->version, member->state.name, member->settings.version);
     (void)member_trouble(member, TROUBLE_VERSION, text);
 }
 

@@ -17,7 +17,7 @@ def test_only_a_node_without_smtp_is_reported_until_it_has_the_option(start, tmp
     cluster.await_ready()
     cluster.join()
     for number in range(3):
-        await_status(cluster, number, "the option smtp is set on s1 but not on this node")
+        await_status(cluster, number, "the option smtp is set on s1 but not on s3")
     assert "set the same mail options on all nodes" in status_of(cluster, 2) and cluster.is_ready(cluster.members[2])
     assert ["smtp" in cluster.told(number).get("trouble", "") for number in range(3)] == [False, False, True]
     cluster.members[2].stop()
@@ -37,7 +37,7 @@ def test_a_node_that_was_not_upgraded_is_reported(start, tmp_path, monkeypatch, 
     cluster.await_ready()
     monkeypatch.setenv("HERALDD", str(current))
     upgraded = upgrade(cluster, 0)
-    await_status(cluster, 0, f"s2 runs Herald {version} and this node runs ")
+    await_status(cluster, 0, f"s2 runs Herald {version} and s1 runs ")
     assert f"s2 runs Herald {version}" in cluster.told(0)["trouble"] and cluster.is_ready(upgraded)
     upgrade(cluster, 1)
     await_health(upgraded, 200)

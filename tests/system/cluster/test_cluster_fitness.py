@@ -161,7 +161,7 @@ def test_fitness_decides_no_election_until_the_last_node_of_0_4_0_is_upgraded(st
     with cluster.databases[0].read_only():
         write(cluster.members[new])
         await_health(cluster.members[0], 503, "writes are currently rejected")
-        await_status(cluster, new, "s2 runs Herald 0.4.0 and this node runs")
+        await_status(cluster, new, "s2 runs Herald 0.4.0 and s3 runs")
         await_status(cluster, 0, "problem writes")  # The fault has now lasted for ten seconds.
         assert await_coordinator(cluster, "s1") and count_elections(cluster) == before
         cluster.members[old].stop()
