@@ -4,6 +4,8 @@
 //   s1  coordinator  voter    clock 314            http://192.0.2.1:3781
 //   s2  follower     voter    clock 312, 40 ms     http://192.0.2.2:3781
 //   s3  away         standby  clock 290, 61 s      http://192.0.2.3:3781
+//   election: The coordinator keeps its role, and the lowest rank succeeds it
+//       s1 has rank 1; s2 has rank 2; s3 is offline
 #include "cli/manage/cluster.h"
 
 #include "base/address.h"
@@ -87,6 +89,55 @@ static int add_member(struct buf *line, const struct value *member) {
            add_trouble(line, member) || add_recovery(line, member);
 }
 
+// The web UI states the rules in the same words.
+static const struct {
+    const char *name, *sentence;
+} election_rules[] = {
+    {"stable", "The coordinator keeps its role, and the lowest rank succeeds it"},
+    {"bully", "The highest rank wins"},
+    {"random", "The highest random number wins"},
+    {"rank", "The lowest rank with the latest revision wins"},
+    {"chain", "The first node of the chain wins"},
+};
+
+// Appends the value by which the rule compares the node. Random numbers are aligned, to show which is highest.
+static int add_candidate(struct buf *out, struct str rule, const struct value *member) {
+    uint64_t number = 0;
+    if (plain_append(out, value_member_text(member, "name"))) return -1;
+    if (is_away(member)) return buf_append_text(out, " is offline");
+    (void)text_parse_u64(value_member_text(member, "number"), &number);
+    if (str_equal_text(rule, "random")) return buf_printf(out, " drew %20" PRIu64, number);
+    return plain_append_after(out, " has rank ", value_member_text(member, "rank")) ||
+           (str_equal_text(rule, "rank") &&
+            plain_append_after(out, " and revision ", value_member_text(member, "clock")));
+}
+
+static int add_chain(struct buf *out, const struct value *chain) {
+    struct value_walk walk = value_walk(chain);
+    const char *before = "\n    the chain is ";
+    for (const struct value *name; (name = value_next(&walk)) != NULL; before = ", ")
+        if (plain_append_after(out, before, value_text(name))) return -1;
+    return 0;
+}
+
+// Appends the election rule and the values that it compares, if the response has the details of `election=true`.
+static int add_election(struct buf *out, const struct value *cluster) {
+    struct str rule = value_member_text(cluster, "election");
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    const struct value *member = value_next(&walk);
+    const char *sentence = NULL, *before = "\n    ";
+    for (size_t i = 0; i < sizeof election_rules / sizeof *election_rules; i++)
+        if (str_equal_text(rule, election_rules[i].name)) sentence = election_rules[i].sentence;
+    if (sentence == NULL || value_member(member, "number") == NULL) return 0;
+    if (buf_printf(out, "\nelection: %s", sentence)) return -1;
+    if (str_equal_text(rule, "chain")) return add_chain(out, value_member(cluster, "chain"));
+    for (; member != NULL; member = value_next(&walk)) {
+        if (buf_append_text(out, before) || add_candidate(out, rule, member)) return -1;
+        if (!str_equal_text(rule, "random")) before = "; ";
+    }
+    return 0;
+}
+
 int cluster_write(const struct value *cluster, struct buf *out) {
     struct str coordinator = value_member_text(cluster, "coordinator");
     int rc = plain_append_after(out, "cluster ", value_member_text(cluster, "id")) ||
@@ -102,7 +153,7 @@ int cluster_write(const struct value *cluster, struct buf *out) {
     const struct value *member;
     while (!rc && (member = value_next(&walk)))
         rc = buf_append_text(out, "\n") || add_member(out, member) || add_replacement(out, cluster, member);
-    return rc ? -1 : 0;
+    return rc || add_election(out, cluster) ? -1 : 0;
 }
 
 void cluster_warn_of_two_nodes(const struct value *cluster) {
@@ -318,11 +369,13 @@ static enum exits cluster_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"status", "", 0, 0, "show the nodes, the coordinator and any lag", .action = status,
-     .manual = "An offline node is shown as `away`."},
+     .manual = "An offline node is shown as `away`. The last lines state the election rule and the values "
+               "that it compares."},
     {"events", "", 0, 0, "print cluster events as they happen", .action = cluster_watch,
      .more = "Press Ctrl-C to stop.",
      .manual = "The events are nodes joining, leaving, going offline, coming back, or becoming a voter or a "
-               "standby; a new coordinator or election rule; and the loss or return of quorum."},
+               "standby; a new coordinator or election rule; and the loss or return of quorum. Without "
+               "--json, the command also says why a node was elected, and when a node is unfit."},
     {"token", "", 0, 0, "print a token that lets one node join", .action = token, .options = "--data",
      .more = "Pass the token to heraldd --join-file within an hour. Run the command on a node's machine, or "
              "use an admin's --user. An admin token works only while no application exists."},

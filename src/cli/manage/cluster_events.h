@@ -2,7 +2,10 @@
 // does no I/O.
 //
 //   2026-12-19 14:03:07  s2 is offline
+//   2026-12-19 14:03:07  s1 is now the coordinator: it has the highest rank (1) among the available nodes
 //   {"time":"2026-12-19T14:03:07Z","event":"away","member":"s2"}
+//
+// An available node is online, has caught up and is fit. The JSON output has no reasons and no events about fitness.
 #pragma once
 
 #include "cli/manage/api.h"
@@ -13,14 +16,20 @@
 
 #define SCENE_MEMBERS 32
 #define SCENE_NAME    64
+#define SCENE_TROUBLE 640 // the longest report of a node's problems
 
 struct scene {
     char coordinator[SCENE_NAME], election[SCENE_NAME];
     uint64_t epoch;
+    int64_t unexplained_s; // since when the event of a new coordinator has waited for its reason, or 0
     bool majority;
     struct scene_member {
         char name[SCENE_NAME];
         bool away, ready, votes;
+        bool unfit, recovering;       // A recovering node was unfit within the last minute.
+        uint64_t rank, clock, number; // `number` is its random number, or 0 if the server sent none.
+        size_t position;              // its place in the chain, from 1, or 0 if it is not listed
+        char trouble[SCENE_TROUBLE];  // why it is unfit
     } members[SCENE_MEMBERS];
     size_t count;
 };

@@ -90,7 +90,7 @@ struct member_view {
     char journal[STORE_JOURNAL_ID_SIZE];
     uint64_t generation, root, began; // see struct state
     char etcd[STATE_ETCD_SIZE];       // see struct state
-    const char *election;             // name of the election rule (member_election.h)
+    struct election election;
     // Valid only without quorum:
     bool looked;                 // the other nodes have been asked for their status
     char better[ROSTER_ADDRESS]; // a node with quorum, or else with newer data; empty if none

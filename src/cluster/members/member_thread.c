@@ -61,7 +61,7 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     member->view.has_lost = member->state.lost_count > 0;
     member->view.began = member->state.began;
     memcpy(member->view.etcd, member->state.etcd, sizeof member->view.etcd);
-    member->view.election = election_name(&member->election.rule);
+    member->view.election = member->election.rule;
     if (roster) member->view.looked = false;
     if (roster) member->view.trouble[0] = '\0';
     for (size_t i = 0; i < member->view.roster.count; i++) {
@@ -422,7 +422,6 @@ struct member *member_open(const struct member_settings *settings, struct err *e
     member->settings = *settings; // its strings outlive startup
     member->number = secret_random_u64();
     member->merging.wanted = true; // a merge may have been interrupted
-    member->view.election = election_name(&member->election.rule);
     pthread_mutex_init(&member->mutex, NULL);
     thread_cond_init(&member->changed);
     member_note_url(member, settings->url);

@@ -40,6 +40,19 @@ static int put_text(struct buf *out, const char *name, const char *text) {
     return buf_printf(out, ",\"%s\":", name) | value_write_text(out, str_of(text));
 }
 
+// The number is a string, because a JSON parser may round an integer of 64 bits.
+static int put_candidacy(struct buf *out, const struct roster_member *member) {
+    return put_text(out, "fitness", fitness_name(member->fitness)) ||
+           buf_printf(out, ",\"number\":\"%" PRIu64 "\"", member->number);
+}
+
+static int put_chain(struct buf *out, const struct election *election) {
+    int rc = buf_append_text(out, ",\"chain\":[");
+    for (size_t i = 0; !rc && i < election->count; i++)
+        rc = (i > 0 && buf_append_text(out, ",")) || value_write_text(out, str_of(election->chain[i]));
+    return rc || buf_append_text(out, "]");
+}
+
 static int put_member(struct buf *out, const struct member_view *view, size_t i, bool with_election) {
     const struct roster_member *member = &view->roster.members[i];
     const char *role = member->role == ROSTER_VOTER ? "voter" : "standby";
@@ -48,8 +61,7 @@ static int put_member(struct buf *out, const struct member_view *view, size_t i,
            put_text(out, "name", member->name) | put_text(out, "role", role) |
            put_text(out, "state", member_state(view, i)) | put_text(out, "address", member->address) |
            put_text(out, "http", member->http) | put_text(out, "stream", member->stream) |
-           put_text(out, "version", member->version) |
-           (with_election ? put_text(out, "fitness", fitness_name(member->fitness)) : 0) |
+           put_text(out, "version", member->version) | (with_election ? put_candidacy(out, member) : 0) |
            (member->trouble[0] ? put_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }
 
@@ -59,11 +71,12 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
     int rc = buf_printf(out, "{\"id\":\"%s\",\"epoch\":%" PRIu64 ",\"clock\":%" PRIu64 ",\"majority\":%s",
                         view->roster.journal, proposer_epoch(proposer), proposer_clock(proposer),
                         view->reached ? "true" : "false") |
-             put_text(out, "election", view->election) |
+             put_text(out, "election", election_name(&view->election)) |
              put_text(out, "coordinator", coordinator != NULL && view->reached ? coordinator->name : "") |
              buf_append_text(out, ",\"members\":[");
     for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i, with_election);
     rc |= buf_append_text(out, "]");
+    if (with_election && view->election.kind == ELECTION_CHAIN) rc |= put_chain(out, &view->election);
     if (view->trouble[0]) rc |= put_text(out, "trouble", view->trouble);
     return rc | buf_append_text(out, "}");
 }

@@ -38,11 +38,16 @@ def test_the_rule_is_changed_while_it_runs(cluster):
         assert cluster.elect(rule).status in (200, 201)
         await_coordinator(cluster, name)
         eventually(lambda rule=rule: cluster.status()["election"] == rule.split()[0], f"{rule} holds")
+        details = ask(cluster.members[0], "GET", "/v1/cluster?election=true")[1]
+        assert details.get("chain") == (["s2", "s3"] if rule.startswith("chain") else None)
+        assert len({int(one["number"]) for one in details["members"]}) == 3
+        assert "chain" not in cluster.status() and "number" not in cluster.status()["members"][0]
     refused = cluster.elect("chief")
     assert refused.status == 422 and "stable, bully, random, rank, or chain" in refused.json["detail"]
     shown = subprocess.run([str(binary().parent / "herald"), "cluster", "status", "--server",
                             f"http://127.0.0.1:{cluster.members[0].http_port}"], capture_output=True, text=True, check=True)
     assert "coordinator s2 (stable)" in shown.stdout
+    assert shown.stdout.endswith("the lowest rank succeeds it\n    s1 has rank 1; s2 has rank 2; s3 has rank 3\n")
 
 
 @pytest.mark.long

@@ -80,14 +80,14 @@ def test_what_happens_in_the_cluster_is_told_also_when_the_member_that_told_it_d
         command.wait_err("3 nodes; coordinator: s1")
     cluster.kill(0)
     people.wait_out("^....-..-.. ..:..:..  s1 is offline$")
-    people.wait_out("  s[23] is now the coordinator$")
+    people.wait_out("  s2 is now the coordinator: it has the lowest rank .2. among the available nodes$")
     cluster.back(0)
     people.wait_out("  s1 is back online$")
     done = herald_run(home, "settings", "set", "cluster.election", "rank", HERALD_SERVERS=told,
                       HERALD_TOKEN=admin(cluster.members[1]))
     assert done.returncode == DONE, done.stderr
     people.wait_out("election rule is now: rank$")
-    people.wait_out("  s1 is now the coordinator$")
+    people.wait_out("  s1 is now the coordinator: it has the lowest rank .1. among the available nodes with the latest revision")
 
     def told_too():
         return [(event["event"], event.get("member")) for event in map(json.loads, program.out)]
