@@ -428,10 +428,7 @@ const char *const core_schemas[] = {
     ("        coordinator: {type: string, description: \"The name of the coordinator. Empty if there is "
      "none.\"}"),
     "        members: {type: array, items: {$ref: '#/components/schemas/Member'}}",
-    "        chain:",
-    "          type: array",
-    "          items: {type: string}",
-    "          description: The node names of the rule `chain`, in order. Only with `election=true`.",
+    "        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}",
     ("        trouble: {type: string, description: \"A cluster problem and its remedy. Absent if there is "
      "none.\"}"),
     "    Member:",
@@ -452,9 +449,7 @@ const char *const core_schemas[] = {
     "        http: {type: string, description: \"The HOST:PORT of the HTTP API. Empty if it is disabled.\"}",
     "        stream: {type: string, description: \"The HOST:PORT of the stream protocol.\"}",
     "        version: {type: string}",
-    "        number:",
-    "          type: string",
-    "          description: The random number that the node drew, in decimal. Only with `election=true`.",
+    "        number: {type: string, description: The node's random number. Only with `election=true`.}",
     "        fitness:",
     "          type: string",
     "          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.",
