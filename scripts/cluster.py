@@ -7,6 +7,7 @@ HERALDD overrides the path of build/heraldd, and HERALD_ETCD overrides the etcd 
 """
 
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -52,6 +53,23 @@ class Member:
         except (OSError, ValueError):
             return 0
         return pid if str(self.data).encode() in command else 0
+
+    def is_paused(self) -> bool:
+        return process_fields(self.pid())[:1] == ["T"]
+
+    def processes(self) -> list[int]:
+        """Returns the process IDs of the node and of its etcd, or an empty list if the node is not running."""
+        pid = self.pid()
+        others = (int(name) for name in os.listdir("/proc") if name.isdigit())
+        return [pid, *(other for other in others if process_fields(other)[1:2] == [str(pid)])] if pid else []
+
+    def send_signal(self, number: int) -> list[int]:
+        """Sends a signal to the node and its etcd, and returns their process IDs."""
+        pids = self.processes()
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+        return pids
 
     def require_http_port(self) -> None:
         """Exits if the HTTP port is in use. The node would run without HTTP, and the other server would respond in its place."""
@@ -104,6 +122,14 @@ class Member:
             time.sleep(0.02)
 
 
+def process_fields(pid: int) -> list[str]:
+    """Returns the fields of /proc/PID/stat after the name, which start with the state and the parent, or an empty list."""
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].decode().split()
+    except OSError:
+        return []
+
+
 def report(text: str) -> None:
     """Prints a line. If the reader has closed the pipe, as `head` does, the command still finishes its work."""
     try:
@@ -145,7 +171,7 @@ def join(member: Member) -> None:
     """Starts a new node with a join token that a running node creates."""
     token, admin = HOME / "token", HOME / "admin"
     for other in members():
-        if other.number == member.number or not other.pid():
+        if other.number == member.number or not other.pid() or other.is_paused():
             continue
         made = herald("admin", "token", "add", "scripts/cluster", "--data", str(other.data))
         keep(admin, made.stdout.split()[-1] if made.returncode == 0 else "")
@@ -163,15 +189,15 @@ def let_in(member: Member) -> None:
     report(f"node {member.number} is ready at {member.http}")
 
 
-def up(count: int, data: str, discover: bool, survive: str) -> None:
+def up(count: int, data: str, discover: bool, survive: str, options: str) -> None:
     if count < 1:
         sys.exit("a cluster needs at least one node")
     if members():
         sys.exit("a cluster already exists; restart it with scripts/cluster heal, or delete it with scripts/cluster down")
     etcd()  # A failed download must not leave an empty cluster behind.
     HOME.mkdir(parents=True, exist_ok=True)
-    options = (["--discover"] if discover else []) + (["--survive", survive] if survive else [])
-    OPTIONS.write_text(" ".join(options), encoding="utf-8")
+    chosen = (["--discover"] if discover else []) + (["--survive", survive] if survive else [])
+    OPTIONS.write_text(" ".join([*chosen, options]), encoding="utf-8")
     first = Member(1)
     if data:
         shutil.copytree(data, first.data, ignore=shutil.ignore_patterns("lock", "*.sock"))
@@ -242,25 +268,50 @@ def add() -> None:
 def status() -> None:
     for member in members():
         pid = member.pid()
-        report(f"node {member.number}: {member.http}, {f'process {pid}' if pid else 'not running'}")
+        state = f"process {pid}" if pid else "not running"
+        report(f"node {member.number}: {member.http}, {state}{', paused' if member.is_paused() else ''}")
     for member in members():
-        if member.pid():
+        if member.pid() and not member.is_paused():
             said = herald("cluster", "status", "--server", member.http)
             if said.returncode == 0:
                 report(said.stdout.removesuffix("\n"))
                 return
 
 
-def kill(number: int) -> None:
-    pid = Member(number).pid()
-    if not pid:
+def running_member(number: int) -> Member:
+    member = Member(number)
+    if not member.pid():
         sys.exit(f"node {number} is not running")
-    os.kill(pid, signal.SIGKILL)
-    await_end([pid])
+    return member
+
+
+def pause(number: int) -> None:
+    member = running_member(number)
+    if member.is_paused():
+        sys.exit(f"node {number} is already paused")
+    member.send_signal(signal.SIGSTOP)
+    end = time.monotonic() + PATIENCE
+    while member.pid() and not member.is_paused() and time.monotonic() < end:
+        time.sleep(0.001)
+    report(f"node {number} was paused; continue it with scripts/cluster resume {number}")
+
+
+def resume(number: int) -> None:
+    member = running_member(number)
+    if not member.is_paused():
+        sys.exit(f"node {number} is not paused")
+    member.send_signal(signal.SIGCONT)
+    report(f"node {number} was resumed")
+
+
+def kill(number: int) -> None:
+    await_end(running_member(number).send_signal(signal.SIGKILL))
     report(f"node {number} was killed; restart it with scripts/cluster heal")
 
 
 def heal() -> None:
+    for member in filter(Member.is_paused, members()):
+        resume(member.number)
     away = [member for member in members() if not member.pid() and not member.is_out()]
     for member in away:
         member.start()
@@ -287,10 +338,7 @@ def await_end(pids: list[int]) -> None:
 
 
 def down() -> None:
-    pids = [member.pid() for member in members() if member.pid()]
-    for pid in pids:
-        os.kill(pid, signal.SIGKILL)
-    await_end(pids)
+    await_end([pid for member in members() for pid in member.send_signal(signal.SIGKILL)])
     shutil.rmtree(HOME, ignore_errors=True)
 
 
@@ -302,14 +350,17 @@ def main() -> None:
     begin.add_argument("--data", default="", metavar="DIR", help="start with a copy of the accounts in this data directory")
     begin.add_argument("--discover", action="store_true", help="run every node with multicast discovery")
     begin.add_argument("--survive", default="", metavar="TIME", help="accept writes after this long without quorum, such as 5s")
+    begin.add_argument("--options", default="", metavar="TEXT", help="further options of heraldd, separated by spaces")
     commands.add_parser("add", help="add a node")
     commands.add_parser("status", help="show the state of each node")
-    commands.add_parser("kill", help="kill node N with SIGKILL").add_argument("number", type=int, metavar="N")
-    commands.add_parser("heal", help="restart the nodes that are not running")
+    for name, does in (("kill", "kill node N with SIGKILL"), ("pause", "make node N unreachable with SIGSTOP"),
+                       ("resume", "continue the paused node N")):
+        commands.add_parser(name, help=does).add_argument("number", type=int, metavar="N")
+    commands.add_parser("heal", help="restart the nodes that are not running, and resume the paused nodes")
     commands.add_parser("down", help="stop all nodes and delete their data")
     words = vars(parser.parse_args())
     commands_of: dict[str, Callable[..., None]] = {"up": up, "add": add, "status": status, "kill": kill, "heal": heal,
-                                                   "down": down}
+                                                   "pause": pause, "resume": resume, "down": down}
     commands_of[words.pop("command")](**words)
 
 

@@ -3,14 +3,18 @@
 tests/packaging/test_container.py runs the demonstration with containers."""
 
 import contextlib
+import http.client
+import json
 import os
 import re
 import shutil
 import signal
 import socket
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
+from herald_harness import eventually
 from herald_harness.apart import apart
 from herald_harness.cluster import ask, needs_etcd
 from herald_harness.demonstrations import CONTAINERS, PAGE, START, STOP, Reader, run_step, sections
@@ -106,6 +110,64 @@ def test_wrong_arguments_leave_the_running_demonstration_alone(beside_a_server):
             reader.expect(f"./scripts/demo {words}; echo status $?", f"scripts/demo: invalid arguments: {words}\n…\nstatus 2")
         reader.expect("./scripts/demo herald create alice", "created alice: …\n…")
         reader.expect(STOP)
+    beside_a_server(body)
+
+
+def processes_in(folder):
+    """Returns the states of the processes whose command line names the folder, in this network namespace."""
+    states = []
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (process / "ns/net").readlink() == Path("/proc/thread-self/ns/net").readlink() and \
+                    os.fsencode(folder) in (process / "cmdline").read_bytes():
+                states.append((process / "stat").read_text().rpartition(")")[2].split()[0])
+    return states
+
+
+def test_a_federated_server_is_paused_resumed_and_restarted(beside_a_server):
+    def body(reader):
+        north = reader.checkout / "build/demo/north"
+        reader.follow(SECTIONS[TREE][:1])
+        reader.expect("./scripts/demo resume north; echo status $?", "scripts/demo: north is not paused\nstatus 1")
+        reader.expect("./scripts/demo pause north")
+        assert processes_in(north) == ["T"]
+        reader.expect("./scripts/demo pause north; echo status $?", "scripts/demo: north is already paused\nstatus 1")
+        reader.expect("./scripts/demo resume north")
+        assert processes_in(north) != ["T"]
+        reader.expect("./scripts/demo pause north; ./scripts/demo kill north; ./scripts/demo pause south")
+        assert processes_in(north) == []
+        reader.expect("./scripts/demo heal", "north was restarted\nsouth was resumed")
+        reader.expect("./scripts/demo herald login --server 127.0.0.1:3910", "logged in as anonymous at …")
+        reader.expect("./scripts/demo pause north; ./scripts/demo stop")
+    beside_a_server(body)
+
+
+def request(url, **headers):
+    with contextlib.closing(http.client.HTTPConnection(urlsplit(url).netloc, timeout=60)) as connection:
+        connection.request("GET", urlsplit(url).path, headers=headers)
+        response = connection.getresponse()
+        return response, response.read()
+
+
+@needs_etcd
+def test_only_the_link_of_watch_signs_in_and_stop_ends_paused_nodes(beside_a_server):
+    def body(reader):
+        with contextlib.closing(Shell(reader.environment, reader.checkout)) as shell:
+            output, status = shell.type(f"{reader.script} watch", 120, print)
+        link, = re.findall(r"http://\S+", "\n".join(output))
+        assert status == 0
+        for wrong in (link[:-1], link.rpartition("/")[0] + "/"):
+            response, _ = request(wrong)
+            assert response.status == 404 and "Set-Cookie" not in response.headers
+        response, _ = request(link)
+        assert response.headers["Location"] == "http://127.0.0.1:3931/#servers"
+        cookie = response.headers["Set-Cookie"].partition(";")[0]
+        eventually(lambda: len(json.loads(request("http://127.0.0.1:3931/v1/servers", Cookie=cookie)[1])["servers"]) == 5,
+                   "the admin sees three nodes and two federated servers")
+        reader.expect("./scripts/demo pause s2")
+        eventually(lambda: processes_in(reader.checkout / "build/demo/cluster/2") == ["T", "T"], "s2 and its etcd are paused")
+        reader.expect("./scripts/demo resume 2; ./scripts/demo pause 2; ./scripts/demo stop")
+        assert processes_in(reader.checkout) == []
     beside_a_server(body)
 
 
