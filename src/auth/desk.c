@@ -551,7 +551,8 @@ static int start(struct desk *desk, const char *directory, struct err *err) {
     set_limits(desk);
     desk->timer = timer_open(desk->loop, on_timer, desk, err);
     if (desk->timer != NULL) desk->store = store_open_reader(directory, err);
-    if (desk->store != NULL) desk->pool = pool_open(settings->hash_threads, settings->hash_queue, err);
+    if (desk->store != NULL)
+        desk->pool = pool_open("hash", settings->hash_threads, settings->hash_queue, err);
     return desk->pool != NULL ? uses_open(desk, err) : -1;
 }
 

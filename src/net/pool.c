@@ -95,20 +95,20 @@ static void *worker(void *context) {
     return NULL;
 }
 
-static int start_threads(struct pool *pool, unsigned threads) {
+static int start_threads(struct pool *pool, const char *name, unsigned threads) {
     pthread_attr_t attributes;
     int errnum = pthread_attr_init(&attributes);
     if (errnum != 0) return errnum;
     errnum = pthread_attr_setstacksize(&attributes, STACK_BYTES);
     while (errnum == 0 && pool->thread_count < threads) {
-        errnum = thread_start_with(&pool->threads[pool->thread_count], &attributes, "worker", worker, pool);
+        errnum = thread_start_with(&pool->threads[pool->thread_count], &attributes, name, worker, pool);
         if (errnum == 0) pool->thread_count++;
     }
     pthread_attr_destroy(&attributes);
     return errnum;
 }
 
-struct pool *pool_open(unsigned threads, size_t max_waiting, struct err *err) {
+struct pool *pool_open(const char *name, unsigned threads, size_t max_waiting, struct err *err) {
     assert(threads > 0);
     struct pool *pool = calloc(1, sizeof *pool + threads * sizeof pool->threads[0]);
     if (pool == NULL) {
@@ -120,7 +120,7 @@ struct pool *pool_open(unsigned threads, size_t max_waiting, struct err *err) {
     pool->max_waiting = max_waiting;
     pthread_mutex_init(&pool->lock, NULL);
     pthread_cond_init(&pool->changed, NULL);
-    int errnum = start_threads(pool, threads);
+    int errnum = start_threads(pool, name, threads);
     if (errnum != 0) {
         err_system(err, errnum, "cannot start a worker thread");
         pool_close(pool);

@@ -18,7 +18,8 @@ struct job {
 #define POOL_NICE 10 // workers are nicer than the rest of the process by so much
 
 struct pool;
-struct pool *pool_open(unsigned threads, size_t max_waiting, struct err *err);
+// Each thread gets `name` (thread_start).
+struct pool *pool_open(const char *name, unsigned threads, size_t max_waiting, struct err *err);
 // False: `max_waiting` jobs wait already; the job stays the caller's. Any thread. `background` jobs run only
 // when no other waits, at most one at a time; they have a queue, and so a bound, of their own.
 bool pool_submit(struct pool *pool, struct job *job);

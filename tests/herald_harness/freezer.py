@@ -34,7 +34,7 @@ def _ptrace(request, thread):
 
 
 def threads(server):
-    """{id: name}: "core", "shard 1" and so on, "worker", "storage"."""
+    """{id: name}: "core", "shard 1" and so on, "hash", "storage"."""
     tasks = Path(f"/proc/{server.process.pid}/task")
     names = {int(task.name): (task / "comm").read_text().strip() for task in tasks.iterdir()}
     return names | {server.process.pid: "core"}

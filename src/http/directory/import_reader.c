@@ -6,7 +6,6 @@
 #include "http/server_private.h"
 
 #include <assert.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -28,7 +27,7 @@ struct import_thread *import_thread_open(const char *directory, struct err *err)
         err_set(err, ERR_MEMORY, "out of memory");
     } else {
         thread->directory = directory;
-        thread->pool = pool_open(1, SIZE_MAX, err); // A connection has at most one job.
+        thread->pool = pool_open("import", 1, SIZE_MAX, err); // A connection has at most one job.
         if (thread->pool != NULL) return thread;
     }
     import_thread_close(thread);
@@ -61,7 +60,6 @@ static int has_account(void *context, struct str text) {
 
 static int open_list(struct import_reader *reader) {
     struct import_thread *thread = reader->thread;
-    (void)pthread_setname_np(pthread_self(), "import");
     if (reader->after == 0) reader->source.accounts = (struct list_accounts){has_account, thread};
     reader->opened = true;
     int rc = list_open(&reader->list, &reader->source, thread->parser, &reader->open_error);

@@ -60,7 +60,7 @@ struct downloads *downloads_open(const char *directory, struct err *err) {
     pthread_mutex_init(&downloads->lock, NULL);
     pthread_mutex_init(&downloads->verified.lock, NULL);
     // A connection has at most one step in the queue, so max_connections bounds it.
-    downloads->pool = pool_open(DOWNLOAD_THREADS, SIZE_MAX, err);
+    downloads->pool = pool_open("download", DOWNLOAD_THREADS, SIZE_MAX, err);
     if (downloads->pool != NULL) return downloads;
     downloads_close(downloads);
     return NULL;

@@ -12,7 +12,7 @@ int history_pool_open(struct history_pool *pool, const char *directory, struct e
         [HISTORY_PAGES] = HISTORY_PAGES_WAITING, [HISTORY_SEARCHES] = HISTORY_SEARCHES_WAITING};
     pool->directory = directory;
     for (size_t i = 0; i < HISTORY_LANES; i++) {
-        pool->threads[i].pool = pool_open(1, waiting[i], err);
+        pool->threads[i].pool = pool_open(i == HISTORY_SEARCHES ? "search" : "history", 1, waiting[i], err);
         if (pool->threads[i].pool == NULL) return -1;
     }
     return 0;

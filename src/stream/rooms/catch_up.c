@@ -141,7 +141,8 @@ static void work(struct job *job) {
 
 int catch_up_open(struct catch_up_reader *reader, const char *directory, struct err *err) {
     // Each subscription waits for at most one page, so the connection limit bounds the queue.
-    *reader = (struct catch_up_reader){.directory = directory, .pool = pool_open(1, SIZE_MAX, err)};
+    *reader =
+        (struct catch_up_reader){.directory = directory, .pool = pool_open("catch up", 1, SIZE_MAX, err)};
     return reader->pool != NULL ? 0 : -1;
 }
 

@@ -309,7 +309,7 @@ static void *import_thread(void *context) {
 // --- starting and stopping ---------------------------------------------------------------------------------
 
 static int start_thread(struct rooms_import *import, struct err *err) {
-    int errnum = thread_start(&import->thread, "import", import_thread, import);
+    int errnum = thread_start(&import->thread, "room import", import_thread, import);
     import->running = errnum == 0;
     return errnum == 0 ? 0 : err_system(err, errnum, "cannot start the thread that imports room messages");
 }

@@ -338,7 +338,7 @@ def held_rows():
 
 def interrupt_import(start, server, home, path):
     """Ctrl-C in the middle of held_rows(). The variables with which the same command goes on."""
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         command, more = import_under_way(start, server, home, path)
         command.signal(signal.SIGINT)
         command.wait_err("interrupted")
@@ -417,7 +417,7 @@ def test_an_interrupted_import_sends_nothing_more_and_has_the_true_number(start,
     more = {"HERALD_SERVERS": url(server), "HERALD_TOKEN": admin(server)}
     path = tmp_path / "people.jsonl"
     write_jsonl(path, [{**record, "password": new_secret()} for record in rows(300)])
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         command = start.keep(Command(home, "import", path, "--json", **more))
         eventually(lambda: metric(server, "herald_hash_waiting") > 2, "passwords wait to be hashed")
         command.signal(signal.SIGINT)
@@ -453,7 +453,7 @@ def test_an_import_counts_what_the_same_command_then_goes_on_with(start, home, t
     records = rows(1000)
     records[300]["password"] = new_secret()
     write_jsonl(path, records)
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         window = start.keep(Window(home, f"trap : INT; {herald()} import {path} --json; sleep 60", columns=100, **more))
         window.wait(" 555 users ")
         window.keys("C-c")
@@ -465,7 +465,7 @@ def test_an_import_counts_what_the_same_command_then_goes_on_with(start, home, t
 
     other = tmp_path / "others.jsonl"
     write_jsonl(other, [{**record, "login": record["login"] + "x"} for record in records[300:]])
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         command = start.keep(Command(home, "import", other, **more))
         eventually(lambda: metric(server, "herald_accounts") == 1255, "all are made but for the first and those far behind")
         command.signal(signal.SIGKILL)
@@ -563,7 +563,7 @@ def test_an_import_shows_how_far_it_is_on_a_terminal(start, home, tmp_path):
     path = tmp_path / "people.jsonl"
     write_jsonl(path, held_rows())
     more = {"HERALD_SERVERS": url(server), "HERALD_TOKEN": admin(server)}
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         window = start.keep(Window(home, f"{herald()} import {path}; sleep 60", columns=100, **more))
         window.wait(r"^\[[=>]+ *\] \d+%  [\d,]+ users  [\d,]+/s")
     window.wait(r"^created 1,000, unchanged 0, refused 0; ", seconds=60)
@@ -575,7 +575,7 @@ def test_an_import_tells_on_a_terminal_that_no_server_answers(start, home, tmp_p
     path = tmp_path / "people.jsonl"
     write_jsonl(path, held_rows())
     token, where, port = admin(server), url(server), server.http_port
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         window = start.keep(Window(home, f"{herald()} import {path}; sleep 60", columns=100, HERALD_SERVERS=where,
                                    HERALD_TOKEN=token))
         eventually(lambda: metric(server, "herald_accounts") > 500, "it is under way")

@@ -485,7 +485,7 @@ def test_a_stopping_server_answers_what_was_asked_and_closes_the_idle(start):
         assert idle.get("/health/live").status == 200
         assert following.follow().status == 200
         body = f'{{"login":"{new_name("user")}","password":"{new_secret()}"}}'
-        with frozen(server, "worker"):
+        with frozen(server, "hash"):
             busy.send("POST /v1/identities HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\n"
                       f"Content-Length: {len(body)}\r\n\r\n{body}")
             eventually(lambda: "herald_hash_waiting 1\n" in idle.get("/metrics").body.decode(), "it waits to be hashed")

@@ -127,7 +127,7 @@ def test_a_login_that_was_found_before_the_change_opens_no_session_after_it(star
     with Http(server) as http, Http(server) as other:
         path, user = create(http)
         late = server.client()
-        with frozen(server, "worker"):
+        with frozen(server, "hash"):
             late.send_login(*user)
             say(other, user, {"said": "late"})
             eventually(lambda: "herald_hash_waiting 2\n" in http.get("/metrics").body.decode(), "two secrets to be verified")

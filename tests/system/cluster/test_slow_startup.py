@@ -37,7 +37,7 @@ def request(server, method, path, tls=None, **more):
 def has_drained(node):
     """The hash threads are the last to end before the server waits for its cluster thread."""
     with contextlib.suppress(OSError):
-        return "worker" not in threads(node).values()
+        return "hash" not in threads(node).values()
     return False
 
 

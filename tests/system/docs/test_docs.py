@@ -148,6 +148,14 @@ def test_every_unit_of_a_duration_is_documented():
     assert set(re.findall(r"`\d+([a-z]+)`", listed)) == set(re.findall(r'\{"([a-z]+)",', function))
 
 
+def test_the_table_of_threads_has_every_name():
+    calls = re.findall(r"\b(?:thread_start|pool_open)\([^;]*", "".join(path.read_text() for path in (ROOT / "src").rglob("*.c")))
+    names = {name for call in calls for name in re.findall(r'"([a-z ]{1,15})"', call.split("{")[0])}
+    table = re.search(r"(?ms)^\| Thread \|.*?^$", (ROOT / "ARCHITECTURE.md").read_text())[0]
+    listed = {name for row in table.splitlines()[2:] for name in re.findall("`(.*?)`", row.split(" | ")[1])}
+    assert listed == names | {"heraldd", "shard 1", "libuv-worker"}
+
+
 def test_every_folder_is_described():
     text = (ROOT / "ARCHITECTURE.md").read_text()
     for path in (ROOT / "src").glob("*/meson.build"):

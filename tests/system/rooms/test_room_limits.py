@@ -104,7 +104,7 @@ def test_searches_beyond_the_queue_get_503_and_the_others_are_answered(start):
     head = f"GET /v1/messages?q=word HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(school['x'].user)}\r\n\r\n".encode()
     address = school.server.host, school.server.http_port
     sockets = [start.keep(socket.create_connection(address, patience())) for _ in range(64 + 3)]
-    with frozen(school.server, "worker"):
+    with frozen(school.server, "search"):
         for each in sockets:
             each.sendall(head)
         eventually(lambda: len(select.select(sockets, [], [], 0)[0]) == 3, "three searches are refused")

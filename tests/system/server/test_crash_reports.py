@@ -82,7 +82,7 @@ def signal_thread(server, name, number):
 
 
 @pytest.mark.parametrize("number, thread",
-                         list(zip(FATAL, ["shard 2", "storage", "worker", "problems", "sender", "file repair", "shard 1"])))
+                         list(zip(FATAL, ["shard 2", "storage", "hash", "problems", "sender", "file repair", "shard 1"])))
 def test_a_fatal_signal_is_logged_and_ends_the_server(doomed, number, thread):
     server = doomed(log_format="json")
     signal_thread(server, thread, number)

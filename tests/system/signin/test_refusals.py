@@ -148,7 +148,7 @@ def test_nobody_moderates_a_group_that_does_not_exist(site):
 def test_a_change_during_the_password_check_refuses_a_stream_a_backup_or_a_session(site, path, change):
     user, cookie = site.add_admin(), site.sign_in(site.chief)
     with Http(site.server) as http:
-        with frozen(site.server, "worker"):
+        with frozen(site.server, "hash"):
             http.send(encode_request("POST", path, {"login": user.login, "password": user.password}) if path == "/v1/sessions"
                       else encode_request("GET", path, user=user.basic))
             await_metric(site.server, "hash_waiting", 1)
@@ -175,7 +175,7 @@ def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(
     site = Sessions(start("-c", config))
     server, password = site.server, new_secret()
     peer, local, federated = dial(server, announce=1000), server.client(), server.client()
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         local.send_register("ann", password)
         peer.expect("LOCK_REQUEST")
         peer.allow("ann", password)
@@ -219,7 +219,7 @@ def test_full_queues_refuse_logins_instead_of_skipping_their_checks(start, dial)
     server.client().send_login(*ann.basic)
     await_metric(server, "logins_delayed_total", 1)
     assert is_overloaded(*ann.basic)
-    with frozen(server, "worker"), closing(Ldap(server)) as ldap:
+    with frozen(server, "hash"), closing(Ldap(server)) as ldap:
         first = server.client()
         first.send_login(*bob.basic)
         await_metric(server, "hash_waiting", 1)
@@ -236,7 +236,7 @@ def test_full_queues_refuse_logins_instead_of_skipping_their_checks(start, dial)
 
 def test_parallel_guesses_at_many_logins_stop_at_the_limit_of_their_address(start):
     server = start(login_failures=1, login_delay="1h", login_delay_max="1h", shards=1)
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         for number in range(15):
             server.client().send_login(f"user{number}", "guess")
         await_metric(server, "hash_waiting", 10)
@@ -319,7 +319,7 @@ def test_a_request_whose_check_cannot_read_the_database_fails_and_changes_nothin
 def test_a_stream_does_not_start_if_its_credentials_cannot_be_checked_again(start):
     site = Sessions(start())
     user = site.add_user()
-    with Http(site.server) as http, frozen(site.server, "worker") as hashing:
+    with Http(site.server) as http, frozen(site.server, "hash") as hashing:
         http.send(encode_request("GET", "/v1/changes", user=user.basic))
         await_metric(site.server, "hash_waiting", 1)
         site.manage("DELETE", path_of(user))  # The check can no longer use the account cache.

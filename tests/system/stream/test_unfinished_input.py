@@ -78,7 +78,7 @@ def test_a_request_in_progress_gets_its_response_when_the_input_behind_it_is_evi
     write, upload = start.keep(Http(server)), start.keep(Http(server))
     account = json.dumps({"login": "bob", "password": new_secret()})
     head = "HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\nContent-Length:"
-    with frozen(server, "worker"):  # Both requests wait for a password hash.
+    with frozen(server, "hash"):  # Both requests wait for a password hash.
         write.send(f"POST /v1/identities {head} {len(account)}\r\n\r\n{account}GET /{'x' * 12000}")
         upload.send(f"POST /v1/activities {head} 500000\r\nAuthorization: {basic(user)}\r\n\r\n{' ' * 12000}")
         flood(server, 18)
@@ -157,7 +157,7 @@ def test_only_a_few_logins_with_huge_passwords_wait_at_a_time(start):
     server = start(**PATIENT, shards=1)
     user = server.register()
     clients = [server.client() for _ in range(6)]
-    with frozen(server, "worker"):
+    with frozen(server, "hash"):
         for client in clients[:5]:
             client.send_login(user[0], "x" * 100_000)
             await_all_read(server)

@@ -90,7 +90,7 @@ static struct task *fill(struct task *task, struct office *office, int number, v
 
 static struct pool *open_pool(unsigned threads, size_t max_waiting) {
     struct err err;
-    struct pool *pool = pool_open(threads, max_waiting, &err);
+    struct pool *pool = pool_open("pool", threads, max_waiting, &err);
     assert_non_null(pool);
     return pool;
 }
