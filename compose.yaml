@@ -1,4 +1,4 @@
-# Runs a cluster of three nodes, each in its own container, built from this checkout:
+# Runs an open test cluster of three nodes, each in its own container, built from this checkout:
 #
 #     docker compose up              # or podman-compose up; the first run builds Herald, which takes a few minutes
 #     herald cluster status --server https://127.0.0.1:3781
