@@ -33,6 +33,7 @@ class Step:
     text: str
     language: str
     shows: list[str] = dataclasses.field(default_factory=list)  # The caller fills in the expected output.
+    sentence: str = ""  # The caller can fill in the prose before the block.
 
 
 def blocks_of(text: str, *kinds: str) -> Iterator[Step]:

@@ -14,12 +14,12 @@ from .command import command_environment, herald
 from .pages import ROOT, Shell, Step
 from .server import REPORTS, binary
 
-from demo_runner import CONTAINERS, PAGE, START, run_step, sections  # .pages has added its folder to the search path.
+from demo_runner import CONTAINERS, PAGE, START, run_step, sections, systems  # .pages has added its folder to the search path.
 
-__all__ = ["CONTAINERS", "PAGE", "START", "STOP", "Reader", "run_step", "sections"]
+__all__ = ["CONTAINERS", "PAGE", "START", "STOP", "Reader", "run_step", "sections", "systems"]
 
 STOP = "./scripts/demo stop\n"
-# The page may call only these programs besides scripts/demo.
+# The tests' commands may call only these programs besides scripts/demo.
 HOST_TOOLS = ["bash", "cat", "curl", "cut", "env", "grep", "head", "sort", "tail", "timeout", "tr"]
 
 

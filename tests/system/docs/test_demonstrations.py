@@ -7,9 +7,12 @@ import http.client
 import json
 import os
 import re
+import select
+import shlex
 import shutil
 import signal
 import socket
+import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -17,7 +20,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.apart import apart
 from herald_harness.cluster import ask, needs_etcd
-from herald_harness.demonstrations import CONTAINERS, PAGE, START, STOP, Reader, run_step, sections
+from herald_harness.demonstrations import CONTAINERS, PAGE, START, STOP, Reader, run_step, sections, systems
 from herald_harness.pages import Shell, Step, StepFailed, Terminal
 
 SECTIONS = sections()
@@ -71,6 +74,17 @@ def test_the_table_links_to_five_sections_that_start_and_stop_their_own_servers(
         assert START.match(steps[0].text) and steps[-1].text == STOP
 
 
+def test_each_step_is_explained_and_has_only_short_commands():
+    for steps, closing in systems().values():
+        assert closing.startswith("Shown: ") and len(closing) <= 100
+        for step in steps:
+            assert step.sentence and not re.search(r"[`*#]|\]\(|<!--", step.sentence), step
+            assert step.kind != "retry" or len(step.text.splitlines()) == 1, step
+            for command in step.text.splitlines():
+                assert re.match(r"(\./scripts/demo|curl) ", command) and len(command) <= 100, command
+                assert not re.search(r"[|;&$<>(`#]", re.sub("'.*?'", "", command)), command
+
+
 @pytest.mark.parametrize("heading", [TREE, *(pytest.param(one, marks=[pytest.mark.long, needs_etcd]) for one in CLUSTERS)])
 def test_a_section_runs_twice_beside_a_default_server(heading, beside_a_server):
     """The first run omits the final `stop`, so it leaves its processes and files to the second run."""
@@ -106,7 +120,8 @@ def test_a_port_in_use_is_reported_and_no_client_runs(command, port, error, besi
 def test_wrong_arguments_leave_the_running_demonstration_alone(beside_a_server):
     def body(reader):
         reader.follow(SECTIONS[TREE][:1])
-        for words in ("cluster --help", "cluster --survive", "cluster 5", "tree north", "all --container", "all --containers 5"):
+        for words in ("cluster --help", "cluster --survive", "cluster 5", "tree north", "all --container", "all --containers 5",
+                      "play", "play nothing", "play stream --containers", "watch 5", "pause"):
             reader.expect(f"./scripts/demo {words}; echo status $?", f"scripts/demo: invalid arguments: {words}\n…\nstatus 2")
         reader.expect("./scripts/demo herald create alice", "created alice: …\n…")
         reader.expect(STOP)
@@ -134,7 +149,7 @@ def test_a_federated_server_is_paused_resumed_and_restarted(beside_a_server):
         reader.expect("./scripts/demo pause north; echo status $?", "scripts/demo: north is already paused\nstatus 1")
         reader.expect("./scripts/demo resume north")
         assert processes_in(north) != ["T"]
-        reader.expect("./scripts/demo pause north; ./scripts/demo kill north; ./scripts/demo pause south")
+        reader.expect("./scripts/demo pause north\n./scripts/demo kill north\n./scripts/demo pause south")
         assert processes_in(north) == []
         reader.expect("./scripts/demo heal", "north was restarted\nsouth was resumed")
         reader.expect("./scripts/demo herald login --server 127.0.0.1:3910", "logged in as anonymous at …")
@@ -175,7 +190,7 @@ def block(command, output=None):
     return f"```sh\n{command}\n```\n" + (f"```text\n{output}\n```\n" if output else "")
 
 
-START_TREE = "## Tree\n" + block("./scripts/demo tree", "north and south are linked…")
+START_TREE = "## Tree\n" + block("./scripts/demo tree", "the tree is linked…")
 PLAY = "./scripts/demo all; echo status $?"
 
 
@@ -201,6 +216,7 @@ def test_all_plays_the_five_systems_in_a_checkout_with_a_long_path(beside_a_serv
             output, status = shell.type(f"{reader.script} all", 900, print)
         assert status == 0
         assert re.findall(r"(?m)^ok +(.*) \(", "\n".join(output)) == [*CLUSTERS, TREE]
+        assert sum(line.startswith("Shown: ") for line in output) == 5
         assert output[-1] == f"steps: {sum(len(SECTIONS[heading]) for heading in [*CLUSTERS, TREE])} passed, 0 failed"
     beside_a_server(body)
 
@@ -208,36 +224,85 @@ def test_all_plays_the_five_systems_in_a_checkout_with_a_long_path(beside_a_serv
 def test_all_reports_a_different_result_continues_and_exits_with_1(beside_a_server):
     def body(reader):
         reader.page.write_text(START_TREE + "### Users\n" + block("./scripts/demo herald create alice", "created bob: …") +
-                               block("echo never", "never") + "## Next\n" + block("printf %s $((6 * 7))", "4…"))
-        reader.expect(PLAY, "…\n$ ./scripts/demo herald create alice\n    created alice: …\n…\nDIFFERS: …\n    created bob: …\n"
-                            '…\n    42\n…\nDIFFERS   Tree: stopped at "Users"\nok        Next…\n\n'
+                               block("echo never", "never") + "Shown: bob.\n## Next\n" + block("printf %s $((6 * 7))", "4…"))
+        reader.expect(PLAY, "…\n  $ ./scripts/demo herald create alice\n    created alice: …\n…\nDIFFERS: …\n    created bob: …\n"
+                            'The logs are in …\n\n\nSYSTEM 2: Next\n…\n    42\n…\nDIFFERS   Tree: stopped at "Users"\nok        Next…\n\n'
                             "steps: 2 passed, 1 failed\nstatus 1")
         assert "msg=listening" in (reader.checkout / "build/demo-logs/tree/north.log").read_text()
     beside_a_server(body)
 
 
-@pytest.mark.parametrize("command, expected", [
-    ("false", ""), ("echo surprise", ""), ("false", "…\n"), ("exit", ""), ("# Repeat until it says yes.\necho no", "yes\n")])
-def test_the_runner_rejects_a_wrong_status_or_output(command, expected):
+def test_all_exits_with_1_without_a_working_server(beside_a_server):
+    def body(reader):
+        reader.page.write_text(START_TREE)
+        reader.expect(f"HERALDD=/bin/false {PLAY}", "…\n…the server north did not start…\n…\nsteps: 0 passed, 1 failed\nstatus 1")
+    beside_a_server(body)
+
+
+@pytest.mark.parametrize("kind, command, expected", [
+    ("", "false", ""), ("", "false\ntrue", ""), ("", "echo surprise", ""), ("", "false", "…\n"), ("", "exit", ""),
+    ("retry", "echo no", "yes\n")])
+def test_the_runner_rejects_a_wrong_status_or_output(kind, command, expected):
     with contextlib.closing(Shell(os.environ)) as shell, pytest.raises(StepFailed):
-        run_step(shell, Step("", "", command, "sh", [expected]), seconds=0)
+        run_step(shell, Step(kind, "", command, "sh", [expected]), seconds=0)
 
 
-def test_the_runner_shows_the_last_attempt_of_a_repeated_step():
+def test_the_runner_shows_the_command_once_and_only_its_last_attempt():
     shown = []
     with contextlib.closing(Shell(os.environ)) as shell:
-        run_step(shell, Step("", "", "# Repeat until it is 3.\necho $((++attempt))", "sh", ["3\n"]), shown.append)
-    assert shown == ["3"]
+        run_step(shell, Step("retry", "", "echo $((++attempt))\n", "sh", ["3\n"]), shown.append, announce=shown.append)
+    assert shown == ["echo $((++attempt))", "3"]
+
+
+TWO_SYSTEMS = ("## One\n" + block("false") + "## Two\n\nA [`link`](a.md) and *emphasis*:\n\n" + block("echo a\necho b", "a\nb") +
+               "### Later\n\nNext:\n\n" + block("echo c", "c") + "\n**Shown:** all.\n")
+
+
+def test_play_explains_the_steps_of_one_system(beside_a_server):
+    def body(reader):
+        reader.page.write_text(TWO_SYSTEMS)
+        reader.expect("./scripts/demo play self-organizing",
+                      '…\nSYSTEM 2: Two\n\nA "link" and emphasis:\n  $ echo a\n    a\n  $ echo b\n    b\n\n2.1 Later\n\n'
+                      "Next:\n  $ echo c\n    c\n\nShown: all.\n…\nsteps: 2 passed, 0 failed")
+    beside_a_server(body)
+
+
+@pytest.mark.parametrize("no_color", ["", "1"])
+def test_play_waits_for_enter_and_uses_colour_on_a_terminal(no_color, beside_a_server):
+    def read_until(terminal, text):
+        output = b""
+        while text not in output:
+            assert select.select([terminal], [], [], 60)[0], output
+            output += os.read(terminal, 4096)
+        return output
+
+    def body(reader):
+        reader.page.write_text(TWO_SYSTEMS)
+        terminal, device = os.openpty()
+        with subprocess.Popen(shlex.split(f"{reader.script} play self-organizing"), cwd=reader.checkout, stdin=device, stdout=device,
+                              env=reader.environment | {"TERM": "xterm", "NO_COLOR": no_color}) as process:
+            try:
+                output = read_until(terminal, b"Press Enter for the next part: Later")
+                assert (b"\033[" in output) == (not no_color)
+                os.write(terminal, b"typed\n")  # The terminal echoes this at once.
+                assert re.search(rb"(?s)typed.*echo c", output + read_until(terminal, b"2 passed"))
+                assert process.wait(60) == 0
+            finally:
+                process.kill()
+                os.close(terminal)
+                os.close(device)
+    beside_a_server(body)
 
 
 @pytest.mark.parametrize("scripts, needs", [({}, "curl"), ({"curl": "echo Protocols: http"}, "a curl with LDAP support")])
 def test_all_lists_the_steps_that_it_leaves_out(scripts, needs, beside_a_server):
     def body(reader):
         with_only_tools(reader, **scripts)
-        reader.page.write_text("## Hosts\n" + block("curl ldap://127.0.0.1") + block("true") +
+        reader.page.write_text("## Hosts\n" + block("./scripts/demo ldap s2 alice") + block("true") +
                                "### Containers\n" + block("false"))
         reader.expect(PLAY, f'…\nleft out  A step of "Hosts": needs {needs}\nok        Hosts…\n'
-                            "left out  Containers: needs the option --containers\n\nsteps: 1 passed, 0 failed\nstatus 0")
+                            'left out  The part "Containers": needs the option --containers\n\n'
+                            "steps: 1 passed, 0 failed\nstatus 0")
         reader.expect("./scripts/demo all --containers; echo status $?", "scripts/demo: containers need …\nstatus 1")
     beside_a_server(body)
 
@@ -245,7 +310,7 @@ def test_all_lists_the_steps_that_it_leaves_out(scripts, needs, beside_a_server)
 def test_all_calls_the_container_engine_on_request(beside_a_server):
     def body(reader):
         with_only_tools(reader, docker='echo "$@"')
-        reader.page.write_text("### Containers\n" + block("./scripts/demo compose ps", "compose -p herald-demo … ps"))
+        reader.page.write_text("## System\n### Containers\n" + block("./scripts/demo compose ps", "compose -p herald-demo … ps"))
         reader.expect("./scripts/demo all --containers", "…\nok        Containers…\n\nsteps: 1 passed, 0 failed")
     beside_a_server(body)
 
@@ -261,7 +326,7 @@ def test_all_reports_a_busy_port_before_it_plays(beside_a_server):
     signal.SIGINT, *(pytest.param(number, marks=pytest.mark.long) for number in (signal.SIGTERM, signal.SIGHUP))])
 def test_all_refuses_a_second_run_and_cleans_up_after_a_signal(number, beside_a_server):
     def body(reader):
-        reader.page.write_text(START_TREE + block("./scripts/demo herald follow"))
+        reader.page.write_text(START_TREE + block("./scripts/demo pause south\n./scripts/demo herald follow --server 127.0.0.1:3910"))
         command = f"exec env --default-signal {reader.script} all"
         with contextlib.closing(Terminal(command, reader.environment, reader.checkout)) as terminal:
             assert any("logged in as anonymous" in line for line in iter(terminal.next, None))
