@@ -224,7 +224,8 @@ def test_all_plays_the_five_systems_in_a_checkout_with_a_long_path(beside_a_serv
 def test_all_reports_a_different_result_continues_and_exits_with_1(beside_a_server):
     def body(reader):
         reader.page.write_text(START_TREE + "### Users\n" + block("./scripts/demo herald create alice", "created bob: …") +
-                               block("echo never", "never") + "Shown: bob.\n## Next\n" + block("printf %s $((6 * 7))", "4…"))
+                               block("echo never", "never") + "Shown: bob.\n## Next\n" +
+                               block("printf %s $((6 * 7))", "4…"))
         reader.expect(PLAY, "…\n  $ ./scripts/demo herald create alice\n    created alice: …\n…\nDIFFERS: …\n    created bob: …\n"
                             'The logs are in …\n\n\nSYSTEM 2: Next\n…\n    42\n…\nDIFFERS   Tree: stopped at "Users"\nok        Next…\n\n'
                             "steps: 2 passed, 1 failed\nstatus 1")
@@ -279,8 +280,8 @@ def test_play_waits_for_enter_and_uses_colour_on_a_terminal(no_color, beside_a_s
     def body(reader):
         reader.page.write_text(TWO_SYSTEMS)
         terminal, device = os.openpty()
-        with subprocess.Popen(shlex.split(f"{reader.script} play self-organizing"), cwd=reader.checkout, stdin=device, stdout=device,
-                              env=reader.environment | {"TERM": "xterm", "NO_COLOR": no_color}) as process:
+        with subprocess.Popen(shlex.split(f"{reader.script} play self-organizing"), cwd=reader.checkout, stdin=device,
+                              stdout=device, env=reader.environment | {"TERM": "xterm", "NO_COLOR": no_color}) as process:
             try:
                 output = read_until(terminal, b"Press Enter for the next part: Later")
                 assert (b"\033[" in output) == (not no_color)
@@ -326,7 +327,8 @@ def test_all_reports_a_busy_port_before_it_plays(beside_a_server):
     signal.SIGINT, *(pytest.param(number, marks=pytest.mark.long) for number in (signal.SIGTERM, signal.SIGHUP))])
 def test_all_refuses_a_second_run_and_cleans_up_after_a_signal(number, beside_a_server):
     def body(reader):
-        reader.page.write_text(START_TREE + block("./scripts/demo pause south\n./scripts/demo herald follow --server 127.0.0.1:3910"))
+        reader.page.write_text(START_TREE + block("./scripts/demo pause south") +
+                               block("./scripts/demo herald follow --server 127.0.0.1:3910"))
         command = f"exec env --default-signal {reader.script} all"
         with contextlib.closing(Terminal(command, reader.environment, reader.checkout)) as terminal:
             assert any("logged in as anonymous" in line for line in iter(terminal.next, None))
