@@ -116,10 +116,20 @@ interface Member {
   role: string;
   state: string;
   address: string;
+  rank: number;
+  clock: number;
   lag_ms: number;
+  stream: string;
+  version: string;
+  fitness?: string;
+  number?: string;
   trouble?: string;
 }
 interface Cluster {
+  epoch: number;
+  majority: boolean;
+  election: string;
+  chain?: string[];
   coordinator: string;
   members: Member[];
   trouble?: string;

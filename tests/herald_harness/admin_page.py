@@ -6,6 +6,9 @@ import pathlib
 from .http import Http, admin, control
 
 ADMIN = ("mara", "harbour")
+# A page may arrange itself in the frames after a change of size.
+PAGE_HEIGHT = """const frame = () => new Promise(requestAnimationFrame);
+    return frame().then(frame).then(frame).then(() => document.documentElement.scrollHeight)"""
 
 
 def ask(server, method, path, body=None):
@@ -57,11 +60,15 @@ def fits(window):
         assert (window.beyond(), window.barriers()) == ([], [])
 
 
-def check_screen(window, name):
-    """Checks that the screen fits and passes axe-core on a phone and on a desktop, in light and dark."""
+def check_screen(window, name, whole=False):
+    """Checks that the screen fits and passes axe-core on a phone and on a desktop, in light and dark.
+
+    With `whole`, the screen is as high as the page."""
     for width, height in (360, 740), (1440, 900):
         for dark in True, False:
             window.look(width, height, dark)
+            if whole:
+                window.look(width, window.run(PAGE_HEIGHT), dark)
             look(window, f"{name}-{width}{'-dark' * dark}")
             assert (window.beyond(), window.barriers()) == ([], [])
 

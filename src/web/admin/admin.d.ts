@@ -30,6 +30,23 @@ interface AdminToken {
 interface Server {
   subscribers?: number;
 }
+// A server outside the cluster. `via` is the name of the server through which it is reached, if it has no direct link.
+interface FederatedServer extends Server {
+  link: "parent" | "child" | "indirect";
+  via: string;
+  lostAt?: number;
+}
+// What the Servers page shows. `own` is the server that responded.
+interface Topology {
+  own: Server;
+  servers: Server[];
+  cluster: Cluster | null;
+  federated: FederatedServer[];
+}
+interface ServerEvent {
+  text: string;
+  isBad?: boolean;
+}
 interface Read {
   updated: number;
   without_password: string[];

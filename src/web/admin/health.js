@@ -2,7 +2,7 @@
 import { draw, fill, hour, make } from "../dom.js";
 import { mailStatus } from "./mail_status.js";
 import { differs, moment, problemItem } from "./problems.js";
-import { watch } from "./servers.js";
+import { watch } from "./watch.js";
 
 const HOUR = 3_600_000,
   LEAST = 600_000,

@@ -14,7 +14,7 @@ export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time)
 
 // The server's texts are written for the log, without a capital letter or a full stop. A command keeps its spelling.
 /** @param {string} text */
-const sentence = (text) =>
+export const sentence = (text) =>
   text.replace(/^(?!herald)[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()).replace(/[^.!?]$/, "$&.");
 
 /** @param {ListedProblem} problem @param {Content} more Follows the text. */

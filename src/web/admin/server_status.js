@@ -1,6 +1,14 @@
 // Finds problems of the cluster. Every tab checks for them, so this module is separate from the Servers page.
 import { byId } from "../dom.js";
 import { Herald, Refused } from "../herald.js";
+import { sentence } from "./problems.js";
+
+const RESPONSE_MS = 5000;
+
+// An older node reports no fitness, and counts as fit.
+/** @param {Member} node */
+export const isUnfit = ({ state, fitness = "fit" }) =>
+  state !== "away" && !["fit", "recovering", "catching_up"].includes(fitness);
 
 /** @param {string[]} names */
 const listed = (names, word = "or") => names.join(", ").replace(/, ([^,]*)$/, ` ${word} $1`);
@@ -22,9 +30,11 @@ function trouble(cluster) {
   const away = cluster.members.filter(({ state }) => state === "away").map((one) => one.name);
   const there = deciding.filter(({ state }) => state !== "away").map((one) => one.name);
   const spare = there.length - Math.floor(deciding.length / 2) - 1;
-  const ill = cluster.trouble || cluster.members.find((one) => one.trouble)?.trouble;
-  // The server's message already includes the remedy.
-  if (ill) return [ill, "", ""];
+  const ill = cluster.members.find((one) => one.trouble && one.state !== "away");
+  // The server's messages already include the remedy.
+  if (!cluster.majority) return ["The cluster has no quorum.", sentence(cluster.trouble ?? "writes are unavailable"), ""];
+  if (cluster.trouble) return [sentence(cluster.trouble), "", ""];
+  if (ill) return [`${ill.name} ${isUnfit(ill) ? "is unfit" : "has a problem"}.`, sentence(ill.trouble ?? ""), ""];
   if (away.length) {
     return [
       `${listed(away, "and")} ${away.length > 1 ? "are" : "is"} offline.`,
@@ -47,8 +57,29 @@ export const perhaps = (asked) =>
     throw why;
   });
 
+// Reads a route, and gives up if the whole response takes too long. A server that hangs keeps its connections open.
+/** @param {Herald} herald @param {string} path */
+function read(herald, path) {
+  const signal = AbortSignal.timeout(RESPONSE_MS);
+  return new Promise((resolve, reject) => {
+    signal.onabort = () => reject(new Error(`The request timed out after ${RESPONSE_MS / 1000} seconds.`));
+    herald
+      .ask("GET", path, undefined, {}, signal)
+      .then((response) => response.text())
+      .then(JSON.parse)
+      .then(resolve, reject);
+  });
+}
+
 /** @param {Herald} herald @returns {Promise<Cluster | null>} Null if the server is not in a cluster. */
-export const clusterOf = (herald) => perhaps(herald.request("GET", "/v1/cluster"));
+export const clusterOf = (herald) =>
+  perhaps(
+    read(herald, "/v1/cluster?election=true").catch((why) => {
+      // A load balancer may choose an older node, which refuses the parameter.
+      if (why instanceof Refused && why.status === 400) return read(herald, "/v1/cluster");
+      throw why;
+    }),
+  );
 
 // Fetches the state of all servers. Flags the Servers tab if there is a problem or this server is
 // unreachable.
@@ -56,7 +87,8 @@ export const clusterOf = (herald) => perhaps(herald.request("GET", "/v1/cluster"
 export async function survey(herald) {
   const mark = (/** @type {unknown} */ wrong) => byId("tabs").classList.toggle("trouble", !!wrong);
   try {
-    const { servers } = await herald.request("GET", "/v1/servers");
+    /** @type {{servers: Server[]}} */
+    const { servers } = await read(herald, "/v1/servers");
     const cluster = servers[0].state === "linked" ? null : await clusterOf(herald),
       wrong = trouble(cluster);
     mark(wrong?.[0]);

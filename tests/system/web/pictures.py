@@ -4,6 +4,7 @@
 import base64
 
 from herald_harness import Http, admin, control
+from herald_harness.admin_page import PAGE_HEIGHT, signed_in, with_admin
 from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster
 from herald_harness.files import Files
@@ -116,11 +117,25 @@ def test_the_pictures_of_the_page(start, tmp_path):
         window.click("tbody tr:nth-child(3) a")
         window.find("aside .form")
         save(window, "people")
-        cluster.kill(2)
+
+
+def test_the_picture_of_a_failover(start, tmp_path):
+    cluster = Cluster.of_three(lambda **options: start(secret=SECRET, **options), tmp_path)
+    node = with_admin(cluster.members[cluster.number_of("s3")])
+    with Http(node) as http:
+        assert http.request("PUT", "/v1/settings/herald.setup", b"finished", token=node.token).status == 201
+    start(parent=node)
+    with Driver() as driver:
+        window = signed_in(driver, node)
         window.press("Servers")
-        window.find(".tree a.away")
-        window.click(".tree a.away")
-        window.look(1280, 620)
+        window.reads("child of s3")
+        start(parent=node)
+        window.reads("has joined")
+        cluster.kill(0)
+        window.reads("s2 is now the coordinator")
+        window.wait("document.querySelector('#banner').hidden")
+        window.look(1000)
+        window.look(1000, window.run(PAGE_HEIGHT))
         save(window, "servers")
 
 
