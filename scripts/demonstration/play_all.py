@@ -138,8 +138,8 @@ def play(name: str, containers: bool) -> int:
     player, started = Player(containers, bool(name) and sys.stdin.isatty() and sys.stdout.isatty()), time.monotonic()
     require_free_ports()
     shutil.rmtree(LOGS, ignore_errors=True)
-    print(f"This tour runs the commands of {PAGE.relative_to(ROOT)} on real servers, and checks each result.\n"
-          "Ctrl-C stops the servers and deletes their data.")
+    print(f"This tour runs the commands of {PAGE.relative_to(ROOT)} on real servers, and\n"
+          "checks each result. Ctrl-C stops the servers and deletes their data.")
     for index, (system, (steps, closing)) in enumerate(systems().items()):
         if not name or index == NAMES.index(name):
             player.play_system(index + 1, system, steps, closing)
