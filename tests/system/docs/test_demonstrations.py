@@ -227,7 +227,8 @@ def test_all_reports_a_different_result_continues_and_exits_with_1(beside_a_serv
                                block("echo never", "never") + "Shown: bob.\n## Next\n" +
                                block("printf %s $((6 * 7))", "4…"))
         reader.expect(PLAY, "…\n  $ ./scripts/demo herald create alice\n    created alice: …\n…\nDIFFERS: …\n    created bob: …\n"
-                            'The logs are in …\n\n\nSYSTEM 2: Next\n…\n    42\n…\nDIFFERS   Tree: stopped at "Users"\nok        Next…\n\n'
+                            'The logs are in …\n\n\nSYSTEM 2: Next\n…\n    42\n…\n'
+                            'DIFFERS   Tree: stopped at "Users"\nok        Next…\n\n'
                             "steps: 2 passed, 1 failed\nstatus 1")
         assert "msg=listening" in (reader.checkout / "build/demo-logs/tree/north.log").read_text()
     beside_a_server(body)
@@ -288,6 +289,7 @@ def test_play_waits_for_enter_and_uses_colour_on_a_terminal(no_color, beside_a_s
                 os.write(terminal, b"typed\n")  # The terminal echoes this at once.
                 assert re.search(rb"(?s)typed.*echo c", output + read_until(terminal, b"2 passed"))
                 assert process.wait(60) == 0
+                assert not select.select([device], [], [], 0)[0], "the tour has not read the line"
             finally:
                 process.kill()
                 os.close(terminal)
