@@ -4,7 +4,9 @@ import contextlib
 import http.server
 import itertools
 import json
+import os
 import re
+import shlex
 import signal
 import threading
 from pathlib import Path
@@ -19,7 +21,7 @@ from herald_harness.cluster_admin import upgrade
 from herald_harness.command import Command
 from herald_harness.demonstrations import STOP, Reader
 from herald_harness.earlier import LEVEL_23, earlier
-from herald_harness.failing_database import FailingNodes
+from herald_harness.failing_database import FailingDatabase, FailingNodes
 from herald_harness.pages import Shell
 
 CARD = "[...document.querySelectorAll('.tree a')].find((card) => card.querySelector('b').textContent === a[0])"
@@ -158,6 +160,31 @@ def test_the_page_words_events_as_the_command_does_and_keeps_the_latest_hundred(
     assert kept == list(range(129, 29, -1))
 
 
+def test_a_leaving_or_resyncing_node_does_not_win_and_a_server_behind_another_node_has_a_dotted_line(start, open_page):
+    """These states of a real node can end between two polls, so the page's modules get this status directly."""
+    members = [{"name": f"s{rank}", "rank": rank, "role": role, "state": state, "clock": 7, "number": "1"}
+               for rank, role, state in [(1, "voter", "follower"), (2, "voter", "coordinator"), (3, "leaving", "follower")]]
+    members.append(members[0] | {"name": "s4", "rank": 4, "fitness": "catching_up"})
+    cluster = {"majority": True, "election": "bully", "coordinator": "s2", "members": members}
+    federated = [{"id": link, "name": link, "link": link, "parent": parent, "via": parent, "clients": 0}
+                 for link, parent in [("child", "s1"), ("indirect", "s2")]]
+    election, picture, lines = open_page(start()).run("""const [topology] = arguments;
+        const modules = [import("/web/server_election.js"), import("/web/server_picture.js")];
+        return Promise.all(modules).then(([{drawElection}, {Picture}]) => {
+            const [election, picture] = [document.createElement("div"), new Picture()];
+            document.body.append(election, picture.element);
+            drawElection(election, topology.cluster);
+            picture.draw(topology);
+            const lines = [...picture.element.querySelectorAll(".branches > li")]
+                .map((item) => getComputedStyle(item, "::after")).map((line) => line.borderTopStyle + line.borderLeftStyle);
+            return [election.innerText, picture.element.innerText, lines];
+        })""", {"own": {"name": "s1", "clients": 0}, "servers": [], "cluster": cluster, "federated": federated})
+    assert "s2 is the coordinator: it has the highest rank (2)" in election
+    assert "s4\t4\tcatching up" in election and "s3\t3\tleaving" in election
+    assert "leaving the cluster" in picture and "standby" not in picture
+    assert ["dotted" in line for line in lines] == [False, True]
+
+
 # --- failures -------------------------------------------------------------------------------------------------------
 @pytest.mark.long
 def test_a_server_that_hangs_is_reported_and_its_picture_is_outdated_until_it_continues(start, open_page):
@@ -178,7 +205,7 @@ def test_a_server_that_hangs_is_reported_and_its_picture_is_outdated_until_it_co
 
 @needs_etcd
 @pytest.mark.long
-def test_the_link_of_the_demonstration_shows_a_failover_and_a_lost_federated_server(home, tmp_path):
+def test_the_link_of_the_demonstration_shows_a_failover_a_lost_federated_server_and_an_unfit_node(home, tmp_path):
     def watch(window, reader):
         north = "127.0.0.1:3916"
         await_cards(window, 5)
@@ -218,6 +245,23 @@ def test_the_link_of_the_demonstration_shows_a_failover_and_a_lost_federated_ser
         await_event(window, "s3 is responding again")
         await_cards(window, 5)
 
+    def fail_database(window, reader):
+        """Restarts only s1 with a database that can fail. The demonstration's own traffic then meets the fault."""
+        database = FailingDatabase(tmp_path)
+        environment = database.env | {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        variables = " ".join(f"{name}={shlex.quote(value)}" for name, value in environment.items())
+        reader.expect("./scripts/demo kill s1")
+        await_card(window, "s1", "Offline")
+        reader.expect(f"{variables} ./scripts/demo heal", "…")
+        reader.expect("./scripts/demo herald settings set cluster.election 'chain s1 s2'", "…")
+        await_election(window, "s1 is the coordinator: it is the first available node of the chain (position 1).")
+        with database.read_only():
+            await_event(window, "s1 is unfit: the database of this node rejects writes")
+            await_event(window, "s2 is now the coordinator: it is the first available node of the chain (position 2)")
+            await_card(window, "s1", "Unfit: The database of this node rejects writes")
+        await_event(window, "s1 is fit again")
+        await_card(window, "s1", "Recovering")
+
     def body():
         reader = Reader(Path("/mnt"), home)
         try:
@@ -225,7 +269,9 @@ def test_the_link_of_the_demonstration_shows_a_failover_and_a_lost_federated_ser
                 output, _ = shell.type(f"{reader.script} watch", 120, print)
             link, = re.findall(r"http://\S+", "\n".join(output))
             with Driver() as driver:
-                watch(driver.open(link), reader)
+                window = driver.open(link)
+                watch(window, reader)
+                fail_database(window, reader)
         finally:
             reader.expect(STOP)
     apart(tmp_path, body)
