@@ -34,7 +34,9 @@ function trouble(cluster) {
   // The server's messages already include the remedy.
   if (!cluster.majority) return ["The cluster has no quorum.", sentence(cluster.trouble ?? "writes are unavailable"), ""];
   if (cluster.trouble) return [sentence(cluster.trouble), "", ""];
-  if (ill) return [`${ill.name} ${isUnfit(ill) ? "is unfit" : "has a problem"}.`, sentence(ill.trouble ?? ""), ""];
+  // A lasting problem, such as a missing mail option, must not hide an outage.
+  if (ill && (isUnfit(ill) || !away.length))
+    return [`${ill.name} ${isUnfit(ill) ? "is unfit" : "has a problem"}.`, sentence(ill.trouble ?? ""), ""];
   if (away.length) {
     return [
       `${listed(away, "and")} ${away.length > 1 ? "are" : "is"} offline.`,

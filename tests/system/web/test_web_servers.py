@@ -185,6 +185,16 @@ def test_a_leaving_or_resyncing_node_does_not_win_and_a_server_behind_another_no
     assert ["dotted" in line for line in lines] == [False, True]
 
 
+def test_an_offline_node_is_named_before_another_nodes_lasting_problem(start, open_page):
+    members = [{"name": name, "role": "voter", "state": state} for name, state in [("s1", "coordinator"), ("s2", "away")]]
+    members.append({"name": "s3", "role": "voter", "state": "follower", "trouble": "the option smtp is missing"})
+    problem = open_page(start()).run("""const [status] = arguments;
+        const server = {ask: async () => new Response(JSON.stringify(status))};
+        return import("/web/server_status.js").then(({survey}) => survey(server)).then(({wrong}) => wrong[0])""",
+                                     {"servers": [{"state": "coordinator"}], "majority": True, "members": members})
+    assert problem == "s2 is offline."
+
+
 # --- failures -------------------------------------------------------------------------------------------------------
 @pytest.mark.long
 def test_a_server_that_hangs_is_reported_and_its_picture_is_outdated_until_it_continues(start, open_page):
