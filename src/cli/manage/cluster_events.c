@@ -140,7 +140,7 @@ static void compare_member(struct page *page, const struct scene_member *before,
     if (before->away && !now->away) put(page, BACK, now->name);
     if (!before->away && now->away) put(page, AWAY, now->name);
     if (now->away) now->ready = before->ready;
-    if (now->away) now->unfit = before->unfit;
+    if (now->away || now->number == 0) now->unfit = before->unfit; // An older node sends no details.
     if (!before->unfit && now->unfit) put_with_reason(page, UNFIT, now->name, now->trouble);
     if (before->unfit && !now->unfit) put(page, FIT, now->name);
     if (!before->ready && now->ready) put(page, READY, now->name);
