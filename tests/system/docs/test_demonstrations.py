@@ -171,6 +171,10 @@ def test_only_the_link_of_watch_signs_in_and_stop_ends_paused_nodes(beside_a_ser
             output, status = shell.type(f"{reader.script} watch", 120, print)
         link, = re.findall(r"http://\S+", "\n".join(output))
         assert status == 0
+        assert (reader.checkout / "build/demo").stat().st_mode & 0o077 == 0, "other users can read the link and the password"
+        for name, address in (("north", "127.0.0.1:3916"), ("south", "127.0.0.1:3926")):
+            assert f"{name} as {address}" in "\n".join(output)
+            assert f" {address}" in (reader.checkout / f"build/demo/{name}.log").read_text().replace("=", " ")
         for wrong in (link[:-1], link.rpartition("/")[0] + "/"):
             response, _ = request(wrong)
             assert response.status == 404 and "Set-Cookie" not in response.headers
