@@ -92,11 +92,12 @@ def check_replacement(cluster, name, fault):
             successor = await_coordinator(cluster, *{"s1", "s2", "s3"} - {name}, seconds=REPLACEMENT_S)
             assert application.await_sessions() == {sid_of(tokens): leaver.uuid}
             await_health(broken, 503, reason)
-            assert cluster.is_ready(healthy) and fitness_of(healthy, name) == state
+            await_health(healthy, 200, "ready")  # etcd's leadership is moving too.
+            assert fitness_of(healthy, name) == state
             assert advice in cluster.told(number)["trouble"] and "fitness" not in cluster.told(number)
             await_status(cluster, (number + 1) % 3, advice)
     await_health(broken, 200)
-    eventually(lambda: fitness_of(healthy, name) == "recovering", f"{name} recovers")
+    eventually(lambda: {fitness_of(node, name) for node in cluster.members} == {"recovering"}, f"all see that {name} recovers")
     return successor
 
 
