@@ -43,7 +43,7 @@ def require_free_ports() -> None:
 
 def missing_tool(step: Step) -> str:
     """Returns the tool that the step needs and this machine lacks, or an empty string. Building Herald needs only libcurl."""
-    if not re.search(r"\bcurl |demo ldap ", step.text):
+    if not re.search(r"\bcurl |demo (changes|ldap) ", step.text):
         return ""
     if not shutil.which("curl"):
         return "curl"
@@ -104,7 +104,7 @@ class Player:
         run_step(shell, step, lambda line: print(textwrap.indent(line, "    ")), announce=lambda line: say(f"  $ {line}", CYAN))
         self.passed += 1
 
-    def play_section(self, section: str, steps: list[Step]) -> None:
+    def play_section(self, section: str, steps: list[Step], remark: str) -> None:
         """Stops at the first difference, because the later steps depend on the earlier steps."""
         started = time.monotonic()
         try:
@@ -113,7 +113,7 @@ class Player:
                 shell.type('curl() { command curl -q "$@"; }', 60)
                 for step in steps:
                     self.play_step(shell, step)
-            self.summary.append(f"ok        {section} ({time.monotonic() - started:.0f} s)")
+            self.summary.append(f"ok        {section} ({time.monotonic() - started:.0f} s{remark})")
         except StepFailed as failure:
             self.failed += 1
             self.summary.append(f'DIFFERS   {section}: stopped at "{self.headings[-1]}"')
@@ -124,11 +124,12 @@ class Player:
         self.number, self.headings, failed = number, [system], self.failed
         print()
         say_paragraph(f"SYSTEM {number}: {system}", BOLD)
-        for section, part in split_containers(system, steps).items():
+        parts = split_containers(system, steps)
+        for section, part in parts.items():
             if section == CONTAINERS and not self.containers:
                 self.leave_out(f'The part "{section}"', "the option --containers")
             else:
-                self.play_section(section, part)
+                self.play_section(section, part, ", without containers" if CONTAINERS in parts and section == system else "")
         if self.failed == failed:
             say_paragraph(closing, GREEN)
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The steps of docs/demonstrations.md that take more than one herald or curl command. scripts/demo sources this file, and
-# runs step_NAME for the command NAME. It provides $folder and the functions herald, quietly, cluster_folder and die.
+# runs step_NAME for the command NAME. It provides $folder and the functions herald, quietly, cluster_folder,
+# start_time and die.
 # shellcheck disable=SC2154
 set -euo pipefail
 
@@ -62,19 +63,30 @@ step_fastest() {
 step_reverse-lookup() {
     local uuid
     uuid=$(herald lookup "$1" | sed -n 's/^uuid *//p')
-    echo "herald reverse-lookup $uuid"
+    echo "$1 has the UUID $uuid"
     herald reverse-lookup "$uuid"
 }
 
+# The feed never ends, so curl reads it for two seconds and then exits with status 28.
+step_changes() {
+    local port
+    port=$(($(tcp_port "$1") + 1))
+    { curl -q -sN --max-time 2 "http://127.0.0.1:$port/v1/changes?since=0" || [ $? = 28 ] || die "$1 did not send its change feed"; } |
+        sed -nE 's/^data: \{"clock":"[0-9]+\.([0-9]+)","kind":"([a-z_]+)"(.*"(key|login)":"([^"]*)")?.*/revision \1: \2 \5/p' | sed 's/ $//'
+}
+
 # The page cannot name the winner of a random election, so this step checks it. It also waits until `events` has the result.
+# The status can still list a coordinator that was just killed, so the winner's process must be running.
 step_await-highest() {
     local status winner deadline=$((SECONDS + 60))
     while [ $SECONDS -le $deadline ]; do
-        status=$(herald cluster status)
+        status=$(herald cluster status 2>&1) || true
         winner=$(sed -n 's/^ *\(s[0-9]*\) drew */\1 /p' <<<"$status" | sort -nk 2 | tail -n 1)
         winner=${winner% *}
-        if [[ $status == *"coordinator $winner (random)"* ]] && grep -qE "$winner is now the coord|coordinator: $winner" "$folder/events.log"; then
-            echo "$winner drew the highest number, and is the coordinator"
+        if [[ $status == *"coordinator $winner (random)"* ]] && start_time "$(<"$(cluster_folder)/${winner#s}/pid")" >/dev/null &&
+            grep -q 'rule is now: random' "$folder/events.log" &&
+            grep -qE "$winner is now the coord|coordinator: $winner" "$folder/events.log"; then
+            echo "$winner has the highest number of the online nodes, and is the coordinator"
             return
         fi
         sleep 0.1
@@ -83,10 +95,11 @@ step_await-highest() {
 }
 
 step_log() {
-    local name
-    if [[ $1 =~ ^s[0-9]+$ ]]; then
-        [ $# -le 2 ] || die 'log takes one node and one text'
-        grep -F -- "${2:-}" "$(cluster_folder)/${1#s}/log" | tail -n 1 || die "the log of $1 has no such line"
+    local name log=$folder/$1.log
+    if [[ $1 =~ ^s[0-9]+$ || -e $folder/$1.options ]]; then
+        [ $# -le 2 ] || die 'log takes one server and one text'
+        [ -e "$log" ] || log=$(cluster_folder)/${1#s}/log
+        grep -F -- "${2:-}" "$log" | tail -n 1 || die "the log of $1 has no such line"
         return
     fi
     for name; do

@@ -144,16 +144,17 @@ def test_a_federated_server_is_paused_resumed_and_restarted(beside_a_server):
         north = reader.checkout / "build/demo/north"
         reader.follow(SECTIONS[TREE][:1])
         reader.expect("./scripts/demo resume north; echo status $?", "scripts/demo: north is not paused\nstatus 1")
-        reader.expect("./scripts/demo pause north")
+        reader.expect("./scripts/demo pause north", "north was paused")
         assert processes_in(north) == ["T"]
         reader.expect("./scripts/demo pause north; echo status $?", "scripts/demo: north is already paused\nstatus 1")
-        reader.expect("./scripts/demo resume north")
+        reader.expect("./scripts/demo resume north", "north was resumed")
         assert processes_in(north) != ["T"]
-        reader.expect("./scripts/demo pause north\n./scripts/demo kill north\n./scripts/demo pause south")
+        reader.expect("./scripts/demo pause north\n./scripts/demo kill north\n./scripts/demo pause south",
+                      "north was paused\nnorth was killed\nsouth was paused")
         assert processes_in(north) == []
         reader.expect("./scripts/demo heal", "north was restarted\nsouth was resumed")
         reader.expect("./scripts/demo herald login --server 127.0.0.1:3910", "logged in as anonymous at …")
-        reader.expect("./scripts/demo pause north; ./scripts/demo stop")
+        reader.expect("./scripts/demo pause north; ./scripts/demo stop", "north was paused")
     beside_a_server(body)
 
 
@@ -183,9 +184,9 @@ def test_only_the_link_of_watch_signs_in_and_stop_ends_paused_nodes(beside_a_ser
         cookie = response.headers["Set-Cookie"].partition(";")[0]
         eventually(lambda: len(json.loads(request("http://127.0.0.1:3931/v1/servers", Cookie=cookie)[1])["servers"]) == 5,
                    "the admin sees three nodes and two federated servers")
-        reader.expect("./scripts/demo pause s2")
+        reader.expect("./scripts/demo pause s2", "s2 was paused")
         eventually(lambda: processes_in(reader.checkout / "build/demo/cluster/2") == ["T", "T"], "s2 and its etcd are paused")
-        reader.expect("./scripts/demo resume 2; ./scripts/demo pause 2; ./scripts/demo stop")
+        reader.expect("./scripts/demo resume 2; ./scripts/demo pause 2; ./scripts/demo stop", "s2 was resumed\ns2 was paused")
         assert processes_in(reader.checkout) == []
     beside_a_server(body)
 
@@ -307,7 +308,7 @@ def test_all_lists_the_steps_that_it_leaves_out(scripts, needs, beside_a_server)
         with_only_tools(reader, **scripts)
         reader.page.write_text("## Hosts\n" + block("./scripts/demo ldap s2 alice") + block("true") +
                                "### Containers\n" + block("false"))
-        reader.expect(PLAY, f'…\nleft out  A step of "Hosts": needs {needs}\nok        Hosts…\n'
+        reader.expect(PLAY, f'…\nleft out  A step of "Hosts": needs {needs}\nok        Hosts (… s, without containers)\n'
                             'left out  The part "Containers": needs the option --containers\n\n'
                             "steps: 1 passed, 0 failed\nstatus 0")
         reader.expect("./scripts/demo all --containers; echo status $?", "scripts/demo: containers need …\nstatus 1")
@@ -333,7 +334,7 @@ def test_all_reports_a_busy_port_before_it_plays(beside_a_server):
     signal.SIGINT, *(pytest.param(number, marks=pytest.mark.long) for number in (signal.SIGTERM, signal.SIGHUP))])
 def test_all_refuses_a_second_run_and_cleans_up_after_a_signal(number, beside_a_server):
     def body(reader):
-        reader.page.write_text(START_TREE + block("./scripts/demo pause south") +
+        reader.page.write_text(START_TREE + block("./scripts/demo pause south", "south was paused") +
                                block("./scripts/demo herald follow --server 127.0.0.1:3910"))
         command = f"exec env --default-signal {reader.script} all"
         with contextlib.closing(Terminal(command, reader.environment, reader.checkout)) as terminal:
