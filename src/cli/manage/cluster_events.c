@@ -96,7 +96,6 @@ static void read_candidacy(const struct value *cluster, const struct value *memb
     (void)text_parse_u64(value_member_text(member, "clock"), &one->clock);
     (void)text_parse_u64(value_member_text(member, "number"), &one->number);
     one->recovering = str_equal_text(fitness, "recovering");
-    one->leaving = is(member, "role", "leaving");
     one->catching_up = str_equal_text(fitness, "catching_up");
     one->unfit = fitness.len > 0 && !one->recovering && !one->catching_up && !str_equal_text(fitness, "fit");
     if (one->unfit) (void)str_copy(trouble.len > 0 ? trouble : fitness, one->trouble, SCENE_TROUBLE);
@@ -150,8 +149,8 @@ static void compare_member(struct page *page, const struct scene_member *before,
 }
 
 static bool is_available(const struct scene_member *member) {
-    return member != NULL && !member->away && member->ready && !member->leaving && !member->catching_up &&
-           !member->unfit && !member->recovering;
+    return member != NULL && !member->away && member->ready && !member->catching_up && !member->unfit &&
+           !member->recovering;
 }
 
 // Returns the node's score under the election rule. The highest score wins, and the lowest rank breaks ties.

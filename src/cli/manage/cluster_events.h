@@ -5,8 +5,7 @@
 //   2026-12-19 14:03:07  s1 is now the coordinator: it has the highest rank (1) among the available nodes
 //   {"time":"2026-12-19T14:03:07Z","event":"away","member":"s2"}
 //
-// An available node is online, has caught up, is fit and is not leaving. The JSON output has no reasons and
-// no events about fitness.
+// An available node is online, has caught up and is fit. The JSON output has no reasons and no events about fitness.
 #pragma once
 
 #include "cli/manage/api.h"
@@ -26,7 +25,7 @@ struct scene {
     bool majority;
     struct scene_member {
         char name[SCENE_NAME];
-        bool away, ready, votes, leaving, catching_up;
+        bool away, ready, votes, catching_up;
         bool unfit, recovering;       // A recovering node was unfit within the last minute.
         uint64_t rank, clock, number; // `number` is its random number, or 0 if the server sent none.
         size_t position;              // its place in the chain, from 1, or 0 if it is not listed

@@ -12,7 +12,6 @@ function refusalFor(cluster, who) {
   if (!cluster || !node) return `${who} is not in the cluster.`;
   if (!cluster.majority) return "The cluster has no quorum, so it cannot elect a coordinator. Start the offline nodes first.";
   if (node.state === "away") return `${who} is offline. Only an online node can be the coordinator.`;
-  if (node.role === "leaving") return `${who} is leaving the cluster, so it cannot be the coordinator.`;
   if (node.state === "joining" || node.fitness === "catching_up") return `${who} has not caught up yet. Try again later.`;
   if (node.fitness === "recovering") return `${who} was unfit within the last minute. Try again later.`;
   return isUnfit(node) ? `${who} is unfit, so it cannot be the coordinator. Repair it first.` : "";

@@ -17,7 +17,6 @@ const RULES = {
 /** @param {Member} node */
 function obstacleOf(node) {
   if (node.state === "away") return "offline";
-  if (node.role === "leaving") return "leaving";
   if (isUnfit(node)) return "unfit";
   if (node.state === "joining" || node.fitness === "catching_up") return "catching up";
   return node.fitness === "recovering" ? "recovering" : "";

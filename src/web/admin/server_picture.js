@@ -14,8 +14,6 @@ const BRANCHES_MAX = 4;
 /** @type {Record<string, string>} */
 const STATES = { coordinator: "Coordinator", follower: "Follower", joining: "Catching up", away: "Offline" };
 /** @type {Record<string, string>} */
-const ROLES = { voter: "voter", leaving: "leaving the cluster" };
-/** @type {Record<string, string>} */
 const ICONS = { coordinator: "flag", away: "close", lost: "close" };
 
 // Describes the load of a server. Other servers report only their TCP clients, so the label names what is counted.
@@ -53,7 +51,7 @@ function nodeCard(node, { own, servers }) {
     kind: isUnfit(node) ? `${node.state} unfit` : node.state,
     state: STATES[node.state] ?? node.state,
     facts: [
-      ROLES[node.role] ?? "standby, no vote",
+      node.role === "voter" ? "voter" : "standby, no vote",
       `${isOnline ? "revision" : "last revision"} ${node.clock.toLocaleString()}${lag}`,
       node.version && `version ${node.version}`,
       isOnline && server ? load(server) : "",

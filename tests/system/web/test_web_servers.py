@@ -160,15 +160,15 @@ def test_the_page_words_events_as_the_command_does_and_keeps_the_latest_hundred(
     assert kept == list(range(129, 29, -1))
 
 
-def test_a_leaving_or_resyncing_node_does_not_win_and_a_server_behind_another_node_has_a_dotted_line(start, open_page):
-    """These states of a real node can end between two polls, so the page's modules get this status directly."""
+def test_a_resyncing_node_does_not_win_and_a_server_behind_another_node_has_a_dotted_line(start, open_page):
+    """This state of a real node can end between two polls, so the page's modules get this status directly."""
     members = [{"name": f"s{rank}", "rank": rank, "role": role, "state": state, "clock": 7, "number": "1"}
-               for rank, role, state in [(1, "voter", "follower"), (2, "voter", "coordinator"), (3, "leaving", "follower")]]
+               for rank, role, state in [(1, "voter", "follower"), (2, "voter", "coordinator")]]
     members.append(members[0] | {"name": "s4", "rank": 4, "fitness": "catching_up"})
     cluster = {"majority": True, "election": "bully", "coordinator": "s2", "members": members}
     federated = [{"id": link, "name": link, "link": link, "parent": parent, "via": parent, "clients": 0}
                  for link, parent in [("child", "s1"), ("indirect", "s2")]]
-    election, picture, lines = open_page(start()).run("""const [topology] = arguments;
+    election, lines = open_page(start()).run("""const [topology] = arguments;
         const modules = [import("/web/server_election.js"), import("/web/server_picture.js")];
         return Promise.all(modules).then(([{drawElection}, {Picture}]) => {
             const [election, picture] = [document.createElement("div"), new Picture()];
@@ -177,11 +177,10 @@ def test_a_leaving_or_resyncing_node_does_not_win_and_a_server_behind_another_no
             picture.draw(topology);
             const lines = [...picture.element.querySelectorAll(".branches > li")]
                 .map((item) => getComputedStyle(item, "::after")).map((line) => line.borderTopStyle + line.borderLeftStyle);
-            return [election.innerText, picture.element.innerText, lines];
+            return [election.innerText, lines];
         })""", {"own": {"name": "s1", "clients": 0}, "servers": [], "cluster": cluster, "federated": federated})
     assert "s2 is the coordinator: it has the highest rank (2)" in election
-    assert "s4\t4\tcatching up" in election and "s3\t3\tleaving" in election
-    assert "leaving the cluster" in picture and "standby" not in picture
+    assert "s4\t4\tcatching up" in election
     assert ["dotted" in line for line in lines] == [False, True]
 
 

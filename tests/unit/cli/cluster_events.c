@@ -97,7 +97,6 @@ static struct scene with_details(const char *rule, const char *coordinator, cons
 #define ONLINE  "\"state\":\"follower\",\"fitness\":\"fit\""
 #define OFFLINE "\"state\":\"away\",\"fitness\":\"fit\""
 #define FAILING "\"state\":\"follower\",\"fitness\":\"failing\",\"trouble\":\"check its disk\""
-#define LEAVING ONLINE ",\"role\":\"leaving\""
 #define BEHIND  "\"state\":\"follower\",\"fitness\":\"catching_up\""
 
 static void a_new_coordinator_has_the_reason_of_its_rule(void **state) {
@@ -106,7 +105,6 @@ static void a_new_coordinator_has_the_reason_of_its_rule(void **state) {
         const char *rule, *winner, *first, *more, *reason;
     } cases[] = {
         {"stable", "s2", OFFLINE, "", ": it has the lowest rank (2) among the available nodes"},
-        {"stable", "s2", LEAVING, "", ": it has the lowest rank (2) among the available nodes"},
         {"stable", "s2", BEHIND, "", ": it has the lowest rank (2) among the available nodes"},
         {"bully", "s3", ONLINE, "", ": it has the highest rank (3) among the available nodes"},
         {"random", "s2", ONLINE, "",
