@@ -478,9 +478,12 @@ def replace_coordinator(site, working, dead, new, writer):
     name, survivors = node_of(dead), without(site.machines, dead)
     working.run("herald", "cluster", "transfer", name)
     eventually(lambda: nodes_at(working)[name][0] == "coordinator", f"{name} is the coordinator")
+    visitor = visit(site, working.address)
     with keeping_quorum(survivors):
         start = time.monotonic()
         dead.lose_power()
+        # If the dead machine also led etcd, a join token is refused like any write until etcd has elected another leader.
+        eventually(lambda: writer.post(visitor), "the cluster accepts writes", RETURN_SECONDS)
         site.machines = [*survivors, new]
         for machine in survivors:
             machine.run("sed", "-i", rf"s/\b{dead.address}\b/{new.address}/", "/etc/caddy/herald.caddy")
