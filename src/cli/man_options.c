@@ -57,8 +57,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "The default is the same as for heraldd(8), but `data` in the installed herald.conf(5) replaces "
         "root's `/var/lib/herald`. For `restore`, it is the directory to create. Whoever can open "
         "`control.sock` in this directory needs no credentials for administrative commands, unless an "
-        "option, a variable or the saved token names a server or a credential. A command that the server "
-        "permits to anonymous clients runs as an admin only with this option.",
+        "option, a variable or the saved token names a server or a credential. `mirror`, and lists and "
+        "lookups for scripts, stay anonymous without this option if the server permits that.",
     [CLI_OPTION_node_data] = "The default is the same as for `admin`.",
     [CLI_OPTION_yes] = "`group delete` and `message purge` erase a message history, so they ask first if "
                        "standard input and standard error are terminals. So do `file purge`, and `group "

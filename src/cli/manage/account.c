@@ -162,7 +162,7 @@ static int add_option(struct buf *line, const char *option, const char *value) {
 static void say_link_command(const struct api *api, const struct ask *ask) {
     const struct args *args = api->args;
     const char *login = args->words[0];
-    bool anonymous = api_authorization(api) == NULL && !api->local.anonymous, like_option = login[0] == '-';
+    bool anonymous = api_authorization(api) == NULL, like_option = login[0] == '-';
     struct buf line = {0};
     if (!((!like_option && output_shell_word(&line, login)) ||
           add_option(&line, "--server", args->servers_given ? api->urls[ask->server] : NULL) ||

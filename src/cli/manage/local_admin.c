@@ -42,7 +42,6 @@ static int read_offer(struct local_admin *local, const struct value *response, s
                    (int)token.len, token.ptr);
     local->proxy_header = value_is_true(value_member(result, "proxy_protocol"));
     offer->permitted = (value_is_true(value_member(anonymous, "directory")) ? LOCAL_DIRECTORY : 0u) |
-                       (value_is_true(value_member(anonymous, "registration")) ? LOCAL_REGISTRATION : 0u) |
                        (value_is_true(value_member(anonymous, "metrics")) ? LOCAL_METRICS : 0u);
     return 0;
 }

@@ -34,10 +34,9 @@ void local_admin_explain(const struct local_admin *local, const struct args *arg
 // What a server must permit so that a command works without credentials.
 enum {
     LOCAL_DIRECTORY = 1,
-    LOCAL_REGISTRATION = 2,
-    LOCAL_METRICS = 4,
-    LOCAL_ADMIN_VIEW = 8, // The command may work anonymously, but shows more to an admin.
-    LOCAL_ADMIN = 16,     // The command never works anonymously.
+    LOCAL_METRICS = 2,
+    LOCAL_PREFERS_ADMIN = 4, // The command may work anonymously, but shows or does more for an admin.
+    LOCAL_ADMIN = 8,         // The command never works anonymously.
 };
 // Returns a set of these needs, or 0 if the command acts as a user or has its own use of the socket.
 unsigned local_need(const struct args *args);

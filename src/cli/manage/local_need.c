@@ -14,12 +14,12 @@ static bool is_among(const struct args *args, const char *subcommands) {
 // Anonymous clients can give a new user a first and a last name, but none of the other listed options.
 static unsigned need_to_create(const struct args *args) {
     size_t names = args_count(args, CLI_OPTION_first_name) + args_count(args, CLI_OPTION_last_name);
-    return args->email_verified != NULL || args->listed_count > names ? LOCAL_ADMIN : LOCAL_REGISTRATION;
+    return args->email_verified != NULL || args->listed_count > names ? LOCAL_ADMIN : LOCAL_PREFERS_ADMIN;
 }
 
 static unsigned need_to_import(const struct args *args) {
-    if (args->update || args->disable_missing || args->email_verified != NULL) return LOCAL_ADMIN;
-    return args->dry_run ? LOCAL_REGISTRATION | LOCAL_DIRECTORY : LOCAL_REGISTRATION;
+    bool is_for_admins = args->update || args->disable_missing || args->email_verified != NULL;
+    return is_for_admins ? LOCAL_ADMIN : LOCAL_PREFERS_ADMIN;
 }
 
 // The short forms `modify` and `delete` prompt users for their own password, unless only an admin can make the change.
@@ -32,15 +32,16 @@ static unsigned need_to_change(const struct args *args) {
 
 static unsigned need_of_user(const struct args *args) {
     if (is_among(args, "add")) return need_to_create(args);
-    if (is_among(args, "show")) return args->json ? LOCAL_DIRECTORY : LOCAL_ADMIN_VIEW;
+    if (is_among(args, "show")) return args->json ? LOCAL_DIRECTORY : LOCAL_PREFERS_ADMIN;
     if (!is_among(args, "list") || args->listed_count > 0) return LOCAL_ADMIN;
-    return !args->json && isatty(STDOUT_FILENO) ? LOCAL_ADMIN_VIEW : LOCAL_DIRECTORY;
+    return !args->json && isatty(STDOUT_FILENO) ? LOCAL_PREFERS_ADMIN : LOCAL_DIRECTORY;
 }
 
 static unsigned need_to_copy(const struct args *args) {
     struct row_columns columns = {0};
     if (args->columns != NULL) (void)row_choose(args->columns, &columns, NULL);
-    return args->with_secrets || args->both_ways || columns.read_only ? LOCAL_ADMIN : LOCAL_DIRECTORY;
+    if (args->with_secrets || args->both_ways || columns.read_only) return LOCAL_ADMIN;
+    return args->command == CLI_export ? LOCAL_PREFERS_ADMIN : LOCAL_DIRECTORY;
 }
 
 unsigned local_need(const struct args *args) {

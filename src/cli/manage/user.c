@@ -88,8 +88,8 @@ static const struct cli_row subcommands[] = {
      .more =
          "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF, htpasswd or "
          "Authelia's YAML. Existing users with the same login and name are skipped. To resume an interrupted "
-         "import, run the same command again. A large import needs --data on the server, an admin token, or "
-         "an "
+         "import, run the same command again. Except on the server, a large import needs an admin token, "
+         "or an "
          "admin's --user and --password.\n\n"
          "  herald user import people.csv --dry-run                    preview the changes\n"
          "  herald user import people.csv --passwords logins.csv       create accounts and a password list\n"

@@ -143,14 +143,9 @@ def test_every_administrative_command_runs_without_credentials_and_leaves_no_tok
 def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
     site = Site(shell.start(**DEFAULT))
     add_user(site, login="ann", email="ann@example.org")
-    for line in "user list", "user list --json", "user show ann --json", "lookup ann", "user export", "settings list":
+    for line in "user list", "user list --json", "user show ann --json", "lookup ann", "settings list":
         local, named = shell(line), shell(f"{line} --server {url(site.server)}")
         assert (local.stdout, local.stderr) == (named.stdout, named.stderr)
-    mark = site.server.log_length()
-    assert shell("user add bob").stderr.endswith("herald user link bob\n")
-    assert "add --data DIR" in shell("user import - --format csv", input="login,groups\ncleo,choir\n").stderr
-    site.server.wait_log("account_made.*cleo")
-    assert site.server.count_log("control_socket", after=mark) == 0
     for line in "delete ann", "modify ann --name Ann", "credential add ann phone", "mail verify ann", "rooms", "room create a":
         shell(line, USAGE)
     shell("user token ann", REFUSED)
@@ -165,6 +160,25 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
     assert "never" in shell("user export --format csv --columns login,last_active").stdout
     shell("admin private on")
     assert "dora" in shell("user list").stdout and "ann@example.org" in shell("user show ann --json").stdout
+
+
+@isolated
+def test_adding_importing_and_exporting_act_as_the_admin_of_an_open_server_unless_it_is_named(shell):
+    server = shell.start(**DEFAULT)
+    assert shell("user add ann --email ann@example.org").stderr.endswith("herald user link ann\n")
+    shell("create bob Bob")
+    shell("user import - --format csv", input="login,groups\ncleo,choir\n")
+    for login in "ann", "bob", "cleo":
+        assert "via=control_socket" in server.wait_log(f"account_made.*{login}").text
+    assert "ann@example.org" in shell("user export").stdout
+
+    for login, option, variables in ("dora", f"--server {url(server)}", {}), ("emil", "", {"HERALD_SERVERS": url(server)}):
+        shell(f"user add {login}.added {option}", **variables)
+        shell(f"user import - --format csv {option}", input=f"login,groups\n{login}.imported,choir\n", **variables)
+        for way in "added", "imported":
+            assert "control_socket" not in server.wait_log(f"account_made.*{login}.{way}").text
+        assert "ann@example.org" not in shell(f"user export {option}", **variables).stdout
+    assert shell("group list choir").stdout == "cleo\n"
 
 
 @isolated
