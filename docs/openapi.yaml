@@ -5036,7 +5036,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor.
       security: []
       responses:
         "200":
@@ -8692,7 +8692,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -9258,8 +9258,8 @@ components:
           type: integer
           format: int64
           description: >-
-            The number of similar events on that day. `first_at` and `from` describe the first of them,
-            and the other fields describe the latest.
+            The number of similar sign-ins, or of other similar events on that day. `first_at` and
+            `from` describe the first of them, and the other fields describe the latest.
         first_at: {type: string, format: date-time}
     RemainingAccess:
       type: object

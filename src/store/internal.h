@@ -40,7 +40,8 @@ struct store {
     // The writer's state for damage.c.
     struct store *next_writer;
     bool damaged;
-    bool ages_signups; // See store_choose_signup_ageing.
+    bool ages_signups;     // See store_choose_signup_ageing.
+    bool upgrades_logouts; // See store_choose_logout_rules.
     enum cleanup failed_cleanup;
     int64_t suspended_until_ms[CLEANUP_COUNT]; // elapsed time; 0 if the clean-up was never suspended
     sqlite3_stmt *statements[STATEMENT_END];

@@ -383,6 +383,8 @@ static const struct {
     {26, THREADS_MIGRATION},
     // The table behind batch level 24.
     {27, ENDED_SESSIONS_MIGRATION},
+    // The column behind batch level 25.
+    {28, LOGOUT_METHODS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -51,6 +51,11 @@ bool change_can_end_sessions(const struct change *change) {
     }
 }
 
+bool change_can_sign_in(const struct change *change) {
+    return change->kind == CHANGE_GRANT_ADD ||
+           (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_BROWSER);
+}
+
 uint8_t change_extension_level(const struct change_extension *extension) {
     uint8_t needed = 0;
 #define EXTENSION_LEVEL(flag, level)                                                                         \
@@ -93,6 +98,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->erases_conversations || change->kind == CHANGE_USER_ERASE);
     coder_require(coder, !extension->keeps_missed || change_can_keep_missed(change));
     coder_require(coder, !extension->remembers_ends || change_can_end_sessions(change));
+    coder_require(coder, !extension->spans_days || change_can_sign_in(change));
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

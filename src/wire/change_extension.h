@@ -31,6 +31,8 @@
 //   in_thread  A MESSAGE, WEBHOOK_POST or IMPORT is a reply in the thread of the message `thread` (message_change.h).
 //   remembers_ends  The sessions and grants that the change ends are remembered for a merge
 //             (store/signin/ended_sessions.h). The storage thread of a cluster node sets it once every node has the level.
+//   spans_days  A sign-in shares its history entry with those of other days (store/directory/account_history.h). The
+//             storage thread sets it once every node has the level.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -42,11 +44,12 @@
     X(erases_conversations, 21)                                                                              \
     X(keeps_missed, 22)                                                                                      \
     X(in_thread, 23)                                                                                         \
-    X(remembers_ends, 24)
+    X(remembers_ends, 24)                                                                                    \
+    X(spans_days, 25)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
-// without an `app` is a sign-out, which spares the sessions with offline_access.
+// without an `app` is a sign-out.
 struct logout_selection {
     struct uuid account, app, sid;
 };
@@ -67,10 +70,11 @@ struct coder;
 
 // Returns whether `recorded` can alter the effect of this change.
 bool change_can_be_recorded(const struct change *change);
-// The same for `retires_secret`, `keeps_missed` and `remembers_ends`.
+// The same for `retires_secret`, `keeps_missed`, `remembers_ends` and `spans_days`.
 bool change_can_retire_secret(const struct change *change);
 bool change_can_keep_missed(const struct change *change);
 bool change_can_end_sessions(const struct change *change);
+bool change_can_sign_in(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.
 uint8_t change_extension_level(const struct change_extension *extension);
 // For change.c: encodes or decodes an extension that has at least one flag.

@@ -68,6 +68,7 @@ void batch_choose_latest_rules(struct change *change, uint8_t level, bool in_clu
     extension->recorded = level >= BATCH_HISTORY && change_can_be_recorded(change);
     extension->retires_secret = level >= BATCH_LEAVERS && change_can_retire_secret(change);
     extension->keeps_missed = level >= BATCH_NOTIFICATIONS && change_can_keep_missed(change);
+    extension->spans_days = level >= BATCH_ENDED_ACCESS && change_can_sign_in(change);
     // A single server cannot split.
     extension->remembers_ends = in_cluster && level >= BATCH_SESSION_ENDS && change_can_end_sessions(change);
 }

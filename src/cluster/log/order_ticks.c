@@ -88,6 +88,7 @@ int ticks_apply_removal(struct replica *replica, const struct batch_header *head
     struct removal_pace *pace = &replica->removal;
     if (header->level >= BATCH_REMOVALS && store_adopt_hiding(replica->store, err) != 0) return -1;
     if (store_choose_signup_ageing(replica->store, header->level >= BATCH_SIGNUP_AGEING, err) != 0) return -1;
+    if (store_choose_logout_rules(replica->store, header->level >= BATCH_ENDED_ACCESS, err) != 0) return -1;
     if (!header->removes) return 0;
     int more = store_remove_rows(replica->store, err);
     pace->unfinished = pace->timing = more == 1;
@@ -140,6 +141,8 @@ void ticks_fill_header(struct replica *replica, bool is_empty, uint64_t now_ms, 
     if (has_removals(replica) && header->level < BATCH_REMOVALS) header->level = BATCH_REMOVALS;
     if (replica->level >= BATCH_SIGNUP_AGEING && header->level < BATCH_SIGNUP_AGEING)
         header->level = BATCH_SIGNUP_AGEING;
+    if (replica->level >= BATCH_ENDED_ACCESS && header->level < BATCH_ENDED_ACCESS)
+        header->level = BATCH_ENDED_ACCESS;
     header->removes = is_empty && may_remove(replica, now_ms);
     if (!header->removes) return;
     header->asks = replica->removal.unfinished;

@@ -110,8 +110,8 @@ static const char *const schemas[] = {
     "          type: integer",
     "          format: int64",
     "          description: >-",
-    "            The number of similar events on that day. `first_at` and `from` describe the first of them,",
-    "            and the other fields describe the latest.",
+    "            The number of similar sign-ins, or of other similar events on that day. `first_at` and",
+    "            `from` describe the first of them, and the other fields describe the latest.",
     "        first_at: {type: string, format: date-time}",
     NULL,
 };

@@ -45,7 +45,10 @@
          "stands for the default notification level of a room, and e-mails about missed messages.")          \
     NEXT(threads, BATCH_THREADS, "stands for the parameters `thread` and `fold`.")                           \
     NEXT(merged_sign_outs, BATCH_SESSION_ENDS,                                                               \
-         "stands for ended sessions and grants that stay ended when a split cluster merges.")
+         "stands for ended sessions and grants that stay ended when a split cluster merges.")                \
+    NEXT(complete_logouts, BATCH_ENDED_ACCESS,                                                               \
+         "stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing "      \
+         "second factor.")
 
 #define FEATURE_ROW(name, level, about)        {#name, level},
 #define FEATURE_SENTENCE(name, level, about)   " `" #name "` " about

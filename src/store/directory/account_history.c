@@ -69,7 +69,7 @@ static struct address_key network_of(struct str text) {
     return address_parse(host, 0, &address) ? address_key(&address) : (struct address_key){0};
 }
 
-// Runs one of the two statements that store an event. They differ only in their last parameter.
+// Runs one of the statements that store an event. They differ only in their last parameter.
 static int run_event(struct store *store, enum statement which, const struct change *change,
                      const struct account *account, const struct account_action *action,
                      struct sql_value last, struct err *err) {
@@ -96,12 +96,15 @@ int account_history_add(struct store *store, const struct change *change, const 
     bool renames = action.kind == HISTORY_login_changed || action.kind == HISTORY_email_changed;
     bool is_first = action.kind == HISTORY_account_made;
     if (!is_first) {
-        if (run_event(store, STATEMENT_ACCOUNT_EVENT_FOLD, change, account, &action,
-                      AS_NUMBER(renames ? RENAMES_PER_DAY : 1), err) != 0)
+        bool spans_days = change->extension.spans_days;
+        enum statement fold = spans_days ? STATEMENT_ACCOUNT_SIGN_IN_FOLD : STATEMENT_ACCOUNT_EVENT_FOLD;
+        int most = spans_days ? ACCOUNT_SIGN_INS_PER_KIND : ACCOUNT_EVENTS_PER_KIND;
+        if (run_event(store, fold, change, account, &action, AS_NUMBER(renames ? RENAMES_PER_DAY : 1), err) !=
+            0)
             return -1;
         if (sqlite3_changes(store->db) > 0) return 0;
         if (STORE_RUN(store, STATEMENT_ACCOUNT_EVENT_EVICT, err, AS_NATURAL(account->created),
-                      AS_NUMBER(action.kind), AS_NUMBER(ACCOUNT_EVENTS_PER_KIND - 1)) != 0)
+                      AS_NUMBER(action.kind), AS_NUMBER(most - 1)) != 0)
             return -1;
     }
     return run_event(store, STATEMENT_ACCOUNT_EVENT_ADD, change, account, &action,

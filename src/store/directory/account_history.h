@@ -6,6 +6,8 @@
 // cannot displace evidence by repeating an action. The first three changes of a login or e-mail address stay apart, so
 // that undoing a change does not hide its value.
 //
+// Sign-ins also fold across days (extension.spans_days), so that the victim's own routine displaces nothing either.
+//
 // A session that is held in memory (auth/signed_in.h) has no event. Neither has a change that a starting node writes
 // before it knows the batch level, for which HTTP requests wait two seconds. The audit log has both.
 //
@@ -16,7 +18,8 @@
 #include "store/store.h"
 #include "wire/json_writer.h"
 
-#define ACCOUNT_EVENTS_PER_KIND 20
+#define ACCOUNT_EVENTS_PER_KIND   20
+#define ACCOUNT_SIGN_INS_PER_KIND 100 // It lasts for 90 days if a provider assigns a new address each day.
 
 // The columns are the kind, its number in the database, the days of elapsed time for which it is kept, and the names
 // that `subject` and `value` have in the API.

@@ -15,8 +15,15 @@
 #define ACCOUNT_HISTORY_DIGEST_QUERIES "SELECT * FROM account_history ORDER BY account, number"
 
 #define NEXT_EVENT_NUMBER "(SELECT ifnull(max(number), 0) + 1 FROM account_history WHERE account = ?1)"
+// Adds an event to the latest of its similar rows, if there are at least ?12 of them.
+#define FOLD_EVENT(condition)                                                                                \
+    "UPDATE account_history SET number = " NEXT_EVENT_NUMBER ", count = count + 1, address = ?5, "           \
+    "value = ?9, at_ms = ?10, until_ms = ?11 WHERE account = ?1 AND number = "                               \
+    "(SELECT iif(count(*) >= ?12, max(number), NULL) FROM account_history WHERE account = ?1 AND "           \
+    "kind = ?2 AND actor = ?3 AND actor_id IS ?4 AND network = ?6 AND variant = ?7 AND subject = "           \
+    "?8" condition ")"
 
-// ACCOUNT_EVENT_FOLD and ACCOUNT_EVENT_ADD share their first eleven parameters. Actor 2 is ACTOR_ADMIN.
+// FOLD_EVENT and ACCOUNT_EVENT_ADD share their first eleven parameters. Actor 2 is ACTOR_ADMIN.
 #define ACCOUNT_HISTORY_STATEMENTS(X)                                                                        \
     X(ACCOUNT_EVENTS, true,                                                                                  \
       "SELECT number, kind, actor, variant, count, first_ms, at_ms, actor_id, "                              \
@@ -24,12 +31,8 @@
       "(SELECT label FROM tokens WHERE id = actor_id)), ''), address, subject, value, previous "             \
       "FROM account_history WHERE account = (SELECT created FROM accounts WHERE uuid = ?1) "                 \
       "AND number < ?2 AND +until_ms > (SELECT elapsed_ms FROM meta) ORDER BY number DESC")                  \
-    X(ACCOUNT_EVENT_FOLD, false,                                                                             \
-      "UPDATE account_history SET number = " NEXT_EVENT_NUMBER ", count = count + 1, address = ?5, "         \
-      "value = ?9, at_ms = ?10, until_ms = ?11 WHERE account = ?1 AND number = "                             \
-      "(SELECT iif(count(*) >= ?12, max(number), NULL) FROM account_history WHERE account = ?1 AND "         \
-      "kind = ?2 AND actor = ?3 AND actor_id IS ?4 AND network = ?6 AND variant = ?7 AND subject = ?8 "      \
-      "AND at_ms / 86400000 = ?10 / 86400000)")                                                              \
+    X(ACCOUNT_EVENT_FOLD, false, FOLD_EVENT(" AND at_ms / 86400000 = ?10 / 86400000"))                       \
+    X(ACCOUNT_SIGN_IN_FOLD, false, FOLD_EVENT(""))                                                           \
     X(ACCOUNT_EVENT_ADD, false,                                                                              \
       "INSERT INTO account_history VALUES (?1, " NEXT_EVENT_NUMBER ", ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, "      \
       "?12, ?10, ?10, 1, ?11)")                                                                              \

@@ -3,12 +3,18 @@
 
 #include "store/signin/signin_private.h"
 
+#include <assert.h>
 #include <string.h>
 
-#define EXPIRY_ROWS_MAX 1000 // One tick removes at most this many rows, so that other writes do not wait.
+#define BATCH_ROWS_MAX                                                                                       \
+    1000 // A batch removes or upgrades at most this many old rows, so that writes do not wait.
+
+static_assert(FACTOR_PASSKEY == 4, "LOGOUTS_UPGRADE_WHERE needs this value");
 
 #define AS_SELECTION(selection)                                                                              \
     AS_ID(&(selection)->account), AS_ID_OR_NULL(&(selection)->app), AS_ID_OR_NULL(&(selection)->sid)
+#define AS_DUE_TIMES(store, change)                                                                          \
+    AS_NUMBER((change)->at_ms), AS_NUMBER((store)->meta.elapsed_ms + LOGOUT_RETRY_MS)
 
 static bool has_url(const struct app *app) {
     return app->settings.backchannel_logout[0] != '\0';
@@ -73,6 +79,21 @@ static int next_id(struct store *store, enum statement which, const struct uuid 
 
 // --- recording and ageing ----------------------------------------------------------------------------------
 
+int store_choose_logout_rules(struct store *store, bool upgrades, struct err *err) {
+    store->upgrades_logouts = upgrades;
+    if (!upgrades || cleanup_is_suspended(store, CLEANUP_LOGOUTS)) return 0;
+    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUTS_TO_UPGRADE);
+    int rc = row_exists(&row, err);
+    if (rc == 1) rc = STORE_RUN(store, STATEMENT_LOGOUTS_UPGRADE_OLDEST, err, AS_NUMBER(BATCH_ROWS_MAX));
+    return cleanup_result(store, CLEANUP_LOGOUTS, rc);
+}
+
+// Upgrades an account's rows for one application, or for all if `app` is nil.
+static int upgrade(struct store *store, const struct uuid *account, const struct uuid *app, struct err *err) {
+    if (!store->upgrades_logouts) return 0;
+    return STORE_RUN(store, STATEMENT_LOGOUTS_UPGRADE_ACCOUNT, err, AS_ID(account), AS_ID_OR_NULL(app));
+}
+
 static int record_grants(struct store *store, const struct change *change, enum statement which,
                          struct err *err) {
     return STORE_RUN(store, which, err, AS_ID(&change->uuid), AS_NUMBER(SCOPE_OFFLINE),
@@ -94,7 +115,9 @@ int logouts_record(struct store *store, const struct change *change, const struc
     // A refresh can be applied just after the user has lost admission.
     int admits = has_url(app) ? store_app_admits(store, app, account, err) : 0;
     if (admits != 1) return admits;
-    if (record_grants(store, change, STATEMENT_LOGOUT_RECORD, err) != 0) return -1;
+    if (record_grants(store, change, STATEMENT_LOGOUT_RECORD, err) != 0 ||
+        upgrade(store, &account->uuid, &app->uuid, err) != 0)
+        return -1;
     return evict(store, account, &app->uuid, err);
 }
 
@@ -102,7 +125,7 @@ int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err) {
     if (cleanup_is_suspended(store, CLEANUP_LOGOUTS)) return 1;
     int found = store_has_logouts(store, err);
     if (found == 1 && STORE_RUN(store, STATEMENT_LOGOUTS_EXPIRE, err, AS_NUMBER(elapsed_ms),
-                                AS_NUMBER(EXPIRY_ROWS_MAX)) != 0)
+                                AS_NUMBER(BATCH_ROWS_MAX)) != 0)
         found = -1;
     return cleanup_result(store, CLEANUP_LOGOUTS, found);
 }
@@ -111,8 +134,9 @@ int logouts_age(struct store *store, int64_t elapsed_ms, struct err *err) {
 
 int logouts_mark(struct store *store, const struct change *change, struct logout_selection selection,
                  struct err *err) {
-    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK, err, AS_SELECTION(&selection), AS_NUMBER(change->at_ms),
-                     AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
+    if (upgrade(store, &selection.account, &selection.app, err) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK, err, AS_SELECTION(&selection),
+                     AS_DUE_TIMES(store, change));
 }
 
 // An open row stays if it is newer than the logout, because the user has signed in to the application again.
@@ -126,8 +150,7 @@ static int add_due(struct store *store, const struct change *change, const struc
         STORE_RUN(store, STATEMENT_LOGOUT_CLOSE, err, AS_ID(&end->account), AS_ID(&end->app), AS_ID(&end->id),
                   AS_NUMBER(end->at_ms)) != 0 ||
         STORE_RUN(store, STATEMENT_LOGOUT_ADD_DUE, err, AS_ID(&end->account), AS_ID(&end->app),
-                  AS_ID(&end->id), AS_NUMBER(change->at_ms),
-                  AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS)) != 0)
+                  AS_ID(&end->id), AS_DUE_TIMES(store, change)) != 0)
         return -1;
     return evict(store, &account, &end->app, err);
 }
@@ -139,14 +162,28 @@ int logouts_follow_merge(struct store *store, const struct change *change, const
         return logouts_mark(store, change, (struct logout_selection){.account = end->account, .sid = end->id},
                             err);
     return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_SID, err, AS_ID(&end->account), AS_ID(&end->id),
-                     AS_NUMBER(change->at_ms), AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
+                     AS_DUE_TIMES(store, change));
 }
 
-int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,
-                           struct err *err) {
-    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_PASSKEY, err, AS_NATURAL(account),
-                     AS_NUMBER(FACTOR_PASSKEY), AS_ID(&change->member), AS_NUMBER(change->at_ms),
-                     AS_NUMBER(store->meta.elapsed_ms + LOGOUT_RETRY_MS));
+static int mark_passkey(struct store *store, enum statement which, const struct change *change,
+                        uint64_t account, struct err *err) {
+    return STORE_RUN(store, which, err, AS_NATURAL(account), AS_NUMBER(FACTOR_PASSKEY),
+                     AS_ID(&change->member), AS_DUE_TIMES(store, change));
+}
+
+// Only the first statement affects a row without an upgrade, because such a row has no `methods`.
+int logouts_follow_factors(struct store *store, const struct change *change, uint64_t account,
+                           unsigned removed, struct err *err) {
+    if (upgrade(store, &change->member, &(struct uuid){0}, err) != 0) return -1;
+    if (removed & FACTOR_PASSKEY &&
+        (mark_passkey(store, STATEMENT_LOGOUTS_MARK_PASSKEY, change, account, err) != 0 ||
+         mark_passkey(store, STATEMENT_LOGOUTS_MARK_UNKNOWN_PASSKEY, change, account, err) != 0))
+        return -1;
+    if ((removed & FACTOR_TOTP) == 0) return 0;
+    if (STORE_RUN(store, STATEMENT_LOGOUTS_MARK_CODE, err, AS_ID(&change->member), AS_NULL,
+                  AS_NUMBER(APP_SECOND_FACTOR), AS_DUE_TIMES(store, change)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_LOGOUTS_LOSE_CODE, err, AS_ID(&change->member));
 }
 
 static int check_admission(struct store *store, const struct change *change, const struct app *app,
@@ -199,6 +236,17 @@ static bool admit_same_users(const struct app_settings *one, const struct app_se
            memcmp(one->groups, other->groups, one->group_count * sizeof *one->groups) == 0;
 }
 
+// Marks the rows whose grants fail a requirement that is new, or that the application had before it got its URL.
+static int check_requirements(struct store *store, const struct change *change, const struct app *before,
+                              const struct app *app, struct err *err) {
+    unsigned flags = app->settings.flags, changed = has_url(before) ? before->settings.flags ^ flags : ~0u;
+    bool needs_factor = changed & flags & APP_SECOND_FACTOR, lacks_stream = changed & ~flags & APP_STREAM;
+    if (!store->upgrades_logouts || changed == 0) return 0;
+    if (STORE_RUN(store, STATEMENT_LOGOUTS_UPGRADE_APP, err, AS_ID(&app->uuid)) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_STRICTER, err, AS_ID(&app->uuid), AS_NUMBER(needs_factor),
+                     AS_NUMBER(lacks_stream ? SCOPE_STREAM : 0), AS_DUE_TIMES(store, change));
+}
+
 int logouts_follow_app(struct store *store, const struct change *change, const struct app *before,
                        struct err *err) {
     struct app app;
@@ -207,8 +255,9 @@ int logouts_follow_app(struct store *store, const struct change *change, const s
     if (found == 0 || !has_url(&app))
         return has_url(before) ? STORE_RUN(store, STATEMENT_LOGOUTS_OF_APP_DROP, err, AS_ID(&before->uuid))
                                : 0;
-    if (has_url(before) && admit_same_users(&before->settings, &app.settings)) return 0;
     if (!has_url(before) && record_grants(store, change, STATEMENT_LOGOUTS_OF_APP_RECORD, err) != 0)
         return -1;
+    if (check_requirements(store, change, before, &app, err) != 0) return -1;
+    if (has_url(before) && admit_same_users(&before->settings, &app.settings)) return 0;
     return check_users_of_app(store, change, &app, err);
 }

@@ -1,31 +1,38 @@
 // The sessions that applications may have, and the back-channel logouts that are due for them.
 //
 //   a grant, or its refresh ──► OPEN ── the user loses that access ──► DUE ──► the sender delivers and removes the row
-//                                └── 400 days pass, or 400 newer rows exist ──► removed
+//                                └── 400 newer rows exist ──► removed
 //
 // A row names an account, an application and a `sid`. It outlives its grant, because an application's own session
-// often does. Only applications with a logout URL have rows. That URL needs batch level 21, so every node knows these
-// rules whenever the table is not empty, and the changes below need no flag.
+// often does. Only applications with a logout URL have rows.
 //
-// A change marks rows as due in its own transaction:
+// Whatever a user or an admin does to end a session, or to make a grant stop working, marks rows as due in the same
+// transaction:
 //
-//   the end of a browser session, or another user's sign-in in its place   that `sid`, except with offline_access
-//   the removal of a passkey                                               each `sid` that ends with it
+//   the end of a browser session, or another user's sign-in in its place   that `sid`
+//   the removal of a passkey                                               each `sid` that may have begun with it
+//   the removal of the authenticator app                                   the rows that needed its code
 //   disabling, deletion, a new password, a new authenticator app           all rows of the account
-//   leaving or deleting a group, new settings of an application            the rows that are no longer admitted
+//   leaving or deleting a group                                            the rows that are no longer admitted
+//   new settings of an application                                         the same, and the rows that lack its second
+//                                                                          factor or have its withdrawn scope `stream`
 //   a SESSION_END with extension.logs_out                                  the rows that it selects
 //   a SESSIONS_MERGE                                                       each `sid` that it ends or names
 //
 // The expiry or eviction of a session marks nothing. Neither does the end of a grant by itself, because some
 // applications revoke their tokens as soon as they have started their own session. A new grant never cancels a due
 // row: it adds an open row beside it.
+//
+// Before batch level 25, a row expires after 400 days, does not know how the user signed in, and is spared by a
+// sign-out if it is `offline`. Rows are still inserted in that form. From that level on, an "upgrade" then removes these
+// three exceptions from the row itself, so that both levels share the other statements.
 #pragma once
 
 #include "store/signin/apps.h"
 #include "wire/session_end_change.h"
 
 #define LOGOUTS_MOST    400                       // rows for each account and application
-#define LOGOUT_OPEN_MS  (400 * INT64_C(86400000)) // elapsed time; browsers keep no cookie for longer
+#define LOGOUT_OPEN_MS  (400 * INT64_C(86400000)) // the elapsed time for which a row lasts without an upgrade
 #define LOGOUT_RETRY_MS (7 * INT64_C(86400000))   // the elapsed time for which a due row is retried
 
 struct logout_counts {
@@ -51,6 +58,8 @@ int store_logout_is_pending(struct store *store, const struct app_session *sessi
 
 // --- while a change is applied; each returns 0 or -1 ---------------------------------------------------------
 
+// Call it before the changes of each batch. With `upgrades`, it also upgrades some of the oldest rows.
+int store_choose_logout_rules(struct store *store, bool upgrades, struct err *err);
 // Adds or renews the row of the grant in a GRANT_ADD or GRANT_REFRESH.
 int logouts_record(struct store *store, const struct change *change, const struct app *app,
                    const struct account *account, struct err *err);
@@ -59,9 +68,9 @@ int logouts_mark(struct store *store, const struct change *change, struct logout
 // Call it for each end in a SESSIONS_MERGE, except those of END_ONE.
 int logouts_follow_merge(struct store *store, const struct change *change, const struct session_end *end,
                          struct err *err);
-// Call it before the sessions of a removed passkey are deleted.
-int logouts_follow_passkey(struct store *store, const struct change *change, uint64_t account,
-                           struct err *err);
+// Call it before the account's sessions and grants lose the `removed` factors (FACTOR_...).
+int logouts_follow_factors(struct store *store, const struct change *change, uint64_t account,
+                           unsigned removed, struct err *err);
 // Call these after the account has left a group, after a GROUP_DELETE, and after an application has changed or gone.
 int logouts_follow_member(struct store *store, const struct change *change, const struct account *account,
                           struct err *err);

@@ -204,8 +204,8 @@ int credentials_follow_password(struct store *store, const struct change *change
 static int revoke_sign_ins(struct store *store, const struct change *change, uint64_t account,
                            unsigned removed, struct err *err) {
     if (!change->revised) return 0;
+    if (logouts_follow_factors(store, change, account, removed, err) != 0) return -1;
     if (removed & FACTOR_PASSKEY) {
-        if (logouts_follow_passkey(store, change, account, err) != 0) return -1;
         struct row row =
             ROW_BEGIN(store, STATEMENT_PASSKEY_SESSIONS_END, AS_NATURAL(account), AS_NUMBER(FACTOR_PASSKEY));
         if (sessions_revoke(&row, change, END_REVOKED, err) != 0) return -1;

@@ -12,6 +12,7 @@ from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.network import network
 from herald_harness.openid import User
+from herald_harness.places import WallClock
 from herald_harness.replicas import await_equal_tables, tables_of
 from herald_harness.server import Server
 from herald_harness.signups import PASSWORD, REQUESTS, Link
@@ -142,6 +143,17 @@ def test_a_grant_has_the_browsers_address_and_repeated_uses_and_failures_add_not
     assert site.refresh(app, tokens).status == site.basic(user, user.password).status == 200
     assert site.session(login=user.login, password="a wrong password").status == 401
     assert history(site, user) == events
+
+
+def test_the_daily_sign_ins_of_a_victim_do_not_displace_the_intruder(start, tmp_path):
+    clock = WallClock(tmp_path)
+    site = Site(start(env=clock.env, **OPTIONS), ADDRESS)
+    user, app = site.add_user(), site.add_app()
+    for day, address in enumerate([INTRUDER] + [OFFICE] * 21):
+        clock.jump(day * 86400)
+        site.tokens(app, Remote(site, address).sign_in(user))
+    assert [(event["event"], event["address"], event["count"]) for event in history(site, user)[1:]] == [
+        ("signed_in", INTRUDER, 1), ("grant_made", INTRUDER, 1), ("signed_in", OFFICE, 21), ("grant_made", OFFICE, 21)]
 
 
 def test_a_link_names_its_issuer_and_its_holder_but_a_strangers_request_is_not_recorded(start, tmp_path):

@@ -65,8 +65,8 @@ class Staff:
         self.delete("/grants/" + self.site.manage("GET", f"{self.path}/grants")["grants"][-1]["id"])
 
     def revoke_tokens(self):
-        for session in ALL:
-            app, tokens = getattr(self, session.split()[0]), self.tokens[session]
+        for session, tokens in self.tokens.items():
+            app = getattr(self, session.split()[0])
             assert self.site.post("/oauth/revoke", app, token=tokens["refresh_token"]).status == 200
             assert not self.site.accepts(tokens)
 
@@ -147,23 +147,59 @@ def test_sessions_of_applications_outlive_herald_s_own_and_can_still_be_ended(si
     assert staff.due() == ALL
 
 
-def test_offline_access_survives_signing_out_but_not_revoking_or_disabling(site, staff):
+def test_offline_access_keeps_only_the_grant_after_signing_out(site, staff):
     staff.tablet = site.sign_in(staff.user)
-    for session in "mail on phone", "mail on tablet", "wiki on tablet":
-        staff.open(session, scope="openid offline_access")
+    staff.open("wiki on tablet", scope="openid offline_access")
     site.sign_out(staff.tablet)
-    site.sign_out(staff.phone)  # The phone also has a grant without offline_access.
-    assert staff.due() == PHONE
-    staff.revoke_newest_grant()
-    assert staff.due() == PHONE | {"wiki on tablet"}
-    site.change_user(staff.user, disabled=True)
-    assert staff.rows(due=False) == {"wiki on desk"}
+    assert staff.due() == {"wiki on tablet"} and site.accepts(staff.tokens["wiki on tablet"])
 
 
-def test_removing_a_passkey_marks_the_sessions_that_began_with_it(site, staff):
+@pytest.mark.parametrize("has_grants", [True, False])
+def test_requiring_a_second_factor_marks_only_the_sessions_without_one(site, staff, has_grants):
     staff.tablet = cookie_of(site.use_passkey(site.add_passkey(staff.user, staff.laptop)))
     staff.open("wiki on tablet")
-    passkey, = site.manage("GET", credentials_of(staff.user))["credentials"]
+    if not has_grants:
+        staff.revoke_tokens()
+    site.change_app(staff.wiki, second_factor=True)
+    assert staff.due() == WIKI | {"wiki on desk"}
+
+
+def test_a_new_url_gets_the_logouts_of_grants_that_had_stopped_working(site, staff):
+    site.change_app(staff.wiki, second_factor=True, backchannel_logout_uri=None)
+    site.change_app(staff.wiki, backchannel_logout_uri=site.logout_url)
+    assert staff.due() == WIKI | {"wiki on desk"}
+
+
+def test_withdrawing_the_scope_stream_marks_the_sessions_that_have_it(site, staff):
+    site.change_app(staff.wiki, stream=True)
+    staff.open("wiki on phone", scope="openid stream")
+    site.change_app(staff.wiki, stream=False)
+    assert staff.due() == {"wiki on phone"} and not site.accepts(staff.tokens["wiki on phone"])
+
+
+def test_removing_the_authenticator_app_marks_the_sessions_that_need_a_second_factor(site, staff):
+    staff.tablet = site.enrol(staff.user).cookie
+    for session in "wiki on tablet", "mail on tablet":
+        staff.open(session)
+    site.change_app(staff.wiki, second_factor=True)
+    assert staff.rows(due=False) == {"wiki on tablet", "mail on tablet"}
+    site.manage("DELETE", credentials_of(staff.user))
+    assert "wiki on tablet" in staff.due() and staff.rows(due=False) == {"mail on tablet"}
+    site.change_app(staff.mail, second_factor=True)
+    assert "mail on tablet" in staff.due()
+
+
+@pytest.mark.parametrize("has_session", [True, False])
+def test_removing_a_passkey_marks_the_sessions_that_began_with_it(site, staff, has_session):
+    staff.tablet = cookie_of(site.use_passkey(site.add_passkey(staff.user, staff.laptop)))
+    kept = site.add_passkey(staff.user, staff.tablet)
+    staff.open("wiki on tablet")
+    if not has_session:
+        staff.evict_sessions()
+        staff.revoke_tokens()
+    staff.watch = cookie_of(site.use_passkey(kept))
+    staff.open("wiki on watch")
+    passkey, _ = site.manage("GET", credentials_of(staff.user))["credentials"]
     site.manage("DELETE", f"{credentials_of(staff.user)}/{passkey['id']}")
     assert staff.due() == {"wiki on tablet"}
 

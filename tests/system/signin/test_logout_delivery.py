@@ -63,7 +63,7 @@ def restart_with_backlog(start, provider, counts, until_ms=7 * DAY * 1000):
     provider.keys()
     provider.server.stop()
     with contextlib.closing(sqlite3.connect(f"{provider.server.directory}/state.db")) as database, database:
-        database.executemany("INSERT INTO logouts SELECT ?, uuid, ?, 1, 0, 1, ? FROM apps WHERE name = ?",
+        database.executemany("INSERT INTO logouts SELECT ?, uuid, ?, 1, 0, 1, ?, 0 FROM apps WHERE name = ?",
                              [(uuid.uuid4().bytes, uuid.uuid4().bytes, until_ms, name)
                               for name, count in counts.items() for _ in range(count)])
     provider.server = start.restart(provider.server, address=ISSUER)

@@ -43,8 +43,12 @@ pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
                      "erasure", "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins", "leavers",
-                     "notifications", "threads", "merged_sign_outs"]
+                     "notifications", "threads", "merged_sign_outs", "complete_logouts"]
 EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
+
+
+def features_from(first):
+    return UPGRADED_FEATURES[UPGRADED_FEATURES.index(first):]
 
 
 def as_user(site, user, method, path, body=None):
@@ -490,9 +494,7 @@ def test_nodes_of_0_2_0_and_new_nodes_share_files_rooms_webhooks_and_push(start,
         restart(cluster, number)
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
-            expected["/v1/features"]["features"] += ["session_lifetimes", "site_passwords", "details", "moderation", "erasure",
-                                                     "mentions", "signups", "unix", "own_avatar", "account_history",
-                                                     "stable_signins", "leavers", "notifications", "threads", "merged_sign_outs"]
+            expected["/v1/features"]["features"] += features_from("session_lifetimes")
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
@@ -766,8 +768,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
         await_equal_tables(cluster)
         site.server = site.phone.server = cluster.members[number]
         if number == 2:
-            expected["/v1/features"]["features"] += ["account_history", "stable_signins", "leavers", "notifications", "threads",
-                                                     "merged_sign_outs"]
+            expected["/v1/features"]["features"] += features_from("account_history")
             eventually(lambda: site.ask("GET", "/v1/features") == expected["/v1/features"], "the new features are listed")
         assert site.describe() == expected and site.phone.is_subscribed()
     eventually(lambda: upgraded.request("GET", history, token=upgraded.admin).status == 200, "the history is available")
@@ -817,6 +818,52 @@ def test_ended_sessions_are_remembered_only_after_the_last_node_of_0_4_0(start, 
     write_session_ends(Site(cluster.members[0], ADDRESS))
     await_equal_tables(cluster)
     assert "ended_sessions" not in empty_tables(cluster.members[2])
+    restart(cluster, 1)
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def count_new_logouts(site):
+    """Ends access in the four ways that cause no logout in 0.4.0, and returns the number of logouts."""
+    user = site.add_user()
+    with LogoutReceiver(site, stream=True) as receiver:
+        cookie = site.sign_in(user)
+        tokens = site.tokens(receiver.app, cookie, scope="openid offline_access")
+        assert site.visit("/oauth/logout", id_token_hint=tokens["id_token"]).status == 200
+        site.tokens(receiver.app, site.sign_in(user), scope="openid stream")
+        site.change_app(receiver.app, stream=False)
+        site.tokens(receiver.app, site.sign_in(user))
+        site.change_app(receiver.app, second_factor=True)
+        user = site.add_user()
+        site.tokens(receiver.app, site.enrol(user).cookie)
+        site.manage("DELETE", credentials_of(user))
+        return len(receiver.await_sessions())
+
+
+def count_entries_of_25_addresses(site):
+    user = site.add_user()
+    for host in range(25):
+        assert site.request("POST", "/v1/sessions", {"login": user.login, "password": user.password},
+                            Sec_Fetch_Site="same-origin", X_Forwarded_For=f"192.0.2.{host}").status == 201
+    return sum(entry["event"] == "signed_in" for entry in site.manage("GET", f"/v1/identities/{user.uuid}/history")["events"])
+
+
+def test_logouts_and_histories_follow_the_new_rules_only_after_the_last_node_of_0_4_0(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_23)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, forwarded_from="127.0.0.1", **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    for upgraded in 0, 1:
+        restart(cluster, upgraded)
+        for site in Site(cluster.members[upgraded], ADDRESS), Site(cluster.members[2], ADDRESS):
+            assert (count_new_logouts(site), count_entries_of_25_addresses(site)) == (0, 20)
+            await_equal_tables(cluster)
+    restart(cluster, 2)
+    eventually(lambda: "complete_logouts" in features_of(cluster.members[0]), "the feature is listed")
+    site = Site(cluster.members[0], ADDRESS)
+    assert (count_new_logouts(site), count_entries_of_25_addresses(site)) == (4, 25)
+    await_equal_tables(cluster)
+    assert set(tables_of(cluster.members[2])["logouts"]["offline"]) == {0}
     restart(cluster, 1)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 

@@ -35,7 +35,7 @@ static void add_logouts(struct trial *trial, int at_ms, unsigned users, unsigned
     (void)snprintf(sql, sizeof sql,
                    "WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT %u) INSERT INTO logouts "
                    "SELECT CAST(format('%%16d', i / %u) AS BLOB), x'01%030d', "
-                   "CAST(format('%%8d%%8d', i, %d) AS BLOB), 1, 0, %d, 1000 FROM n",
+                   "CAST(format('%%8d%%8d', i, %d) AS BLOB), 1, 0, %d, 1000, 0 FROM n",
                    users * sessions, sessions, 0, at_ms, at_ms);
     assert_int_equal(store_exec(trial->store, sql, NULL), 0);
     assert_int_equal(store_next_logout_app(trial->store, &(struct uuid){0}, &newest_ms, NULL), 1);

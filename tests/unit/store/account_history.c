@@ -105,6 +105,23 @@ static void each_kind_keeps_its_latest_twenty_rows(void **state) {
     assert_int_equal(tally_of(store, HISTORY_credential_added).rows, 1);
 }
 
+static void sign_in_on_day(struct store *store, unsigned day, unsigned host) {
+    struct change change = signing_in(100 + day);
+    change.extension.spans_days = true;
+    record(store, change, day, host);
+}
+
+static void daily_sign_ins_share_a_row_for_each_of_the_latest_100_addresses(void **state) {
+    struct store *store = store_of(state);
+    sign_in_on_day(store, 1, 200);
+    for (unsigned day = 2; day <= 110; day++) sign_in_on_day(store, day, day % 99);
+    struct tally tally = tally_of(store, HISTORY_signed_in);
+    assert_true(tally.rows == 100 && tally.events == 110);
+    assert_string_equal(tally.oldest, "192.0.2.200 >");
+    sign_in_on_day(store, 111, 201);
+    assert_int_equal(tally_of(store, HISTORY_signed_in).rows, 100);
+}
+
 static void sign_ins_last_90_days_and_changes_a_year_whatever_the_wall_clock_says(void **state) {
     struct store *store = store_of(state);
     record(store, signing_in(100), 1, 1);
@@ -151,6 +168,7 @@ int main(void) {
         CHAT_TEST(repeated_actions_fold_but_the_first_renames_keep_their_values),
         CHAT_TEST(the_addresses_of_one_ipv6_network_displace_nothing),
         CHAT_TEST(each_kind_keeps_its_latest_twenty_rows),
+        CHAT_TEST(daily_sign_ins_share_a_row_for_each_of_the_latest_100_addresses),
         CHAT_TEST(sign_ins_last_90_days_and_changes_a_year_whatever_the_wall_clock_says),
         CHAT_TEST(readers_skip_expired_rows_that_await_their_removal),
         CHAT_TEST(deleting_an_account_removes_only_its_history),

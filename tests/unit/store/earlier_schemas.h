@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_27(struct store *store) {
+    assert_int_equal(store_exec(store, "ALTER TABLE logouts DROP COLUMN methods", NULL), 0);
+}
+
 static inline void undo_migrations_after_26(struct store *store) {
+    undo_migrations_after_27(store);
     assert_int_equal(store_exec(store, "DROP TABLE ended_sessions", NULL), 0);
 }
 
