@@ -2,6 +2,7 @@
 #include "auth/desk_private.h"
 
 #include "auth/app_password.h"
+#include "auth/blocked.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/directory/directory.h"
@@ -24,7 +25,7 @@ static int check_bind(struct store *store, struct request *request, struct err *
 static int check_access(struct store *store, struct request *request, struct err *err) {
     const struct account *account = &request->account;
     request->obstacle = "the user is disabled";
-    if (account->disabled) return 0;
+    if (account_is_blocked(account)) return 0;
     int admitted = request->directory ? check_bind(store, request, err) : 1;
     if (admitted != 1) return admitted;
     int needs_code = 0;

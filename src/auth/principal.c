@@ -1,6 +1,7 @@
 // The revocation check that all protocols share. See principal.h.
 #include "auth/principal.h"
 
+#include "auth/blocked.h"
 #include "auth/request.h"
 #include "auth/signed_in.h"
 #include "base/expiry_date.h"
@@ -47,7 +48,7 @@ bool principal_restrict(const struct principal *principal, struct store *store, 
 
 static bool account_holds(const struct principal *principal, const struct account *account) {
     // Enabling an account again does not revive what was issued before it was disabled.
-    return uuid_equal(&account->uuid, &principal->id) && !account->disabled &&
+    return uuid_equal(&account->uuid, &principal->id) && !account_is_blocked(account) &&
            account->enabled <= principal->as_of &&
            account->credential_version == principal->credential_version;
 }
@@ -161,6 +162,8 @@ int principal_check(const struct principal *principal, struct store *store, stru
 }
 
 bool principal_needs_polling(const struct principal *principal) {
+    if (principal->method == PRINCIPAL_PASSWORD || principal->method == PRINCIPAL_APP_PASSWORD)
+        return blocked_any_overdue();
     return principal->method == PRINCIPAL_SESSION || !uuid_is_nil(&principal->key);
 }
 

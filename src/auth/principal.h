@@ -6,7 +6,7 @@
 //   1. When its thread is notified of database changes (proposer_watch), it calls principal_is_ended. That
 //      covers changes to the account and revoked admin tokens, at once and without reading the database.
 //   2. If principal_needs_polling, it calls principal_check every PRINCIPAL_POLL_MS, because no notification
-//      is sent when a session or grant ends or a token expires.
+//      is sent when a session or grant ends or a token expires, or while an account is overdue (blocked.h).
 //
 // A protocol that is idle between requests may instead call principal_check before each request.
 #pragma once

@@ -2,6 +2,7 @@
 // See signed_in.h.
 #include "auth/signed_in.h"
 
+#include "auth/blocked.h"
 #include "base/clock.h"
 #include "store/signin/user_credentials.h"
 
@@ -83,7 +84,7 @@ static int follow_factor(const struct held *held, struct store *store, struct st
 
 // Enabling an account again does not revive its sessions.
 static bool is_revoked(const struct held *held, const struct account *account) {
-    return account->disabled || account->enabled != held->enabled ||
+    return account_is_blocked(account) || account->enabled != held->enabled ||
            account->credential_version != held->credential;
 }
 
@@ -96,7 +97,7 @@ int signed_in_find(struct signed_in *all, struct store *store, const struct secr
                      : store_find_session(store, secret, session, account, err);
     if (found <= 0) return found;
     if (here) *session = held.session;
-    if (here && is_revoked(&held, account)) return 0;
+    if (here ? is_revoked(&held, account) : account_is_blocked(account)) return 0;
     if (is_past(session, now_ms)) return 0;
     return here ? follow_factor(&held, store, session, err) : 1;
 }

@@ -38,7 +38,7 @@
     X(PUSH, "push", "a push service does not accept notifications")                                          \
     X(CLOCK, "clock", "the system clock seems to be wrong")                                                  \
     X(CLOCK_SKEW, "clock_skew", "the clocks of the nodes differ")                                            \
-    X(EXPIRY, "expiry", "the expiry of accounts is delayed because the clock may be wrong")                  \
+    X(EXPIRY, "expiry", "the disabling of expired accounts is delayed")                                      \
     X(SETTINGS, "settings", "a setting has an invalid value")                                                \
     X(RELOAD, "reload", "the server rejected its changed configuration")                                     \
     X(RESTART, "restart", "changed options take effect only after a restart")                                \

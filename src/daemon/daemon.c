@@ -437,12 +437,12 @@ static int open_storage(struct daemon *daemon, struct settings *settings, struct
     return rc == 0 ? use_detected_address(daemon, settings, err) : rc;
 }
 
-// A single server first disables the accounts that expired while it was stopped. A node has to wait for the others.
+// A single server first disables the accounts that expired while it was stopped. A node only blocks them for now.
 static int open_expiry(struct daemon *daemon, struct err *err) {
     daemon->expiry =
         expiry_schedule_open(daemon->config->data, daemon->proposer, daemon->member, daemon->mailbox, err);
     if (!daemon->expiry) return -1;
-    if (!daemon->member) expiry_schedule_tick(daemon->expiry);
+    expiry_schedule_tick(daemon->expiry);
     uint64_t until_ms = clock_monotonic_ms() + EXPIRY_START_MS;
     while (expiry_schedule_is_busy(daemon->expiry) && !daemon->stopping && clock_monotonic_ms() < until_ms) {
         startup_step_set("disabling expired accounts");

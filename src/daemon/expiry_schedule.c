@@ -1,7 +1,8 @@
-// Disables expired accounts. Rule numbers refer to expiry_schedule.h.
+// Blocks and disables expired accounts. Rule numbers refer to expiry_schedule.h.
 #include "daemon/expiry_schedule.h"
 
 #include "auth/audit.h"
+#include "auth/blocked.h"
 #include "base/atomic_file.h"
 #include "base/expiry_date.h"
 #include "base/problem_list.h"
@@ -16,6 +17,7 @@
 #define JUMP_MS  (7 * SAVE_MS)
 #define RETRY_MS 5000u   // the pause after a failed write
 #define WARN_MS  600000u // the pause between warnings
+#define PEERS_MS 10000u  // how long blocking waits for the time of the other nodes
 #define ROUND    64u     // rule 5
 
 struct expiry_schedule {
@@ -35,6 +37,10 @@ struct expiry_schedule {
     bool peers_agree;    // The other nodes confirmed this node's clock when they last responded.
     bool jump_confirmed; // They have confirmed the current jump, or this is a single server.
     bool ever_confirmed; // They have confirmed `trusted_ms` since the start, so a slow peer cannot lower it.
+
+    int64_t blocking_offset_ms; // the time of rule 6 minus the monotonic time, or 0 before the first tick
+    uint64_t unanswered_ms; // the monotonic time since which a due account has awaited the peers' time, or 0
+    bool is_contradicted;   // The other nodes were behind this node's clock when they last responded.
 
     unsigned outstanding;
     uint64_t retry_ms, warn_ms; // monotonic times
@@ -62,6 +68,7 @@ static void compare_with_peers(struct expiry_schedule *schedule, int64_t now_ms,
     if (has_jumped && confirms && !schedule->jump_confirmed)
         log_info(L_MSG("another node confirms the jump of the clock"));
     schedule->peers_agree = now_ms - peers_ms < CLOCK_WRONG_MS;
+    schedule->is_contradicted = !schedule->peers_agree;
     schedule->jump_confirmed = confirms;
     schedule->ever_confirmed |= confirms && !has_jumped;
     // Lowering the time exposes a clock that has been wrong since the first start.
@@ -122,6 +129,24 @@ static void save_time(struct expiry_schedule *schedule, int64_t age_ms) {
              L_STR("why", err.text));
 }
 
+// Rule 6. A node without quorum never gets the peers' time, so it eventually relies on its own clock.
+static void block_due(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms) {
+    uint64_t monotonic_ms = clock_monotonic_ms();
+    if (peers_ms != 0 || !expiry_has_passed(schedule->next_ms, now_ms))
+        schedule->unanswered_ms = 0;
+    else if (schedule->unanswered_ms == 0)
+        schedule->unanswered_ms = monotonic_ms;
+    bool is_cut_off = schedule->unanswered_ms != 0 && monotonic_ms - schedule->unanswered_ms >= PEERS_MS;
+    bool trusts_clock =
+        schedule->jumped_ms == 0 && (peers_ms != 0 || (is_cut_off && !schedule->is_contradicted));
+    if (trusts_clock || schedule->blocking_offset_ms == 0)
+        schedule->blocking_offset_ms = schedule->trusted_ms - (int64_t)monotonic_ms;
+    int64_t until_ms = expiry_earlier((int64_t)monotonic_ms + schedule->blocking_offset_ms, peers_ms);
+    if (until_ms > now_ms) until_ms = now_ms;
+    schedule->blocking_offset_ms = until_ms - (int64_t)monotonic_ms;
+    blocked_set_time(expiry_has_passed(schedule->next_ms, until_ms) ? until_ms : 0);
+}
+
 static void report_jump(const struct expiry_schedule *schedule, bool is_alone) {
     char from[CLOCK_RFC3339_SIZE], to[CLOCK_RFC3339_SIZE], cause[LISTED_TEXT_SIZE];
     clock_rfc3339(schedule->trusted_ms, from);
@@ -146,8 +171,10 @@ static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int
     if (until_ms > now_ms) until_ms = now_ms;
     if (until_ms > schedule->trusted_ms) until_ms = schedule->trusted_ms;
     bool waits = now_ms - schedule->jumped_ms < WAIT_MS;
-    bool is_alone = !schedule->jump_confirmed && peers_ms == CLOCK_ALONE;
-    if (leads && schedule->next_ms != 0 && schedule->jumped_ms != 0 && (waits || is_alone)) {
+    bool lacks_quorum = peers_ms == 0 && problem_list_has(LISTED_QUORUM);
+    bool is_alone = !schedule->jump_confirmed && (peers_ms == CLOCK_ALONE || lacks_quorum);
+    if ((leads || lacks_quorum) && schedule->next_ms != 0 && schedule->jumped_ms != 0 &&
+        (waits || is_alone)) {
         report_jump(schedule, is_alone);
         return confirmed && !waits ? until_ms : 0;
     }
@@ -156,6 +183,13 @@ static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int
         problem_list_set(LISTED_EXPIRY,
                          "accounts have expired by this node's clock, but not by the other nodes' clocks",
                          "start all nodes, and synchronize their clocks with NTP");
+    else if (blocked_any_overdue() && (problem_list_has(LISTED_WRITES) || lacks_quorum))
+        problem_list_set(
+            LISTED_EXPIRY,
+            "expired accounts are blocked, but their users stay signed in to applications until "
+            "the server can store changes",
+            "solve the problem `writes` or `quorum`; Herald then disables the accounts and sends "
+            "their logouts");
     else
         problem_list_clear(LISTED_EXPIRY);
     return confirmed ? until_ms : 0;
@@ -229,6 +263,7 @@ void expiry_schedule_tick(struct expiry_schedule *schedule) {
     find_next(schedule);
     int64_t peers_ms = ask_peers(schedule, now_ms);
     watch_clock(schedule, now_ms, peers_ms);
+    block_due(schedule, now_ms, peers_ms);
     int64_t until_ms = choose_time(schedule, now_ms, peers_ms);
     save_time(schedule, SAVE_MS);
     if (expiry_has_passed(schedule->next_ms, until_ms) && schedule->outstanding == 0 &&

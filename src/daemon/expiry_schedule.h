@@ -1,4 +1,4 @@
-// Disables the accounts whose expiry date has passed (store/directory/account_expiry.h). It runs on the main thread.
+// Blocks and disables the accounts whose expiry date has passed (store/directory/account_expiry.h). It runs on the main thread.
 //
 // Rules:
 //  1. Only a single server or the coordinator proposes. A single server begins before it serves any client.
@@ -9,6 +9,9 @@
 //     so that rule 3 also covers a jump between two runs. The time of the last change alone would not do, because a server
 //     can be idle for weeks. A stop of more than a week looks like a jump.
 //  5. A few changes are outstanding at a time, so that other writes take turns with them.
+//  6. Every node blocks expired accounts without a write (auth/blocked.h). Rule 2 applies while the other nodes respond.
+//     While its clock is in doubt, a node counts on from the last good time with the monotonic clock, so that a jump
+//     neither blocks an account early nor spares an account.
 #pragma once
 
 #include "cluster/members/member.h"

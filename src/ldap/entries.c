@@ -2,6 +2,7 @@
 // values, for filters and for results alike.
 #include "ldap/entries.h"
 
+#include "auth/blocked.h"
 #include "ldap/protocol.h"
 #include "ldap/unix_subtree.h"
 
@@ -33,6 +34,7 @@ bool view_allocated(struct view *view, int rc) {
 }
 
 bool view_sees_account(struct view *view, const struct account *account) {
+    if (account_is_blocked(account)) return false;
     if (view->app != NULL)
         return view_found(view, store_app_admits(view->store, view->app, account, &view->err));
     return view->user != NULL && memcmp(&view->user->uuid, &account->uuid, sizeof account->uuid) == 0;

@@ -1,6 +1,7 @@
 // Presents Unix accounts and groups as directory entries. See unix_subtree.h.
 #include "ldap/unix_subtree.h"
 
+#include "auth/blocked.h"
 #include "store/signin/user_credentials.h"
 
 // The result has only the fields that decide admission and membership.
@@ -10,7 +11,8 @@ static struct account account_of(const struct unix_entry *user) {
 
 static bool sees_user(struct view *view, const struct unix_entry *user) {
     const struct account account = account_of(user);
-    return !user->fields.is_group && view_sees_account(view, &account);
+    if (user->fields.is_group || !view_sees_account(view, &account)) return false;
+    return !view_found(view, account_is_overdue(view->store, &user->owner, &view->err)) && !view->failed;
 }
 
 bool unix_entry_is_visible(struct view *view, const struct entry *entry) {

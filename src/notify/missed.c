@@ -1,6 +1,7 @@
 // Stores and queues the e-mails about missed messages. See missed.h.
 #include "notify/missed.h"
 
+#include "auth/blocked.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "notify/missed_select.h"
@@ -120,7 +121,8 @@ static bool is_outdated(const struct outgoing_email *email) {
     if (found == 1) found = store_find_uuid(missed->reader, uuid, &account, NULL, NULL);
     if (found != 1) return found == 0;
     bool has_visited = user.unanswered == 0;
-    return !user.reachable || user.turned_off || has_visited || strcmp(account.email, email->to) != 0;
+    return !user.reachable || account_is_blocked(&account) || user.turned_off || has_visited ||
+           strcmp(account.email, email->to) != 0;
 }
 
 static void on_freed(const struct outgoing_email *email) {

@@ -1,6 +1,7 @@
 // Decides whom a message concerns, and writes payloads. See push_message.h.
 #include "notify/push_message.h"
 
+#include "auth/blocked.h"
 #include "languages/languages.h"
 #include "render/activity_text.h"
 #include "render/excerpt.h"
@@ -190,6 +191,8 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
     struct room_ref room = stored_message_room(&row, account);
     recipient->account = *account;
     recipient->level_since = 0;
+    int overdue = account_is_overdue(store, account, err);
+    if (overdue != 0) return overdue < 0 ? -1 : 0;
     int found = store_room_view(store, account, &room, &recipient->view, err);
     if (found != 1 || recipient->view.number != message->room) return found < 0 ? -1 : 0;
     if (store_notify_level(store, account, &room, &recipient->level, err) != 0 ||

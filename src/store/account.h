@@ -11,8 +11,8 @@ struct account {
     char created_from[CHANGE_ADDRESS_MAX + 1];
     char email[CHANGE_EMAIL_MAX + 1]; // empty: none; told to themselves and to admins, as are the next three
     bool verified;                    // the e-mail is theirs, and nobody else's
-    // A disabled account cannot authenticate. Check this after the password, even a cached one, and report a
-    // wrong password.
+    // A disabled account cannot authenticate. Call account_is_blocked (auth/blocked.h) after checking the password,
+    // even a cached one, and report a wrong password.
     bool disabled;
     bool admin, has_secret; // an admin may what an admin token may, and change other admins
     bool bot; // It was created as a bot, so incoming webhooks may post as it. This never changes.

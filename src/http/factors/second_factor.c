@@ -1,6 +1,7 @@
 // Verifies codes and passkeys at sign-in. See second_factor.h.
 #include "http/factors/second_factor.h"
 
+#include "auth/blocked.h"
 #include "auth/otp.h"
 #include "auth/rate_table.h"
 #include "base/clock.h"
@@ -63,11 +64,11 @@ bool second_factor_read(struct call *call, const struct value *code, const struc
 static enum step_result refuse(struct call *call, const char *detail) {
     const char *field = ((const struct presented *)call->kept)->has_passkey ? "passkey" : "code";
     audit_from(AUDIT_login_failed, &call->conn->from,
-               (struct audit){
-                   .login = str_of(call->account.login),
-                   .details = {L_STR("factor", field),
-                               L_STR("reason", call->account.disabled ? TRANSLATABLE("the user is disabled")
-                                                                      : detail)}});
+               (struct audit){.login = str_of(call->account.login),
+                              .details = {L_STR("factor", field),
+                                          L_STR("reason", account_is_blocked(&call->account)
+                                                              ? TRANSLATABLE("the user is disabled")
+                                                              : detail)}});
     return step_refuse(call, PROBLEM_CREDENTIALS_WRONG, detail, field);
 }
 
@@ -124,7 +125,7 @@ enum step_result step_passkey(struct call *call) {
     int found = store_find_credential(store, CREDENTIAL_PASSKEY, &lookup, &passkey, &err);
     if (found == 1) found = store_find_uuid(store, &passkey.account, &call->account, NULL, &err);
     if (found < 0) return step_fail(call, &err);
-    if (found == 0 || call->account.disabled ||
+    if (found == 0 || account_is_blocked(&call->account) ||
         !webauthn_verify(response, (struct str){(const char *)passkey.data, passkey.data_len},
                          &passkey.account))
         return refuse(call,

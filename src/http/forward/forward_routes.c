@@ -4,6 +4,7 @@
 // credentials or parameters.
 #include "http/forward/forward_routes.h"
 
+#include "auth/blocked.h"
 #include "auth/keyring.h"
 #include "auth/signed_in.h"
 #include "auth/uses.h"
@@ -232,6 +233,7 @@ static int find_site(struct http_worker *worker, struct str name, struct app *lo
 // Both counters only grow, so their sum changes with the database and with each sign-out that it lacks.
 // The day empties the cache at midnight, so that a cached check never has a use to report.
 static uint64_t cache_version(const struct http_worker *worker) {
+    if (blocked_any_overdue()) return 0;
     uint64_t version = proposer_access_version(worker->proposer);
     uint64_t day = (uint64_t)utc_day(clock_wall_ms());
     return version != 0 ? (day << 40) + version + signed_in_sign_outs(worker->server->signed_in) : 0;

@@ -2,6 +2,7 @@
 #include "http/forward/site_password.h"
 
 #include "auth/app_password.h"
+#include "auth/blocked.h"
 #include "auth/uses.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
@@ -68,7 +69,7 @@ static enum step_result refuse_password(struct call *call, const struct app *app
                                         const struct account *account) {
     struct str password = call->credentials.secret;
     if (!str_starts_with(password, APP_PASSWORD_PREFIX) && is_certainly_browser(call)) return STEP_DONE;
-    const char *reason = account->disabled ? "the user is disabled" : "wrong app password";
+    const char *reason = account_is_blocked(account) ? "the user is disabled" : "wrong app password";
     if (uuid_is_nil(&account->uuid)) reason = "unknown user";
     if (app_password_is_recognizable(password) &&
         !log_refusal(call, app, account, oauth_error("invalid_grant", "%s", reason)))
@@ -104,7 +105,7 @@ static int authenticate(struct store *store, const struct credentials *credentia
     if (found < 0) return -1;
     if (found == 0) *account = (struct account){.disabled = true}; // An unknown user costs the same lookup.
     found = app_password_find(store, &account->uuid, &app->uuid, credentials->secret, id, err);
-    return found == 1 ? !account->disabled : found;
+    return found == 1 ? !account_is_blocked(account) : found;
 }
 
 // The cache holds a digest, and not the password. No cookie can equal the key, because it starts with a line break.

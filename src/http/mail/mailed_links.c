@@ -1,6 +1,7 @@
 // Invitations and address verification. Each stores a link, and then mails it to the account's address.
 #include "http/mail/mail_routes.h"
 
+#include "auth/blocked.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "base/translatable.h"
@@ -41,7 +42,7 @@ bool verifications_create(struct call *call) {
 
 // Returns why the account cannot get the e-mail, or NULL.
 static const char *unreachable(const struct account *account, enum email_kind kind) {
-    if (account->disabled) return "the account is disabled; enable it first";
+    if (account_is_blocked(account)) return "the account is disabled; enable it first";
     if (account->email[0] == '\0') return TRANSLATABLE("the account has no e-mail address; add one first");
     if (!mime_address_is_safe(account->email)) return MAIL_ADDRESS_UNSAFE;
     if (kind == EMAIL_VERIFICATION && account->verified)

@@ -7,6 +7,7 @@
 #include "http/mail/mail_routes.h"
 
 #include "auth/audit.h"
+#include "auth/blocked.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/fields.h"
@@ -70,7 +71,7 @@ static const char *refusal(struct reset *reset) {
     struct store *store = worker_store(reset->worker);
     if (store_find_login_or_email(store, str_of(reset->login), &reset->account, NULL) != 1)
         return "unknown_user";
-    if (account->disabled) return "disabled";
+    if (account_is_blocked(account)) return "disabled";
     if (account->admin) return "admin";
     if (!account->verified) return "no_verified_address";
     (void)store_sessions(store, &account->uuid, find_recent_link, &recent, NULL);

@@ -6,6 +6,8 @@
 //                                        └── replaced before ──► end the grant ──► invalid_grant
 //   client_credentials   look up the account ──► access token, without any write
 #include "auth/keyring.h"
+
+#include "auth/blocked.h"
 #include "auth/uses.h"
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
@@ -223,7 +225,7 @@ static enum step_result step_find_account(struct call *call) {
                                             "that was registered with --account"));
     int found = store_find_uuid(worker_store(call->worker), &settings->account, account, NULL, &err);
     if (found < 0) return step_fail(call, &err);
-    if (found == 1 && !account->disabled && !account->admin) return STEP_DONE;
+    if (found == 1 && !account_is_blocked(account) && !account->admin) return STEP_DONE;
     return oauth_send_error(call, 400,
                             oauth_error("unauthorized_client",
                                         "the application's account is disabled, was deleted or is an admin"));

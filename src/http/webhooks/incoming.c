@@ -1,6 +1,7 @@
 // Posts the requests of incoming webhooks. See incoming.h.
 #include "http/webhooks/incoming.h"
 
+#include "auth/blocked.h"
 #include "auth/rate_table.h"
 #include "auth/uses.h"
 #include "base/clock.h"
@@ -57,14 +58,15 @@ enum step_result incoming_step_authenticate(struct call *call) {
     return result == STEP_DONE ? step_refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET, NULL) : result;
 }
 
-// Applying the change decides whether the webhook and its bot may post. This step only needs the bot's login.
+// Applying the change decides whether the webhook and its bot may post, but it does not check the bot's expiry date.
 static enum step_result step_find_bot(struct call *call) {
     struct post *post = call->kept;
     struct err err;
     int found =
         store_find_uuid(worker_store(call->worker), &post->webhook.settings.bot, &post->bot, NULL, &err);
     if (found < 0) return step_fail(call, &err);
-    return found == 1 ? STEP_DONE : step_refuse(call, PROBLEM_FORBIDDEN, WEBHOOK_HAS_NO_BOT, NULL);
+    if (found == 1 && !account_is_blocked(&post->bot)) return STEP_DONE;
+    return step_refuse(call, PROBLEM_FORBIDDEN, WEBHOOK_HAS_NO_BOT, NULL);
 }
 
 static enum step_result step_limit_rate(struct call *call) {

@@ -1,5 +1,5 @@
-// The expiry dates of accounts. No sign-in checks a date, because one protocol could forget that check. Instead, an
-// ordinary MODIFY with extension.expired disables the account.
+// The expiry dates of accounts. An ordinary MODIFY with extension.expired disables an expired account. Until that write
+// succeeds, auth/blocked.h keeps the user out.
 //
 // Rules:
 //  1. Whoever can disable an account can set its date.

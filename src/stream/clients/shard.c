@@ -1,6 +1,7 @@
 // The clients of one worker. See shard.h.
 #include "stream/clients/shard.h"
 
+#include "auth/blocked.h"
 #include "auth/principal.h"
 #include "auth/uses.h"
 #include "base/clock.h"
@@ -307,6 +308,23 @@ static void shard_note_users(struct shard *shard) {
     }
 }
 
+// Like shard_note_users, this needs no timer. After a database error, the next search tries again.
+static void shard_close_overdue(struct shard *shard) {
+    if (!blocked_any_overdue() || shard->all == NULL || loop_now(shard->loop) < shard->overdue_ms) return;
+    shard->overdue_ms = loop_now(shard->loop) + PRINCIPAL_POLL_MS;
+    struct store *store = store_open_reader(shard->hub->directory, NULL);
+    if (store != NULL && store_hold(store, 0, NULL) == 0) {
+        struct client *client, *next;
+        DL_FOREACH_SAFE2(shard->all, client, next, all_next) {
+            if (client->session.entered && !uuid_is_nil(&client->account) &&
+                account_is_overdue(store, &client->account, NULL) == 1)
+                client_ended(client);
+        }
+        store_release(store);
+    }
+    store_close(store);
+}
+
 static void shard_turn(void *context) {
     struct shard *shard = context;
     shard->listeners.now_ms = loop_now(shard->loop);
@@ -315,6 +333,7 @@ static void shard_turn(void *context) {
     deadlines_rested(shard);
     shard_beat(shard);
     shard_close_stranded(shard);
+    shard_close_overdue(shard);
     shard_retry_stalled(shard);
     if (shard->appended) hub_wake_readers(shard->hub, shard->seen.participant);
     uint64_t owes_us = atomic_exchange_explicit(&shard->seen.owes_us, 0, memory_order_relaxed);

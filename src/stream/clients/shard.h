@@ -118,6 +118,7 @@ struct shard {
     bool core_news;             // the load changed or somebody was redirected
     uint64_t beat_ms;           // when it is said next that we are there; 0: to nobody
     uint64_t stranded_ms;       // the earliest time of the next search for stranded room subscriptions
+    uint64_t overdue_ms;        // the earliest time of the next search for clients of overdue accounts
     int64_t active_day;         // the day for which the open connections have been noted as uses
     uint64_t look_ms;           // when who owes us an acknowledgement is looked at; 0: nobody may
     uint64_t weighed_ms;        // when it was last looked at who is behind

@@ -76,7 +76,7 @@ def test_a_coordinator_a_year_ahead_of_its_only_peer_disables_nobody_early_even_
     pair.clocks[0].jump(YEAR + 2 * HOUR)
     await_delay(site, "not by the other nodes' clocks")
     expire_another(site)
-    assert not is_disabled(site, user)
+    assert not is_disabled(site, user) and site.session(user).status == 201
 
 
 @pytest.mark.long
@@ -97,7 +97,7 @@ def test_a_node_that_starts_a_year_ahead_of_its_only_peer_disables_nobody_early_
     await_delay(site, "the clock jumped")
     pair.clocks[0].jump(YEAR + 4 * HOUR)
     expire_another(site)
-    assert not is_disabled(site, user)
+    assert not is_disabled(site, user) and site.session(user).status == 201
     await_delay(site, "no other node confirms")
     pair.clocks[0].jump(0)
     expire_another(site)
@@ -133,7 +133,7 @@ def test_a_jump_of_both_clocks_is_trusted_after_the_hour(pair):
     for clock in pair.clocks:
         clock.jump(YEAR)
     await_delay(site, "the clock jumped")
-    assert not is_disabled(site, user)
+    assert not is_disabled(site, user) and site.session(user).status == 201
     for clock in pair.clocks:
         clock.jump(YEAR + 2 * HOUR)
     await_disabled(site, user)
@@ -152,7 +152,7 @@ def test_a_confirmed_jump_is_trusted_although_the_peer_stops_within_the_hour(pai
     jump_together(pair)
     pair.kill(1)
     site.server.wait_log("s2 has not responded", seconds=60)
-    assert not is_disabled(site, user)
+    assert not is_disabled(site, user) and site.session(user).status == 201
     pair.clocks[0].jump(YEAR + 2 * HOUR)
     await_disabled(site, user)
 
@@ -181,7 +181,7 @@ def test_a_follower_a_year_ahead_has_no_effect_and_a_cluster_catches_up_after_a_
     for ahead in YEAR, YEAR + 2 * HOUR:
         pair.clocks[1].jump(ahead)
         expire_another(site)
-    assert not is_disabled(site, user)
+    assert not is_disabled(site, user) and site.session(user).status == 201
     for number in 1, 0:
         pair.kill(number)
         pair.clocks[number].jump(12 * HOUR)
