@@ -1,8 +1,10 @@
-"""Crosses every event of an account's life with everything that an account holds.
+"""Crosses every event of an account's life with everything that an account holds, and every end of access with every way in.
 
-The expected results are the table in docs/reference/account-lifecycle.md. A new row of that table needs a function in EVENTS,
+What an account keeps is the table in docs/reference/account-lifecycle.md. A new row of that table needs a function in EVENTS,
 and a new item needs one in HOLDINGS. Each holding is probed for whoever has the login after the event. The probes use
-the credentials and read the messages, but they only look up the links and the address."""
+the credentials and read the messages, but they only look up the links and the address.
+
+What ends access is the table in SECURITY.md. A new row needs its cases in ENDS, and a new column a probe in ways_in.py."""
 
 import contextlib
 import re
@@ -10,16 +12,18 @@ import sqlite3
 from types import SimpleNamespace
 
 import pytest
-from herald_harness import forward, new_name, new_secret
+from herald_harness import directory, forward, new_name, new_secret
 from herald_harness.avatars import avatar_path, png
 from herald_harness.expiry import await_disabled
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.push import PushService
+from herald_harness.receiver import Receiver
 from herald_harness.server import ROOT, Server
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import add_unix
+from herald_harness.ways_in import WaysIn, publish_marker
 
 
 def capitalize(text):
@@ -45,7 +49,8 @@ TABLE = read_table()
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as smtp, PushService() as push:
-        server = Server(tmp_path_factory.mktemp("life") / "data", address=ADDRESS, push_origins=push.origin, **smtp.options())
+        server = Server(tmp_path_factory.mktemp("life") / "data", address=ADDRESS, push_origins=push.origin,
+                        anonymous="refuse", **smtp.options(), **directory.OPTIONS)
         site = Site(server, ADDRESS)
         site.smtp, site.chief = smtp, site.add_admin()
         site.push = push
@@ -364,3 +369,150 @@ def test_every_probe_succeeds_without_an_event(site, held):
 def test_an_account_keeps_what_the_manual_says(site, held, event):
     EVENTS[event](site, held)
     assert probe_all(site, held) == TABLE[event]
+
+
+# --- what ends access ---------------------------------------------------------------------------------------
+
+def read_access_table():
+    """Returns {event: {column: whether the way in still works, or the logout is sent}}."""
+    section = (ROOT / "SECURITY.md").read_text().partition("\n## What ends access\n")[2].partition("\n#")[0]
+    (_, *columns), *rows = (line.split(" | ") for line in re.findall(r"(?m)^\| (.+) \|$", section))
+    meaning = {"Works": True, "**Ends**": False, "Sent": True, "None": False}
+    return {event: {column: meaning[cell] for column, cell in zip(columns, cells, strict=True)} for event, *cells in rows}
+
+
+def sign_out_in_application(site, ways):
+    assert site.visit("/oauth/logout", ways.cookie, id_token_hint=ways.tokens["Tokens"]["id_token"]).status == 200
+
+
+def evict_session(site, ways):
+    for _ in range(20):
+        ways.sign_in()
+
+
+def revoke_grants(site, ways):
+    for grant in site.manage("GET", f"{ways.path}/grants")["grants"]:
+        site.manage("DELETE", f"{ways.path}/grants/{grant['id']}")
+
+
+def revoke_tokens(site, ways):
+    for column, app in ways.apps.items():
+        assert site.post("/oauth/revoke", app, token=ways.tokens[column]["refresh_token"]).status == 200
+
+
+def change_own_password(site, ways):
+    assert site.send(ways.sign_in(), "PATCH", ways.path, {"password": new_secret()}).status == 200
+
+
+def reset_factors(site, ways):
+    site.manage("DELETE", credentials_of(ways.user))
+
+
+def reset_unused_passkey(site, ways):
+    site.add_passkey(ways.user)
+    reset_factors(site, ways)
+
+
+def require_factor(site, ways):
+    for name in ways.web_names:
+        site.control("app_modify", name=name, body={"second_factor": True})
+
+
+def admit_another_group(site, ways):
+    groups = [site.add_group()["name"]]
+    for name in ways.app_names:
+        site.control("app_modify", name=name, body={"groups": groups})
+
+
+def delete_applications(site, ways):
+    for name in ways.app_names:
+        site.control("app_delete", name=name)
+
+
+def expire(site, ways):
+    site.change_user(ways.user, expires_at="2020-01-01")
+    await_disabled(site, ways.user)
+
+
+def case(act, **setup):
+    """`setup` has further arguments of WaysIn."""
+    return SimpleNamespace(act=act, setup=setup)
+
+
+ENDS = {
+    "Sign out, or revoke the session": {
+        "sign out": case(lambda site, ways: site.sign_out(ways.cookie)),
+        "sign out in an application": case(sign_out_in_application),
+        "another user signs in": case(lambda site, ways: site.sign_in(site.chief, ways.cookie)),
+        "revoke the session": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions/{ways.sid}")),
+    },
+    "Revoke all sessions": {"revoke all sessions": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions"))},
+    "Revoke the sign-in to the application or site": {"revoke the grants": case(revoke_grants)},
+    "New password or authenticator app": {
+        "the user changes the password": case(change_own_password),
+        "an admin sets the password": case(lambda site, ways: site.change_user(ways.user, password=new_secret()), factor="code"),
+        "new authenticator app": case(lambda site, ways: site.enrol(ways.user)),
+    },
+    "Reset second factors, after a sign-in with a passkey": {"reset after a passkey": case(reset_factors, factor="passkey")},
+    "Reset second factors, after another sign-in": {
+        "reset after a password": case(reset_unused_passkey),
+        "reset after a code": case(reset_factors, factor="code"),
+    },
+    "The application requires a second factor that the session lacks or loses": {
+        "require a factor after a password": case(require_factor),
+        "reset a required factor": case(reset_factors, factor="code", second_factor=True),
+    },
+    "The user is no longer in an admitted group": {
+        "leave the group": case(lambda site, ways: site.manage("DELETE", membership(ways, ways.user.uuid))),
+        "admit another group": case(admit_another_group),
+    },
+    "Disable, expire, delete or erase the account": {
+        "disable": case(lambda site, ways: site.change_user(ways.user, disabled=True)),
+        "expire": case(expire),
+        "delete": case(lambda site, ways: site.manage("DELETE", ways.path)),
+        "erase": case(lambda site, ways: site.manage("POST", f"{ways.path}/erasure")),
+    },
+    "Newer sessions evict the session": {"evict": case(evict_session)},
+    "The application revokes its token": {"revoke the tokens": case(revoke_tokens)},
+    "Delete the application": {"delete the applications": case(delete_applications)},
+}
+HARMLESS = {
+    "no event": case(lambda site, ways: None),
+    "sign out in another browser": case(lambda site, ways: site.sign_out(ways.sign_in())),
+    "require a factor after a passkey": case(require_factor, factor="passkey"),
+}
+
+
+def check_cells(moment, results, expected):
+    wrong = [f"{name}: {column} ({way}) is {result}" for name, cells in results.items() for (column, way), result in cells.items()
+             if result != expected[name][column]]
+    assert not wrong, "\n".join([f"{moment}, where True means that it works or was sent:", *wrong])
+    assert all({column for column, _ in results[name]} == row.keys() for name, row in expected.items())
+
+
+def test_access_ends_as_the_manual_says(site):
+    """Each case has its own user. They run in one test so that they share the wait for the check of open streams."""
+    table = read_access_table()
+    assert table.keys() == ENDS.keys()
+    untouched = {column: column != "Logout" for row in table.values() for column in row}
+    cases = {name: one for row in (*ENDS.values(), HARMLESS) for name, one in row.items()}
+    expected = {name: table[event] for event in ENDS for name in ENDS[event]} | dict.fromkeys(HARMLESS, untouched)
+
+    with Receiver() as receiver, contextlib.ExitStack() as cleanup:
+        users = {name: WaysIn(site, receiver, cleanup, **one.setup) for name, one in cases.items()}
+        marker = publish_marker(site, site.chief)
+        before = {name: ways.probe_requests() | ways.probe_connections(marker) | ways.probe_logouts()
+                  for name, ways in users.items()}
+        check_cells("Before the events", before, dict.fromkeys(cases, untouched))
+
+        after = {}
+        for name, ways in users.items():
+            cases[name].act(site, ways)
+            after[name] = ways.probe_requests()
+        marker = publish_marker(site, site.chief)
+        for ways in users.values():
+            ways.await_recheck(marker)
+        marker = publish_marker(site, site.chief)
+        for name, ways in users.items():
+            after[name] |= ways.probe_connections(marker) | ways.probe_logouts()
+        check_cells("After the events", after, expected)
