@@ -93,7 +93,7 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: app
@@ -120,6 +120,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include the user's last activity and second factors. Admins only."
+        - name: disabled
+          in: query
+          schema: {type: boolean}
+          description: "Return only the disabled users, or with `false` only the enabled users. A node that is too old responds with 400. Admins only."
         - name: begins
           in: query
           schema: {type: string}

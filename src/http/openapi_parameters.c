@@ -64,6 +64,9 @@ const struct openapi_parameter core_parameters[] = {
      "Return only the users who can open the application with this name. Admins only."},
     {"group", "query", "{$ref: '#/components/schemas/Uuid'}",
      "Return only the members of this group. Admins only."},
+    {"disabled", "query", "{type: boolean}",
+     "Return only the disabled users, or with `false` only the enabled users. A node that is too old "
+     "responds with 400. Admins only."},
     {"inactive", "query", "{type: string, pattern: '^[0-9]{1,5}d$'}",
      "Return only users with no recorded activity today or in this many days before, such as `90d`. "
      "Admins only."},

@@ -22,7 +22,7 @@ static const struct cli_row subcommands[] = {
                "delete an account that has no password. The command fails if the login is taken, whereas "
                "`user import` skips existing users. --group needs an admin, and the group must exist."},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive", .run = user_list_run,
-     .options = "--app --inactive --without",
+     .options = "--app --status --inactive --without",
      .more = "On a terminal, an admin gets a table with the last activity, passwords and second factors. "
              "Otherwise, each line has the UUID, the time of creation, the login and the full name, oldest "
              "first.\n"
@@ -30,6 +30,7 @@ static const struct cli_row subcommands[] = {
              "accents. "
              "The other filters need an admin. A user must match all filters.\n\n"
              "  herald user list --without activity                  users who never signed in\n"
+             "  herald user list --status disabled\n"
              "  herald user list --app wiki --without second_factor",
      .manual = "With an admin's filter, --json adds `last_active`, `has_password` and `second_factors`."},
     {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run,

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define DAY_MS  UINT64_C(86400000)
+#define FILTERS "--app, --status, --inactive or --without"
 #define HEADING "LOGIN\tSTATUS\tLAST ACTIVE\tPASSWORD\tSECOND FACTOR\tNAME\n"
 
 struct listing {
@@ -32,7 +33,7 @@ struct listing {
 
 static bool has_filters(const struct args *args) {
     return args_listed(args, CLI_OPTION_user_app) || args_listed(args, CLI_OPTION_inactive) ||
-           args_listed(args, CLI_OPTION_without);
+           args_listed(args, CLI_OPTION_without) || args_listed(args, CLI_OPTION_user_status);
 }
 
 enum without { WITHOUT_PASSWORD, WITHOUT_SECOND_FACTOR, WITHOUT_ACTIVITY, WITHOUT_UNKNOWN };
@@ -55,10 +56,19 @@ static unsigned parse_without(const struct args *args) {
     return set;
 }
 
+// Returns the value of the parameter `disabled`, or NULL if --status is missing or invalid.
+static const char *parse_status(const struct args *args) {
+    struct str status = str_of(args_listed(args, CLI_OPTION_user_status));
+    return str_equal_text(status, "disabled") ? "true" : str_equal_text(status, "enabled") ? "false" : NULL;
+}
+
 static bool check_filters(const struct args *args) {
     struct str days = str_of(args_listed(args, CLI_OPTION_inactive));
-    if (args_count(args, CLI_OPTION_user_app) > 1 || args_count(args, CLI_OPTION_inactive) > 1)
-        say("--app and --inactive can each be given only once");
+    if (args_count(args, CLI_OPTION_user_app) > 1 || args_count(args, CLI_OPTION_inactive) > 1 ||
+        args_count(args, CLI_OPTION_user_status) > 1)
+        say("--app, --status and --inactive can each be given only once");
+    else if (args_listed(args, CLI_OPTION_user_status) && parse_status(args) == NULL)
+        say("--status: must be enabled or disabled");
     else if (args_listed(args, CLI_OPTION_inactive) &&
              (!text_parse_duration(days, &(uint64_t){0}) || days.ptr[days.len - 1] != 'd'))
         say("--inactive: needs a number of days, such as 90d");
@@ -90,6 +100,7 @@ static int add_filters(struct ask *ask, const struct args *args) {
     if (status == 0) {
         api_add_parameter(ask, "without", set != 0 ? without.data : NULL);
         api_add_parameter(ask, "inactive", args_listed(args, CLI_OPTION_inactive));
+        api_add_parameter(ask, "disabled", parse_status(args));
         api_add_parameter(ask, "app", args_listed(args, CLI_OPTION_user_app));
         api_add_parameter(ask, "begins", words.len > 1 ? words.data : NULL);
     }
@@ -196,15 +207,24 @@ static enum exits print_users(struct listing *listing) {
     return table_print(buf_str(&listing->table));
 }
 
+// The filter needs no feature, because an older node refuses its parameter.
+static enum exits require_status_filter(struct api *api) {
+    const struct value *page;
+    enum exits outcome = exchange_try(api, "/v1/identities?disabled=false&limit=1", "", &page);
+    if (outcome != EXIT_DONE || page != NULL) return outcome;
+    say("this server does not support --status; upgrade heraldd on every node");
+    return EXIT_REFUSED;
+}
+
 static enum exits list(struct api *api) {
     const struct args *args = api->args;
     struct listing listing = {.api = api, .inactive_from_ms = inactive_from(args)};
     enum exits outcome = EXIT_DONE;
     listing.as_table = args->noun == CLI_user && !args->json && isatty(STDOUT_FILENO);
     if (has_filters(args)) {
-        outcome = lookup_require_admin(api, "--app, --inactive or --without");
-        if (outcome == EXIT_DONE)
-            outcome = server_features_require(api, FEATURE_HISTORY, "--app, --inactive or --without");
+        outcome = lookup_require_admin(api, FILTERS);
+        if (outcome == EXIT_DONE) outcome = server_features_require(api, FEATURE_HISTORY, FILTERS);
+        if (outcome == EXIT_DONE && parse_status(args) != NULL) outcome = require_status_filter(api);
     } else if (listing.as_table) {
         outcome = lookup_admin_rights(api, &listing.as_table);
         listing.as_table = listing.as_table && server_features_has(api, FEATURE_HISTORY);

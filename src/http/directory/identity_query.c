@@ -85,6 +85,13 @@ static bool read_group(struct call *call, struct str value, struct identity_quer
     return found == 1;
 }
 
+static bool read_disabled(struct call *call, struct str value, struct identity_query *query) {
+    bool disabled = str_equal_text(value, "true");
+    query->filter.state = disabled ? ACCOUNTS_DISABLED : ACCOUNTS_ENABLED;
+    return disabled || str_equal_text(value, "false") ||
+           call_refuse(call, PROBLEM_PARAMETER, "disabled must be true or false", "disabled");
+}
+
 static bool read_inactive(struct call *call, struct str value, struct identity_query *query) {
     uint64_t days;
     if (value.len == 0 || value.ptr[value.len - 1] != 'd' ||
@@ -134,7 +141,8 @@ static const struct {
 } parameters[] = {{"order", true, false, read_order},       {"after", false, true, read_after},
                   {"email", true, true, read_email},        {"app", true, false, read_app},
                   {"inactive", true, false, read_inactive}, {"without", true, false, read_without},
-                  {"group", true, false, read_group},       {"begins", false, true, read_begins}};
+                  {"group", true, false, read_group},       {"disabled", true, false, read_disabled},
+                  {"begins", false, true, read_begins}};
 
 bool identity_query_read(struct call *call, struct identity_query *query) {
     *query = (struct identity_query){0};

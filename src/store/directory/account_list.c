@@ -114,7 +114,7 @@ static void require(struct query *query, const char *condition, uint64_t own) {
     query->rc |= buf_printf(&query->conditions, " AND (%s OR +created = %" PRIu64 ")", condition, own);
 }
 
-// Expresses store_app_admits and store_meets_requirement in SQL.
+// Together with add_state, expresses store_app_admits and store_meets_requirement in SQL.
 static int add_app(struct query *query, const struct app *app) {
     uint64_t own = 0;
     if (uuid_owner(query->store, STATEMENT_ACCOUNT_OWNER, &app->settings.account, &own, query->err) < 0)
@@ -131,16 +131,24 @@ static int add_app(struct query *query, const struct app *app) {
         break;
     case REQUIRES_UNIX_ACCOUNT: require(query, "+created IN (SELECT holder FROM unix_entries)", own); break;
     }
+    return 0;
+}
+
+// An application admits only enabled accounts.
+static void add_state(struct query *query) {
+    bool enabled = query->filter->state == ACCOUNTS_ENABLED || query->filter->app != NULL;
+    bool disabled = query->filter->state == ACCOUNTS_DISABLED;
+    if (!enabled && !disabled) return;
+    query->cost++;
     add_join(query, " LEFT JOIN (SELECT created AS disabled_id FROM accounts INDEXED BY accounts_disabled"
                     " WHERE disabled AND disabled = 1) ON disabled_id = created");
-    add_condition(query, " AND disabled_id IS NULL");
-    return 0;
+    if (enabled) add_condition(query, " AND disabled_id IS NULL");
+    if (disabled) add_condition(query, " AND disabled_id NOT NULL");
 }
 
 static int add_filters(struct query *query) {
     const struct account_filter *filter = query->filter;
-    query->cost += (unsigned)(filter->without_password + filter->inactive + (filter->app != NULL) +
-                              (filter->group != 0));
+    query->cost += (unsigned)(filter->without_password + filter->inactive + (filter->group != 0));
     if (filter->without_password)
         add_join(query, " CROSS JOIN (SELECT created AS passwordless_id FROM accounts INDEXED BY"
                         " accounts_passwordless WHERE secret_hash IS NULL) ON passwordless_id = +created");
@@ -159,7 +167,9 @@ static int add_filters(struct query *query) {
         join_factors(query, "unwanted");
         add_condition(query, " AND unwanted.account IS NULL");
     }
-    return filter->app != NULL ? add_app(query, filter->app) : 0;
+    if (filter->app != NULL && add_app(query, filter->app) != 0) return -1;
+    add_state(query);
+    return 0;
 }
 
 // --- running the query -------------------------------------------------------------------------------------

@@ -7,12 +7,15 @@
 // A site up to this size always gets full pages. In a larger site, expensive filters examine fewer accounts.
 #define ACCOUNT_LIST_EXAMINED_MAX 3000u
 
+enum account_state { ACCOUNTS_ANY, ACCOUNTS_ENABLED, ACCOUNTS_DISABLED };
+
 // An account must meet every condition that is set.
 struct account_filter {
     const struct str *begins; // as in store_search_with_email, or NULL
     const char *email;        // a case-folded address, or NULL
     const struct app *app;    // It admits the account, which also meets its requirement. May be NULL.
     uint64_t group;           // `created` of a group that the account is in, or 0
+    enum account_state state;
     bool without_password, without_second_factor;
     bool inactive;          // No activity is recorded on `inactive_since` or later.
     int64_t inactive_since; // days since 1970

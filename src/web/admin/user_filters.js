@@ -6,9 +6,15 @@ import { utcDay } from "./user_overview.js";
 /** @typedef {import("./user_query.js").UserQuery} UserQuery */
 /** @typedef {keyof typeof NO_FILTERS} FilterName */
 
-export const NO_FILTERS = { group: "", app: "", inactive: "", without: "" };
+export const NO_FILTERS = { group: "", disabled: "", app: "", inactive: "", without: "" };
 export const FILTER_NAMES = /** @type {FilterName[]} */ (Object.keys(NO_FILTERS));
-const LABELS = { group: "Group", app: "Application access", inactive: "Last active", without: "Sign-in methods" };
+const LABELS = {
+  group: "Group",
+  disabled: "Status",
+  app: "Application access",
+  inactive: "Last active",
+  without: "Sign-in methods",
+};
 // Counting downloads the users, so it waits for a pause in typing, and goes beyond this number only on request.
 const COUNTED_MOST = 1000;
 const COUNT_DELAY_MS = 300;
@@ -28,6 +34,10 @@ export class UserFilters {
   /** @type {Record<FilterName, Choice[]>} */
   #choices = {
     group: [],
+    disabled: [
+      ["false", "Enabled"],
+      ["true", "Disabled"],
+    ],
     app: [],
     inactive: [
       ["never", "Never signed in"],

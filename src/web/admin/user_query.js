@@ -70,8 +70,8 @@ export class UserQuery {
   }
 
   get isFiltered() {
-    const { group, app, inactive, without } = this.criteria;
-    return !!(group || app || inactive || without);
+    const { group, disabled, app, inactive, without } = this.criteria;
+    return !!(group || disabled || app || inactive || without);
   }
 
   // Makes every load() end after its current request, with an incomplete result.
@@ -90,10 +90,10 @@ export class UserQuery {
 
   async #prepare() {
     const { herald } = this,
-      { group, app, inactive, without } = this.criteria;
+      { group, disabled, app, inactive, without } = this.criteria;
     this.hasActivity = await recordsActivity(herald);
     // An older node could ignore the filters, and an action would then affect all users.
-    if (!this.hasActivity && (app || inactive || without))
+    if (!this.hasActivity && (disabled || app || inactive || without))
       throw new Error("These filters work once every node of the cluster is upgraded. Until then, clear the filters.");
     if (group) this.#flags = await flaggedMembers(herald, group);
     if (group && !this.hasActivity) this.#groupName = (await herald.request("GET", `/v1/groups/${group}`)).name;
@@ -107,13 +107,14 @@ export class UserQuery {
 
   /** @param {number} limit */
   async #loadPage(limit) {
-    const { begins, group, app, inactive, without } = this.criteria,
+    const { begins, group, disabled, app, inactive, without } = this.criteria,
       after = this.#next,
       never = inactive === "never";
     if (!after) await this.#prepare();
     const { identities, next } = await this.#get({
       ...(this.hasActivity && { order: "login", group }),
       begins,
+      disabled,
       app,
       inactive: !never && inactive,
       without: [without, never && "activity"].filter(Boolean).join(),

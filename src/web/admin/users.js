@@ -163,7 +163,7 @@ export const open = (root, page) => {
     const where = ours() ? [" in ", name(ours()?.name || "")] : [];
     const whose = text ? [" matching “", name(text), "”"] : [];
     // A user who is not found may still exist, so creating one is not offered.
-    if (at.app || at.inactive || at.without) return [!count && "No users match these filters."];
+    if (at.disabled || at.app || at.inactive || at.without) return [!count && "No users match these filters."];
     if (count) return [make("span", {}, count === 1 ? "1 user" : `All ${count} users`, ...where, ...whose)];
     // If the search matches a group name, offer that group instead of offering to create a user with that
     // name.

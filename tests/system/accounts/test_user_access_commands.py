@@ -5,7 +5,7 @@ import re
 
 import pytest
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, terminal_lines, url
-from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier
 from herald_harness.factors import ADDRESS, Site
 from herald_harness.server import Server
 
@@ -67,6 +67,8 @@ def test_an_admin_gets_an_aligned_table_on_a_terminal(office):
     ("--without password", "ann"), ("--without activity", "ann"), ("--inactive 90d", "ann"), ("--app wiki", "zoë bob"),
     ("--app wiki --without second_factor", "bob"), ("--app wiki lee", "zoë"),
     ("--without password --without second_factor", "ann"), ("--without second_factor,activity,activity", "ann"),
+    ("--status disabled", "ann"), ("--status enabled", "zoë bob"), ("--status enabled --without second_factor", "bob"),
+    ("--status disabled --app wiki", ""),
 ])
 def test_filters_combine_and_a_pipe_gets_the_released_columns(office, filters, logins):
     done = office.run(f"user list {filters}")
@@ -85,6 +87,8 @@ def test_json_and_csv_gain_fields_only_on_request(office):
     ("--inactive 90", USAGE, "such as 90d"), ("--inactive 3m", USAGE, "such as 90d"), ("--inactive=", USAGE, "such as 90d"),
     ("--without email", USAGE, "must be password"), ("--without password,", USAGE, "must be password"),
     ("--app wiki --app vault", USAGE, "only once"), ("--app wiko", REFUSED, "(wiko)"), ("--app=", REFUSED, "pplication"),
+    ("--status expired", USAGE, "enabled or disabled"), ("--status=", USAGE, "enabled or disabled"),
+    ("--status enabled --status disabled", USAGE, "only once"),
 ])
 def test_a_wrong_filter_lists_nobody(office, filters, status, error):
     done = office.run(f"user list {filters}", status=status)
@@ -142,6 +146,16 @@ def test_the_history_shows_an_intrusion_and_the_reset(start, home):
     office.control("admin_remove", login=chief.login)
     office.run("user delete", chief.login)
     assert "admin (deleted)" in office.run("user history eva").stdout
+
+
+@pytest.mark.long
+def test_a_server_with_only_the_other_filters_refuses_the_status(start, home, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(LEVEL_23)))
+        office = Office(start(data=tmp_path / "data"), home)
+    office.add_user("ann")
+    done = office.run("user list --status disabled", status=REFUSED)
+    assert "--status; upgrade heraldd" in done.stderr and done.stdout == ""
 
 
 @pytest.mark.long

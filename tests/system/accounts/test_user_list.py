@@ -63,7 +63,7 @@ def test_only_admins_use_the_filters_the_order_and_the_activity(site):
                {"token": site.control("scoped_token_add", label="backend", scopes=["act-as"],
                                       act_for=site.add_group(user)["name"])["token"]}]
     for suffix in (f"?app={app.name}", "?app=unknown", "?inactive=1d", "?without=password", "?order=login", "?activity=true",
-                   f"?group={site.add_group(user)['uuid']}",
+                   f"?group={site.add_group(user)['uuid']}", "?disabled=true", "?disabled=false",
                    f"?login={user.login}&activity=true", f"/{user.uuid}?activity=true", f"/{user.uuid}/apps?all=true"):
         statuses = [site.request("GET", f"/v1/identities{suffix}", **credentials).status
                     for credentials in ({"Cookie": session}, {}, *refused)]
@@ -75,7 +75,7 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
     by_login, by_creation = (get(site, order=order, limit=1)["next"] for order in ("login", "created"))
     invalid = {"inactive": ["", "90", "d", "12h", "-1d", "1.5d", "36501d", "9" * 30 + "d"], "order": ["", "name"],
                "without": ["", "email", "password,", ",password", "password&without=activity"], "activity": ["yes"],
-               "group": ["", "staff"],
+               "group": ["", "staff"], "disabled": ["", "yes", "true&disabled=false", "true&login=ann"],
                "after": [by_login, f"{by_creation}&order=login", "k00&order=login", f"k{'61' * 900}&order=login"]}
     queries = [f"{name}={value}" for name, values in invalid.items() for value in values]
     queries += [f"{query}&login=ann" for query in ("app=a", "group=a", "inactive=1d", "without=password", "order=login")]
@@ -286,6 +286,8 @@ def matches(user, name, value, day):
         app = APPS[value]
         return not user["disabled"] and ("groups" not in app or set(app["groups"]) & set(user["groups"])) and (
             "second_factor" not in app or factors_of(user))
+    if name == "disabled":
+        return bool(user["disabled"]) == (value == "true")
     if name == "group":
         return value in user["groups"]
     if name == "inactive":
@@ -302,6 +304,7 @@ def matches(user, name, value, day):
 def random_query(dice):
     choices = {"app": list(APPS), "inactive": ["0d", "1d", "90d", "36500d"], "order": ["login", "login", "login", "created"],
                "without": [",".join(dice.sample(["password", "second_factor", "activity"], dice.randint(1, 3)))],
+               "disabled": ["true", "false"],
                "begins": ["a", "e", "b1", "lee", "ann roy", "work", "desk7", "nobody", ""], "group": ["most", "some", "few"],
                "email": ["all@home.example", "desk7@work.example"], "activity": ["true"], "secrets": ["true"], "groups": ["true"]}
     return {name: dice.choice(values) for name, values in choices.items()

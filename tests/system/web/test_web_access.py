@@ -121,6 +121,22 @@ def test_each_of_four_questions_takes_at_most_three_actions(window, school):
     assert window.run("return document.querySelector('.account-history').getBoundingClientRect().bottom < innerHeight")
 
 
+def test_the_status_filter_selects_the_disabled_users_or_leaves_them_out(window, start):
+    site = Site(with_admin(start()))
+    for login in "ann", "bob", "cleo":
+        site.add_user(login, disabled=login != "bob")
+    enter(window, site.issuer)
+    lists(window, ["ann", "bob", "cleo", "mara"], "4 users")
+    choose(window, "Disabled")
+    lists(window, ["ann", "cleo"], "2 users match")
+    window.click("thead input")
+    says(window, ".selection", "2 users selected")
+    window.type(".admin [type=search]", "b")
+    window.reads("No users match these filters.")
+    choose(window, "Enabled")
+    lists(window, ["bob"], "1 user matches")
+
+
 def test_markup_stays_text_in_the_list_and_in_both_histories(window, start):
     login, chief, label, group, title, token = (f"<img/src=x/onerror=alert({number})>{{name}}" for number in range(6))
     site = Site(start())
@@ -305,7 +321,7 @@ def test_the_screens_work_by_keyboard_and_pass_axe(window, school):
     shown = window.run("return document.querySelector('td.activity').textContent")
     assert str(date.fromisoformat(last_active(school, school.ann)).day) in shown.replace(",", "").split()
     check_screen(window, "access-list")
-    window.keys("Tab", "Tab", "Tab", "Down")
+    window.keys(*["Tab"] * 4, "Down")
     lists(window, PUPILS, "247 users match")
     window.keys("Tab", "Tab", "Tab", "Space")
     says(window, ".selection", "247 users selected")
