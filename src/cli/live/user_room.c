@@ -187,15 +187,13 @@ static bool lacks_member(struct api *api, const struct ask *ask) {
 }
 
 // A NULL `login` stands for the user who runs the command. Repeating the request is harmless, so it needs no key.
-static enum exits set_membership(struct api *api, const char *login, bool joined) {
-    struct room_command command = {.api = api};
+static enum exits set_membership(struct room_command *command, const char *login, bool joined) {
+    struct api *api = command->api;
     struct ask ask;
     char user[UUID_TEXT_SIZE], path[sizeof ROOMS "//members/" + UUID_TEXT_SIZE];
-    enum exits outcome = find_room(&command);
-    if (outcome == EXIT_DONE)
-        outcome = login != NULL ? api_find_uuid(api, login, user) : find_self(api, user);
+    enum exits outcome = login != NULL ? api_find_uuid(api, login, user) : find_self(api, user);
     if (outcome != EXIT_DONE) return outcome;
-    (void)snprintf(path, sizeof path, ROOMS "/%s/members/", command.uuid);
+    (void)snprintf(path, sizeof path, ROOMS "/%s/members/", command->uuid);
     api_fill(api, &ask, joined ? "PUT" : "DELETE", path, str_of(user));
     ask.changes = true;
     (void)api_wait(api, &ask);
@@ -206,19 +204,30 @@ static enum exits set_membership(struct api *api, const char *login, bool joined
         outcome = refusal_say(api, &ask);
     }
     ask_fini(&ask);
-    return outcome == EXIT_DONE ? print_membership(&command, login, user, joined) : outcome;
+    return outcome == EXIT_DONE ? print_membership(command, login, user, joined) : outcome;
+}
+
+// Changes the users after NAME, or without any the user who runs the command. A refusal does not stop the others.
+static enum exits set_memberships(struct api *api, bool joined) {
+    const struct args *args = api->args;
+    struct room_command command = {.api = api};
+    enum exits worst = find_room(&command);
+    if (worst != EXIT_DONE) return worst;
+    if (args->word_count == 1) return set_membership(&command, NULL, joined);
+    for (size_t i = 1; i < args->word_count && worst <= EXIT_REFUSED && !api->interrupted; i++) {
+        enum exits outcome = set_membership(&command, args->words[i], joined);
+        if (outcome == EXIT_REFUSED && args->word_count > 2) say("%s was not added", args->words[i]);
+        if (outcome > worst) worst = outcome;
+    }
+    return worst;
 }
 
 static enum exits join(struct api *api) {
-    return set_membership(api, NULL, true);
+    return set_memberships(api, true);
 }
 
 static enum exits leave(struct api *api) {
-    return set_membership(api, NULL, false);
-}
-
-static enum exits add_member(struct api *api) {
-    return set_membership(api, api->args->words[1], true);
+    return set_memberships(api, false);
 }
 
 static int append_user(struct buf *out, const char *before, const struct value *user, const char *unknown) {
@@ -277,7 +286,7 @@ static const struct cli_row subcommands[] = {
      .more = "An admin can also join a private room.\n" NEEDS_USER},
     {"leave", "NAME", 1, 1, "leave a room", .action = leave,
      .more = "To return to a private room, a member must add you again.\n" NEEDS_USER},
-    {"add", "NAME LOGIN", 2, 2, "add a user to a room", .action = add_member,
+    {"add", "NAME LOGIN...", 2, -1, "add users to a room", .action = join,
      .more = "The command needs a member of the room or an admin. NAME can also be the room's UUID."},
     {"joins", "NAME", 1, 1, "show who was added to a room, and by whom", .action = list_joins,
      .more = "The list also has the admins who joined a private room. The newest entry comes first.\n"

@@ -59,6 +59,27 @@ def test_the_command_takes_a_saved_password_or_a_token(school):
     assert run(school, None, "room", "add", "lunch", "carla", token=school.token) == "@lunch: carla is a member\n"
 
 
+def test_every_command_with_several_logins_names_the_unknown_one_and_continues(school):
+    run(school, "tina", "room", "create", "lunch")
+    groups = [f"group {verb} band" for verb in ("add", "mute", "unmute", "promote", "demote", "remove")]
+    for command in "room add lunch", *groups, "user disable", "user enable":
+        done = herald_run(school.home, *command.split(), "otto", "zelda", "carla", HERALD_SERVERS=school.servers(),
+                          HERALD_TOKEN=school.token)
+        assert done.returncode == REFUSED and "User not found (zelda)" in done.stderr, done
+        assert "otto" in done.stdout and "carla" in done.stdout and "zelda" not in done.stdout, done
+    assert run(school, "carla", "room", "list") == "@lunch: 3 members, joined\n"
+    for verb in "approve", "reject":
+        error = run(school, None, "signup", verb, "zelda", "yann", status=REFUSED, token=school.token)
+        assert "login zelda" in error and "login yann" in error
+
+
+def test_adding_several_users_names_each_refused_user_but_no_part_of_a_password(school):
+    run(school, "tina", "room", "create", "lunch")
+    assert "otto was not added" in run(school, "carla", "room", "add", "lunch", "otto", "tina", status=REFUSED)
+    error = run(school, None, "room", "add", "lunch", "otto", "-u", "tina", "-p", "correct", "horse", status=REFUSED)
+    assert "horse" not in error
+
+
 def test_an_admin_names_and_lists_private_rooms(school):
     boss = Provider(school.server).add_admin()
     as_boss = ("-u", boss.login, "--password", boss.password)
