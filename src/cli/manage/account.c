@@ -12,6 +12,7 @@
 #include "cli/manage/expires.h"
 #include "cli/manage/leaver_report.h"
 #include "cli/manage/mail.h"
+#include "cli/manage/password_report.h"
 #include "cli/manage/picture.h"
 #include "cli/manage/server_features.h"
 #include "render/plain.h"
@@ -309,9 +310,10 @@ struct change {
     const char *method;
     struct str what; // names the intent
     struct buf *body;
-    size_t fields_len; // of `body` without the expiry date and the password; 0 if no body is sent
-    struct str secret; // the new password, or empty
-    struct buf *facts; // It receives the remaining access of a leaver, and is otherwise NULL.
+    size_t fields_len;   // of `body` without the expiry date and the password; 0 if no body is sent
+    struct str secret;   // the new password, or empty
+    struct buf *facts;   // It receives the remaining access of a leaver, and is otherwise NULL.
+    struct buf *removed; // It receives the report about a new password, and is otherwise NULL.
 };
 
 // Begins it, or goes on with it, and asks without a word. DONE: there is an outcome, to be settled.
@@ -323,6 +325,9 @@ static enum exits try(struct api *api, const struct change *change, struct inten
     // A resumed change has sent no request yet, and its own request must report a failed sign-in.
     if (outcome == EXIT_DONE && change->facts != NULL && api->failed_sign_in.method == NULL)
         leaver_facts_fetch(api, uuid, change->facts);
+    // The first attempt of a resumed change may already have removed the credentials.
+    if (outcome == EXIT_DONE && change->removed != NULL && !intent->again)
+        password_report_prepare(api, uuid, change->removed);
     if (outcome == EXIT_DONE && api->interrupted) {
         say("interrupted");
         return EXIT_REFUSED;
@@ -352,7 +357,7 @@ static bool is_another(const struct intent *intent, const struct ask *ask) {
 
 // `body`: what is to be done, but for the new password; empty: nothing is sent.
 static enum exits change(struct api *api, const char *method, struct buf *body, struct buf *facts,
-                         struct ask *ask) {
+                         struct buf *removed, struct ask *ask) {
     const struct args *args = api->args;
     struct intent intent;
     struct buf what = {0};
@@ -367,6 +372,7 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
                                       .body = body,
                                       .fields_len = body->len,
                                       .facts = facts,
+                                      .removed = removed,
                                       .secret = password_text(&args->new_password)};
         outcome = try(api, &change, &intent, ask);
         if (outcome == EXIT_DONE && is_another(&intent, ask)) {
@@ -409,9 +415,11 @@ static enum exits modify(struct api *api, struct buf *body) {
         (args->is_admin && add_word(body, "admin", args->is_admin)))
         return output_out_of_memory();
     bool disables = str_equal_text(str_of(args->disabled), "true");
-    struct buf facts = {0};
+    bool renews = args->new_password.given;
+    struct buf facts = {0}, removed = {0};
     enum exits outcome = check_expiry_support(api);
-    if (outcome == EXIT_DONE) outcome = change(api, "PATCH", body, disables ? &facts : NULL, &ask);
+    if (outcome == EXIT_DONE)
+        outcome = change(api, "PATCH", body, disables ? &facts : NULL, renews ? &removed : NULL, &ask);
     if (outcome == EXIT_DONE) outcome = show_done(api, api_value(api, &ask), "modified ");
     // Without quotes, `--name Otto Berg` makes "Berg" the new login.
     if (outcome == EXIT_DONE && args->login && args->name)
@@ -423,7 +431,9 @@ static enum exits modify(struct api *api, struct buf *body) {
     if (outcome == EXIT_DONE && args_listed(args, CLI_OPTION_expires) && !args->disabled &&
         value_is_true(value_member(api_value(api, &ask), "disabled")))
         say("the account stays disabled; enable it with herald user enable LOGIN");
+    if (outcome == EXIT_DONE && renews) password_report_say(api, &removed);
     if (outcome == EXIT_DONE && disables) leaver_facts_say(api, &facts, LEAVER_ALWAYS);
+    buf_free(&removed);
     buf_free(&facts);
     ask_fini(&ask);
     return outcome;
@@ -485,7 +495,7 @@ enum exits account_delete(struct args *args) {
     outcome = EXIT_USAGE;
     if (api_identify(&api, args->user ? args->user : args->words[0], true)) {
         struct buf facts = {0};
-        outcome = change(&api, "DELETE", &body, &facts, &ask);
+        outcome = change(&api, "DELETE", &body, &facts, NULL, &ask);
         if (outcome == EXIT_DONE) outcome = output_done(args, "deleted", args->words[0]);
         if (outcome == EXIT_DONE) leaver_facts_say(&api, &facts, LEAVER_IF_ACCESS_REMAINS);
         buf_free(&facts);

@@ -45,10 +45,12 @@ static const struct cli_row subcommands[] = {
      .manual = "In the column BY, `user` is anyone who had the account's own credentials."},
     {"modify", "LOGIN [NEW LOGIN]", 1, 2, "change a user's login, name, password, e-mail, avatar or status",
      .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
-     .more = "NEW LOGIN is short for --login. Except on the server, herald user modify needs the user's "
-             "password (it prompts if none is "
-             "given), an admin token, or an admin's --user and --password. A new password or "
-             "--disabled yes signs the user out of Herald. Only admins can change the first and last name.",
+     .more =
+         "NEW LOGIN is short for --login. Except on the server, herald user modify needs the user's "
+         "password (it prompts if none is "
+         "given), an admin token, or an admin's --user and --password. A new password or "
+         "--disabled yes signs the user out of Herald. Setting a password, even the same one, also removes "
+         "other credentials, which the command lists. Only admins can change the first and last name.",
      .manual =
          "Changing the login or the password, or disabling the account, closes the user's stream "
          "connections. An admin's account can be changed by an admin user, but not with an admin token."},
