@@ -10,7 +10,8 @@
 
 static const char general_advice[] =
     "The server has not listed what remains, perhaps because it is older than this command. In general:\n"
-    "  - Applications keep their own sessions and API keys. Disable the user in each application.\n"
+    "  - Applications keep their own sessions, API keys, and phone or desktop apps. "
+    "Disable the user in each application.\n"
     "  - Shells and jobs continue on Linux hosts. Run sudo pkill -KILL -U NUMBER there, with the number from "
     "herald unix list LOGIN.\n"
     "  - Admin tokens, webhook URLs and secrets of applications outlive an admin. Replace those that the "

@@ -20,14 +20,17 @@ static const struct wording {
         {.title = "Signing in, Herald's sessions and connections, and unused invitation and reset links"},
     [ACCESS_protected_sites] = {.title = "New requests to protected sites"},
     [ACCESS_admin_links] = {.title = "Password and sign-up links that were created with the admin's account"},
-    [ACCESS_apps_without_logout] = {"Sessions and API keys in applications without a logout URL",
-                                    .advice = "Disable the user in each application."},
-    [ACCESS_ldap_apps] = {"Sessions and API keys in LDAP applications",
+    [ACCESS_apps_without_logout] =
+        {"Sessions, API keys, and phone or desktop apps of applications without a logout URL",
+         .advice = "Disable the user in each application."},
+    [ACCESS_ldap_apps] = {"Sessions, API keys, and phone or desktop apps of LDAP applications",
                           .advice = "Disable the user in each application."},
-    [ACCESS_apps_with_logout] = {"API keys in applications with a logout URL",
-                                 .advice = "Revoke the keys there. Herald sends a logout for each session, "
-                                           "and lists a failure as a problem. It does not know sessions from "
-                                           "before a restore, or from long before the URL was set."},
+    [ACCESS_apps_with_logout] =
+        {"API keys, and phone or desktop apps of applications with a logout URL",
+         .advice = "Disable the user in each application, because its apps can have their own passwords. "
+                   "Herald sends a logout for each session, "
+                   "and lists a failure as a problem. It does not know sessions from "
+                   "before a restore, or from long before the URL was set."},
     [ACCESS_linux_hosts] =
         {"Logins on Linux hosts, if a host cannot reach Herald",
          .advice = "Check that each host is connected. It then refuses the user after about a minute."},

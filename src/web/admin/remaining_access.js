@@ -5,7 +5,7 @@ export const DISABLE_WARNING =
   "Disabled users are signed out of Herald, and their unused invitation and reset links stop working for good. Their accounts are kept.";
 
 const GENERAL_ADVICE =
-  "The list of remaining access could not be loaded. Sessions and API keys in applications, running shells, and an admin’s tokens and webhook URLs may still work.";
+  "The list of remaining access could not be loaded. Sessions and API keys in applications, phone or desktop apps, running shells, and an admin’s tokens and webhook URLs may still work.";
 
 /**
  * Resolves to null after a failure, which must not prevent the disabling. Call it before that change, which deletes the grants.

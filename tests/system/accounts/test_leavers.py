@@ -1,6 +1,7 @@
 """`herald user disable` says which access has ended and which remains, and only admins can learn that."""
 
 import json
+import re
 import uuid
 
 import pytest
@@ -58,6 +59,8 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     advice = done.stdout.removeprefix("disabled ivo\n")
     ended, remains = advice.split("Herald cannot end:\n")
     assert "graphs" in ended and "without a logout URL: wiki\n" in remains and remains.endswith(" sudo pkill -KILL -U 23456\n")
+    for app in "wiki", "cloud", "mail":
+        assert re.search(f"phone or desktop apps .*: {app}\n +Disable the user in each application", remains), app
     assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)
     for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice),
