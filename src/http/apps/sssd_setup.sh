@@ -61,14 +61,50 @@ read_options() {
 }
 
 check_host() {
-    local command
     [[ -x /usr/bin/apt-get && -d /run/systemd/system ]] || die 'this script needs Debian or Ubuntu with systemd'
     [ ! -s /etc/sssd/sssd.conf ] || grep -qxF "$mark" /etc/sssd/sssd.conf ||
         die '/etc/sssd/sssd.conf has another configuration; to replace it, move it away first'
+}
+
+# Succeeds if standard input sets an AuthorizedKeysCommand other than SSSD's, outside a comment.
+has_other_key_command() {
+    sed -E '/^\s*[#;]/d; s|AuthorizedKeysCommand\W+usr/bin/sss_ssh_authorizedkeys||Ig' | grep -iE 'AuthorizedKeysCommand\b' >/dev/null
+}
+
+# files_with_key_command FILE...
+files_with_key_command() {
+    local file
+    for file; do
+        if [ -f "$file" ] && has_other_key_command <"$file"; then echo "$file"; fi
+    done | paste -sd' '
+}
+
+ssh_property() {
+    systemctl show --value -p "$1" ssh.service
+}
+
+# sshd's command line overrides its configuration, and sshd -T does not show it.
+check_sshd_options() {
+    local files sources properties=EnvironmentFiles
+    # A later drop-in may have replaced the command of a unit file.
+    if ssh_property ExecStart,Environment | has_other_key_command; then properties+=,FragmentPath,DropInPaths; fi
+    read -ra files <<<"$(ssh_property "$properties" | paste -sd' ')"
+    sources=$(files_with_key_command "${files[@]}")
+    if [ -z "$sources" ] && tr '\0' ' ' 2>/dev/null <"/proc/$(ssh_property MainPID)/cmdline" | has_other_key_command; then
+        sources='the running ssh.service (see systemctl status ssh)'
+    fi
+    [ -z "$sources" ] || die "sshd's command line has another AuthorizedKeysCommand, from $sources; remove that option or its" \
+        'package first, and run: systemctl daemon-reload && systemctl restart ssh'
+}
+
+check_sshd() {
+    local command
     mkdir -p /run/sshd
+    key_command_files=$(files_with_key_command /etc/ssh/sshd_config /etc/ssh/sshd_config.d/*.conf)
     command=$(sshd -T 2>/dev/null | sed -n 's/^authorizedkeyscommand //p') || true
     [[ ${command:-none} =~ ^(none|/usr/bin/sss_ssh_authorizedkeys) ]] ||
-        die "sshd already has the AuthorizedKeysCommand $command; remove it from /etc/ssh first"
+        die "sshd already has the AuthorizedKeysCommand $command; remove it from ${key_command_files:-/etc/ssh} first"
+    check_sshd_options
 }
 
 install_packages() {
@@ -270,6 +306,8 @@ report() {
         "cannot log in: $hidden_members; remove them from /etc/group and /etc/gshadow, or use --allow-members"
     [[ -z ${option[sudo]} || -n $sudo_users ]] || warn "no member of ${option[sudo]} can log in, so nobody gets sudo through it;" \
         "its members need a Unix account (herald unix add) and a group that the application admits (herald app show $app)"
+    [ -z "$key_command_files" ] || warn "another AuthorizedKeysCommand is in $key_command_files; if it is in a Match block," \
+        "Herald's SSH keys do not work for the matching logins"
     [ -z "$open_homes" ] || warn "some home directories are open to all users; to close them, run: chmod 700 $open_homes"
     echo "Herald's ${hidden_users:+other }users can now log in. Group with sudo: ${option[sudo]:-none}"
 }
@@ -282,6 +320,7 @@ main() {
     [ "$EUID" -eq 0 ] || die 'run this script as root'
     read_options "$@"
     check_host
+    check_sshd
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     for name in "${!option[@]}"; do (umask 077 && printf %s "${option[$name]}" >"$work/$name"); done
@@ -291,6 +330,7 @@ main() {
     check_servers
     find_sudo_group
     install_packages sssd-ldap libnss-sss libpam-sss openssh-server sudo
+    check_sshd # systemd ignores the drop-ins of a service that is not installed.
     list_local_accounts # The packages have added accounts.
     compare_accounts
     save_options

@@ -229,6 +229,40 @@ def check_large_group(site, host, server):
     assert host.output("getent", "group", "herald-school").count("pupil") == 2000
 
 
+def test_the_script_names_each_source_of_another_key_command(start, tmp_path, home):
+    options = "-o 'AuthorizedKeysCommand /bin/true' -o AuthorizedKeysCommandUser=nobody"
+    settings = "AuthorizedKeysCommand /bin/true\nAuthorizedKeysCommandUser nobody"
+    unit = "[Service]\nExecStart=\nExecStart=/usr/sbin/sshd -D"
+    drop_ins, other = "/usr/lib/systemd/system/ssh.service.d", "/etc/ssh/sshd_config.d/other.conf"
+    with linux_host(tmp_path, *SSSD_PACKAGES) as host:
+        site = Site(start(ldap="127.0.0.1:636", **host.server_options), host, home)
+        valid = "--secret", "/srv/secret", "--ca", "/srv/ca.pem"
+
+        def write(path, text):
+            host.run("install", "-Dm644", "/dev/stdin", path, input=text + "\n")
+            host.run("systemctl", "daemon-reload")
+
+        def assert_refused(source):
+            done = site.run_script(*valid, check=False)
+            assert done.returncode == 1 and "AuthorizedKeysCommand" in done.stderr and f"from {source}" in done.stderr, done
+            assert not host.path("/etc/herald-login").exists()
+
+        for path, text in {f"{drop_ins}/cloud.conf": f"{unit} {options}", other: settings,
+                           "/etc/default/ssh": 'SSHD_OPTS="-oauthorizedkeyscommand=/bin/true"'}.items():
+            write(path, text)
+            assert_refused(path)
+            write(path, re.sub("(?m)^", "# ", text))
+        write(f"{drop_ins}/cloud.conf", f"{unit} {options}")
+        host.run("systemctl", "restart", "ssh")
+        write(f"{drop_ins}/override.conf", f"{unit} -o AuthorizedKeysCommand=/usr/bin/sss_ssh_authorizedkeys "
+              "-o AuthorizedKeysCommandUser=nobody")
+        assert_refused("the running ssh.service")
+        host.run("systemctl", "restart", "ssh")
+        write(other, f"Match User git\n{settings}")
+        assert f"warning: another AuthorizedKeysCommand is in {other};" in site.run_script(*valid).stderr
+        assert site.ways_in("alice") == ["key", "password"]
+
+
 @needs_etcd
 def test_the_printed_setup_works_with_sssd(start, tmp_path, home):
     with linux_host(tmp_path, *SSSD_PACKAGES, "sssd-tools") as host:
