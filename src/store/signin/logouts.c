@@ -236,15 +236,17 @@ static bool admit_same_users(const struct app_settings *one, const struct app_se
            memcmp(one->groups, other->groups, one->group_count * sizeof *one->groups) == 0;
 }
 
-// Marks the rows whose grants fail a requirement that is new, or that the application had before it got its URL.
-static int check_requirements(struct store *store, const struct change *change, const struct app *before,
-                              const struct app *app, struct err *err) {
-    unsigned flags = app->settings.flags, changed = has_url(before) ? before->settings.flags ^ flags : ~0u;
-    bool needs_factor = changed & flags & APP_SECOND_FACTOR, lacks_stream = changed & ~flags & APP_STREAM;
-    if (!store->upgrades_logouts || changed == 0) return 0;
+static bool logs_out_passwords(const struct app *app) {
+    return has_url(app) && app->settings.flags & APP_SECOND_FACTOR;
+}
+
+// Marks the sign-ins with only a password, once the application has both the requirement and a URL.
+static int check_second_factor(struct store *store, const struct change *change, const struct app *before,
+                               const struct app *app, struct err *err) {
+    if (!store->upgrades_logouts || !logs_out_passwords(app) || logs_out_passwords(before)) return 0;
     if (STORE_RUN(store, STATEMENT_LOGOUTS_UPGRADE_APP, err, AS_ID(&app->uuid)) != 0) return -1;
-    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_STRICTER, err, AS_ID(&app->uuid), AS_NUMBER(needs_factor),
-                     AS_NUMBER(lacks_stream ? SCOPE_STREAM : 0), AS_DUE_TIMES(store, change));
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_PASSWORD, err, AS_ID(&app->uuid),
+                     AS_DUE_TIMES(store, change));
 }
 
 int logouts_follow_app(struct store *store, const struct change *change, const struct app *before,
@@ -257,7 +259,7 @@ int logouts_follow_app(struct store *store, const struct change *change, const s
                                : 0;
     if (!has_url(before) && record_grants(store, change, STATEMENT_LOGOUTS_OF_APP_RECORD, err) != 0)
         return -1;
-    if (check_requirements(store, change, before, &app, err) != 0) return -1;
+    if (check_second_factor(store, change, before, &app, err) != 0) return -1;
     if (has_url(before) && admit_same_users(&before->settings, &app.settings)) return 0;
     return check_users_of_app(store, change, &app, err);
 }

@@ -14,8 +14,7 @@
 //   the removal of the authenticator app                                   the rows that needed its code
 //   disabling, deletion, a new password, a new authenticator app           all rows of the account
 //   leaving or deleting a group                                            the rows that are no longer admitted
-//   new settings of an application                                         the same, and the rows that lack its second
-//                                                                          factor or have its withdrawn scope `stream`
+//   new settings of an application                                         the same, and those without a needed factor
 //   a SESSION_END with extension.logs_out                                  the rows that it selects
 //   a SESSIONS_MERGE                                                       each `sid` that it ends or names
 //

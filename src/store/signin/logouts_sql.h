@@ -80,9 +80,9 @@
     X(LOGOUTS_LOSE_CODE, false,                                                                              \
       "UPDATE logouts SET methods = methods & ~" BY_CODE " | " BY_PASSWORD                                   \
       " WHERE account = ?1 AND methods & " BY_CODE)                                                          \
-    X(LOGOUTS_MARK_STRICTER, false, /* ?2 requires a second factor, and ?3 has withdrawn scopes. */          \
-      LOGOUTS_MARK_WHERE "app = ?1 AND due = 0 AND (?2 AND methods & " BY_PASSWORD " OR "                    \
-                         "?3 AND EXISTS (SELECT 1 " GRANTS_OF_LOGOUT " AND scopes & ?3))")                   \
+    X(LOGOUTS_MARK_PASSWORD, false,                                                                          \
+      "UPDATE OR REPLACE logouts SET due = 1, at_ms = ?2, until_ms = ?3 "                                    \
+      "WHERE app = ?1 AND due = 0 AND methods & " BY_PASSWORD)                                               \
     X(APP_SESSION_NEXT, true,                                                                                \
       "SELECT account, app, due, sid, offline, at_ms FROM logouts "                                          \
       "WHERE (account, app, due, sid) > (?1, ?2, ?3, ?4) ORDER BY account, app, due, sid LIMIT 1")           \

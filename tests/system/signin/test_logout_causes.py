@@ -170,13 +170,6 @@ def test_a_new_url_gets_the_logouts_of_grants_that_had_stopped_working(site, sta
     assert staff.due() == WIKI | {"wiki on desk"}
 
 
-def test_withdrawing_the_scope_stream_marks_the_sessions_that_have_it(site, staff):
-    site.change_app(staff.wiki, stream=True)
-    staff.open("wiki on phone", scope="openid stream")
-    site.change_app(staff.wiki, stream=False)
-    assert staff.due() == {"wiki on phone"} and not site.accepts(staff.tokens["wiki on phone"])
-
-
 def test_removing_the_authenticator_app_marks_the_sessions_that_need_a_second_factor(site, staff):
     staff.tablet = site.enrol(staff.user).cookie
     for session in "wiki on tablet", "mail on tablet":

@@ -823,14 +823,12 @@ def test_ended_sessions_are_remembered_only_after_the_last_node_of_0_4_0(start, 
 
 
 def count_new_logouts(site):
-    """Ends access in the four ways that cause no logout in 0.4.0, and returns the number of logouts."""
+    """Ends access in the three ways that cause no logout in 0.4.0, and returns the number of logouts."""
     user = site.add_user()
-    with LogoutReceiver(site, stream=True) as receiver:
+    with LogoutReceiver(site) as receiver:
         cookie = site.sign_in(user)
         tokens = site.tokens(receiver.app, cookie, scope="openid offline_access")
         assert site.visit("/oauth/logout", id_token_hint=tokens["id_token"]).status == 200
-        site.tokens(receiver.app, site.sign_in(user), scope="openid stream")
-        site.change_app(receiver.app, stream=False)
         site.tokens(receiver.app, site.sign_in(user))
         site.change_app(receiver.app, second_factor=True)
         user = site.add_user()
@@ -861,7 +859,7 @@ def test_logouts_and_histories_follow_the_new_rules_only_after_the_last_node_of_
     restart(cluster, 2)
     eventually(lambda: "complete_logouts" in features_of(cluster.members[0]), "the feature is listed")
     site = Site(cluster.members[0], ADDRESS)
-    assert (count_new_logouts(site), count_entries_of_25_addresses(site)) == (4, 25)
+    assert (count_new_logouts(site), count_entries_of_25_addresses(site)) == (3, 25)
     await_equal_tables(cluster)
     assert set(tables_of(cluster.members[2])["logouts"]["offline"]) == {0}
     restart(cluster, 1)
