@@ -64,7 +64,7 @@ class Guest:
             "app password": site.request("GET", "/v1/rooms", user=(user.login, self.app_password)).status == 200,
             "TCP": client.receive()["command"] == "LOGIN_SUCCESS",
             "access token": site.userinfo(self.tokens).status == 200,
-            "refresh token": b'"active":true' in site.post("/oauth/introspect", self.app, token=self.tokens["refresh_token"]).body,
+            "refresh": b'"active":true' in site.post("/oauth/introspect", self.app, token=self.tokens["refresh_token"]).body,
             "backend token": site.request("GET", "/v1/rooms", token=self.backend_token).status == 200,
             "client credentials": site.client_token(self.own_app).status == 200,
             "bind": self.binder.bind(user_dn(user.login), user.password) == 0,
@@ -155,9 +155,13 @@ def test_a_blocked_account_writes_nothing_and_gets_no_notification(start, clock,
     cookie, link = site.sign_in(leaver), site.link(leaver)
     code, tokens = site.code(app, cookie), site.tokens(app, cookie, scope="openid offline_access")
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": leaver.login})
+    protected = forward.Site(site)
+    site_cookie = protected.enter(cookie)
     for user in leaver, reader:
-        site.change_user(user, expires_at="2020-01-01")
+        site.change_user(user, expires_at=after(2))
+    protected.identities(site_cookie)  # This fills the caches, and no write empties them.
     await_blocked(site, reader)
+    assert not protected.admits_on_every_worker(site_cookie)
     assert site.redeem(app, code).status == site.refresh(app, tokens).status == 400
     assert "error=login_required" in site.authorize(app, cookie, prompt="none").header("location")
     assert site.session(link=link, password=new_secret()).status == 401
