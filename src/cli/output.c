@@ -1,6 +1,7 @@
 // Prints results. See output.h.
 #include "cli/output.h"
 
+#include "base/shell_word.h"
 #include "render/plain.h"
 
 #include <stdio.h>
@@ -70,12 +71,5 @@ int output_names(struct buf *line, const char *before, const struct value *array
 }
 
 int output_shell_word(struct buf *line, const char *word) {
-    bool plain =
-        word[0] && strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=@%+,-") ==
-                       strlen(word);
-    if (plain) return buf_append_text(line, " ") || buf_append_text(line, word);
-    int status = buf_append_text(line, " '");
-    for (; *word && !status; word++)
-        status = *word == '\'' ? buf_append_text(line, "'\\''") : buf_append(line, word, 1);
-    return status || buf_append_text(line, "'");
+    return shell_word_append(line, str_of(word));
 }

@@ -144,12 +144,18 @@ static void drop_unreadable_parts(struct column_places *row, const struct str *c
 
 // --- the row ------------------------------------------------------------------------------------------------
 
+static bool has_value(const struct str *cells, size_t at) {
+    return at != COLUMN_ABSENT && record_trim(cells[at]).len > 0;
+}
+
 void cells_choose(struct list *reader, const struct str *cells, struct column_places *row,
                   struct texts *texts) {
     static const enum column simple[] = {COLUMN_FIRST, COLUMN_LAST, COLUMN_EMAIL};
     *row = reader->columns;
     row->at[COLUMN_LOGIN] = choose_login(reader, cells);
     texts->role = slack_role_of_row(row, cells);
+    texts->exported = has_value(cells, row->export.has_password) ||
+                      (has_value(cells, row->export.uuid) && has_value(cells, row->export.created));
     if (texts->role != SLACK_BOT) check_former_logins(reader, cells, row->at[COLUMN_LOGIN]);
     for (size_t i = 0; i < sizeof simple / sizeof *simple; i++) {
         const struct column_candidate *filled = first_filled(row, cells, simple[i]);

@@ -408,6 +408,9 @@ static void find_past(const struct columns_choice *args, const struct headings *
         if (!args->given[i]) columns->at[i] = COLUMN_ABSENT;
     for (enum column i = COLUMN_ADMIN; i <= COLUMN_BOT && ours; i++)
         if (!args->given[i]) (void)find_known(known[i].names, all, &columns->at[i], NULL);
+    columns->export.has_password = find_one("has_password", all);
+    columns->export.uuid = find_one("uuid", all);
+    columns->export.created = find_one("created_at", all);
     bool settled = ours || args->given[COLUMN_UUID];
     columns->entry_uuid = settled ? COLUMN_ABSENT : find_one("entryUUID", all);
     columns->sub = settled ? COLUMN_ABSENT : find_one("sub", all);
@@ -443,7 +446,9 @@ static void find_suspects(const struct columns_choice *args, const struct headin
 static void find_roles(const struct columns_choice *args, const struct headings *all,
                        struct column_places *columns) {
     columns->slack_id = find_one("user id, id", all);
+    columns->role_names = COLUMN_ABSENT;
     if (args->given[COLUMN_STATUS] && args->names[COLUMN_STATUS].len == 0) return;
+    columns->role_names = find_one("roles", all);
     for (size_t i = 0; i < all->count && columns->role_count < COLUMN_ROLES; i++) {
         enum slack_role role = slack_role_of_heading(all->forms[i][0].text);
         if (role == SLACK_MEMBER || columns_is(columns, i)) continue;

@@ -77,7 +77,11 @@ struct column_places {
         size_t at;
     } roles[COLUMN_ROLES]; // Columns such as "is_bot". They count as status columns.
     size_t role_count;
-    size_t slack_id;              // The column that would hold Slackbot's ID.
+    size_t slack_id;   // The column that would hold Slackbot's ID.
+    size_t role_names; // The column that would hold Mattermost's roles.
+    struct {
+        size_t has_password, uuid, created;
+    } export;                     // The columns that mark an exported line, even if --columns ignores them.
     size_t former_logins[2];      // The columns from which Herald 0.1.0b may have taken the login.
     size_t rivals[COLUMN_RIVALS]; // Other columns that could be the login, if that comes from an ID column.
     size_t rival_count;

@@ -45,9 +45,9 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
     struct str password = value_member_text(value_read(parser, buf_str(&record->body), &err), "password");
     bool confirms = password_field_may_be_digest(password);
     parser_forget(parser);
-    size_t len = (size_t)snprintf(out, LINE_COLUMNS_SIZE, "login=login%s%s",
-                                  confirms ? ",clear_password=password" : "",
-                                  record->expires_ms != 0 ? ",account_expires_at=expires_at" : "");
+    size_t len =
+        (size_t)snprintf(out, LINE_COLUMNS_SIZE, "login=login%s%s", confirms ? LINE_CONFIRMS_PASSWORD : "",
+                         record->expires_ms != 0 ? ",account_expires_at=expires_at" : "");
     for (enum column i = COLUMN_ADMIN; i < COLUMN_COUNT; i++) {
         const char *key = columns_key(i);
         char field[32];

@@ -33,7 +33,8 @@ bool line_is_moved(const struct list_record *record); // The account comes from 
 // body had that field.
 bool line_drop_verification(struct list_record *record);
 
-#define LINE_COLUMNS_SIZE 224
+#define LINE_CONFIRMS_PASSWORD ",clear_password=password"
+#define LINE_COLUMNS_SIZE      224
 // Writes the value of --columns with which another import reads every field of the record's body. It discards the
 // parser's values.
 void line_columns(const struct list_record *record, struct parser *parser, char out[LINE_COLUMNS_SIZE]);
@@ -43,6 +44,9 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
 #define LINE_FORMER_MOST 99u
 // Builds the login for the previous owner's account. A long login is shortened. Returns -1 if it is invalid.
 int line_former_login(const struct list_record *record, unsigned number, struct login *former);
+
+// The file name with which `herald import` previews a single line, also in earlier releases.
+#define LINE_PREVIEW_FILE "line.jsonl"
 
 // Part of the refusal with which a preview reports that another account has verified an address. `herald import` looks
 // for this text, also in earlier releases.

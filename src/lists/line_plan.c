@@ -3,13 +3,10 @@
 
 #include "base/glyph.h"
 #include "base/scan.h"
+#include "lists/line_gate.h"
 #include "wire/change.h"
 
 #include <string.h>
-
-#define IF_SAME_PERSON "for the same person, change the account's full name first; "
-
-enum owner { OWNER_SAME, OWNER_UNCLEAR, OWNER_OTHER };
 
 static struct line_plan refuse(enum line_refusal refusal, const char *why) {
     return (struct line_plan){.action = LINE_REFUSE, .refusal = refusal, .why = why};
@@ -58,8 +55,9 @@ static bool has_left(const struct line_account *account) {
     return account->disabled || account->expired;
 }
 
+// An export only says what the status once was.
 static bool asks_to_enable(const struct list_record *record, const struct line_options *options) {
-    return !record->disabled && (record->told || options->enable_listed);
+    return !record->disabled && ((record->told && !record->exported) || options->enable_listed);
 }
 
 // Enabling would clear the past date, so a list that still has the user would undo the expiry.
@@ -85,43 +83,20 @@ static bool has_other_address(const struct list_record *record, const struct lin
     return record->email.len > 0 && !is_address(buf_str(&record->email), account->email);
 }
 
-static enum owner find_owner(const struct list_record *record, const struct line_account *account,
-                             const struct line_options *options) {
-    // A bot's webhooks would post as the person who gets its account.
-    if (account->bot)
-        return !line_is_bot(record) && (renames(record, account) || has_other_address(record, account))
-                   ? OWNER_OTHER
-                   : OWNER_SAME;
-    if (!renames(record, account)) return OWNER_SAME;
-    bool gains_access = account->lacks_group || (has_left(account) && asks_to_enable(record, options));
-    if (gains_access && (has_left(account) || has_other_address(record, account))) return OWNER_OTHER;
-    if (account->name.len == 0 && !has_left(account)) return OWNER_SAME;
-    // The same address proves nothing, because many sites derive the address from the login.
-    // If a disabled account only got the new name now, the next import would find nothing suspicious in enabling it.
-    return gains_access || has_left(account) || extends(record, account) ? OWNER_UNCLEAR : OWNER_SAME;
+static bool has_other_uuid(const struct list_record *record, const struct line_account *account) {
+    struct uuid listed;
+    return line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
 }
 
-static struct line_plan refuse_owner(const struct list_record *record, const struct line_account *account,
-                                     enum owner owner) {
-    if (account->admin)
-        return refuse(LINE_ADMIN_OWNER,
-                      "an import never gives an admin's account to another person; " IF_SAME_PERSON
-                      "for another person, use another login");
-    if (owner == OWNER_OTHER)
-        return refuse(LINE_OTHER_OWNER, "the account seems to belong to another person; use another login, "
-                                        "delete the account, or reassign it");
-    if (has_left(account) && record->disabled) // No option makes this line enable the account.
-        return refuse(LINE_UNCLEAR_OWNER,
-                      "a new name for a disabled account could mean another person; " IF_SAME_PERSON
-                      "for another person, use another login");
-    if (has_left(account))
-        return refuse(LINE_UNCLEAR_OWNER,
-                      "a new name for a disabled account could mean another person; " IF_SAME_PERSON
-                      "for another person, import with the options to reassign and to enable accounts");
-    return refuse(
-        LINE_UNCLEAR_OWNER,
-        "a new name with a new group or a later expiry date could mean another person; " IF_SAME_PERSON
-        "for another person, disable the account first, and then reassign it");
+// Returns true if the signs of another person are strong enough to reassign the login. The gate refuses weaker signs.
+static bool is_other_person(const struct list_record *record, const struct line_account *account,
+                            const struct line_options *options) {
+    // A bot's webhooks would post as the person who gets its account.
+    if (account->bot)
+        return !line_is_bot(record) && (renames(record, account) || has_other_address(record, account));
+    bool gains_access = account->lacks_group || (has_left(account) && asks_to_enable(record, options));
+    return gains_access && renames(record, account) &&
+           (has_left(account) || has_other_address(record, account));
 }
 
 // Finds the fields that differ. An empty cell keeps the stored value, unless that value is a part of a full name that the
@@ -185,11 +160,12 @@ static struct line_plan complete(const struct list_record *record, const struct 
                                  struct line_plan plan) {
     bool sets_status = plan.sets & CHANGE_SETS_DISABLED, sets_address = plan.sets & CHANGE_SETS_EMAIL;
     bool has_address = record->email.len > 0 && str_equal(buf_str(&record->email), account->email);
-    struct uuid listed;
     plan.action = plan.sets || plan.sets_expiry ? LINE_UPDATE : LINE_KEEP;
     plan.frees_address = sets_address && account->verified && !plan.stays_verified;
     plan.enables = sets_status && account->disabled;
     plan.joins = account->lacks_group;
+    plan.renames = plan.sets & CHANGE_SETS_NAME && renames(record, account);
+    plan.changes_address = sets_address && has_other_address(record, account);
     plan.unverified =
         sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
     plan.stays_expired =
@@ -201,7 +177,7 @@ static struct line_plan complete(const struct list_record *record, const struct 
     plan.stays_disabled =
         !sets_status && account->disabled && !record->disabled && !plan.stays_expired && !account->admin;
     plan.stays_enabled = !sets_status && !account->disabled && disables(record);
-    plan.other_uuid = line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
+    plan.other_uuid = has_other_uuid(record, account);
     return plan;
 }
 
@@ -211,8 +187,7 @@ static struct line_plan plan_without_update(const struct list_record *record,
     if (!record->named || is_name(buf_str(&record->name), account->name))
         return complete(record, account, (struct line_plan){0});
     // The callers suggest an update after LINE_OTHER_NAME, which would not help here.
-    if (account->admin &&
-        (options->importer != IMPORTER_ADMIN || find_owner(record, account, options) != OWNER_SAME))
+    if (account->admin && (options->importer != IMPORTER_ADMIN || is_other_person(record, account, options)))
         return refuse(
             LINE_FORBIDDEN,
             "the login is already taken by an admin with a different name, and this import cannot "
@@ -224,21 +199,17 @@ static struct line_plan plan_without_update(const struct list_record *record,
 static struct line_plan plan_update(const struct list_record *record, const struct line_account *account,
                                     bool address_taken, const struct line_options *options) {
     bool anonymous = options->importer == IMPORTER_ANONYMOUS;
-    enum owner owner = anonymous ? OWNER_SAME : find_owner(record, account, options);
-    if (owner == OWNER_OTHER && options->reassign && !account->admin)
-        return plan_new(record, account, address_taken, options);
-    // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
-    bool only_disables = owner == OWNER_UNCLEAR && disables(record) && !account->admin;
-    if (owner != OWNER_SAME && !only_disables) return refuse_owner(record, account, owner);
+    if (!anonymous && is_other_person(record, account, options)) {
+        // The gate refuses the export of another account, for which the usual remedies would not work.
+        if (record->exported ? has_other_uuid(record, account) : options->reassign && !account->admin)
+            return plan_new(record, account, address_taken, options);
+        return refuse(LINE_OTHER_OWNER, "the account seems to belong to another person");
+    }
     if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
 
     struct line_plan plan = {.stays_verified =
                                  account->verified && is_address(buf_str(&record->email), account->email)};
     compare(record, account, options, &plan);
-    if (only_disables)
-        plan = (struct line_plan){.sets = plan.sets & CHANGE_SETS_DISABLED,
-                                  .sets_expiry = plan.sets_expiry && !extends(record, account),
-                                  .kept_name = true};
     // Applications link accounts by verified address. If the name changes and the password stays, the address could
     // belong to somebody other than the person who knows that password.
     if (!renames(record, account) && !plan.stays_verified && !options->names_only)
@@ -258,13 +229,25 @@ static struct line_plan plan_update(const struct list_record *record, const stru
                         "admin user (--user)");
 }
 
+static struct line_plan plan_only_disabling(const struct list_record *record,
+                                            const struct line_account *account,
+                                            const struct line_plan *whole) {
+    return complete(record, account,
+                    (struct line_plan){.sets = whole->sets & CHANGE_SETS_DISABLED,
+                                       .sets_expiry = whole->sets_expiry && !whole->extends,
+                                       .kept_name = true});
+}
+
 struct line_plan line_plan(const struct list_record *record, const struct line_account *account,
                            bool address_taken, const struct line_options *options) {
     struct line_plan plan = account == NULL   ? plan_new(record, NULL, address_taken, options)
                             : options->update ? plan_update(record, account, address_taken, options)
                                               : plan_without_update(record, account, options);
-    if (!plan.shares_address || !record->declared_verified) return plan;
-    return refuse(LINE_ADDRESS_TAKEN, "give this user another address, or mark it as unverified in the file");
+    // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
+    if (account != NULL && !account->admin && plan.renames && disables(record) &&
+        line_gate(&plan, record, account, options).refusal == LINE_UNCLEAR_OWNER)
+        plan = plan_only_disabling(record, account, &plan);
+    return line_gate(&plan, record, account, options);
 }
 
 bool line_plan_creates(const struct line_plan *plan) {

@@ -15,6 +15,7 @@ struct line_options {
     bool enable_listed;  // Enable disabled users, unless the file marks them as disabled.
     bool reassign;       // Accept a line that gives a login to another person.
     bool names_only;     // The server is too old to store addresses and a status.
+    bool name_checked;   // The line lacks its full name, which `herald import` has already compared.
 };
 
 // The existing account with the line's login.
@@ -43,7 +44,7 @@ enum line_refusal {
     LINE_OTHER_NAME,    // The account has another full name, and `update` is not set.
     LINE_OTHER_OWNER,   // The line is about another person, and `reassign` is not set.
     LINE_UNCLEAR_OWNER, // The line could be about the account's owner or about another person.
-    LINE_ADMIN_OWNER,   // The line would give an admin's login to another person.
+    LINE_OLD_EXPORT,    // The line was exported from an account that no longer has its login.
     LINE_ADDRESS_TAKEN, // The file itself marks an address as verified, but another account has verified it.
 };
 
@@ -52,7 +53,7 @@ struct line_plan {
     enum line_action action;
     enum line_refusal refusal;
     // Static text for the admin. The caller adds the remedy of LINE_OTHER_NAME, and the cause of LINE_ADDRESS_TAKEN.
-    // The cause of LINE_UNCLEAR_OWNER ends at the first semicolon, so that the caller can replace the remedy.
+    // line_remedy.h adds the remedies of LINE_OTHER_OWNER and LINE_UNCLEAR_OWNER.
     const char *why;
 
     unsigned sets; // the CHANGE_SETS_ flags of the account's fields that get the line's values
@@ -62,6 +63,7 @@ struct line_plan {
     bool stays_verified; // The account has already verified that address, perhaps in another letter case.
     bool frees_address;  // The account gives up a verified address, or an address that its successor needs.
     bool enables, joins; // The existing account is enabled; it gets a new group.
+    bool renames, changes_address; // Its full name or its address changes by more than case or spacing.
 
     // The admin may not expect these results, so the caller reports them.
     bool unverified;      // The account has the line's address afterwards, but unverified.

@@ -118,6 +118,7 @@ struct list_record {
     bool expired;    // `disabled` is set only because `expires_ms` has passed.
     bool has_expiry; // The record has an expiry date, or "never".
     int64_t expires_ms;       // 0 unless the record has a date
+    bool exported;            // The record comes from one of Herald's exports, so it describes the past.
     bool foreign_bot;         // The user is another product's bot, and gets no new account.
     bool has_password;        // the record has a password or a hash
     bool email_dropped;       // The exported address is invalid. The caller reports LIST_EMAIL_DROPPED.

@@ -5,6 +5,7 @@
 #include "base/uuid.h"
 #include "lists/cells.h"
 #include "lists/row_doubts.h"
+#include "lists/slack_roles.h"
 #include "wire/change.h"
 
 #include <string.h>
@@ -94,14 +95,16 @@ static int find_columns(struct list *reader, const struct members *members, stru
     return again ? columns_find(&choice, names, members->count, &reader->columns, err) : status;
 }
 
-// Reports the column mapping. Keycloak's "credentials" field is not a column, but it is not reported as
-// unused.
+// Reports the column mapping. Keycloak's "credentials" and Mattermost's "roles" are not columns, but they are not reported
+// as unused.
 static int tell_columns(struct list *reader, const struct members *members) {
     struct str names[MEMBERS_MOST];
-    for (size_t i = 0; i < members->count; i++)
-        names[i] = str_equal_text(members->names[i], "credentials") && !columns_is(&reader->columns, i)
-                       ? STR("")
-                       : members->names[i];
+    for (size_t i = 0; i < members->count; i++) {
+        bool is_read =
+            str_equal_text(members->names[i], "credentials") ||
+            (i == reader->columns.role_names && slack_is_mattermost_role(value_text(members->values[i])));
+        names[i] = is_read && !columns_is(&reader->columns, i) ? STR("") : members->names[i];
+    }
     return columns_tell(&reader->columns, names, members->count, &reader->words);
 }
 
@@ -266,6 +269,7 @@ enum list_result record_take_members(struct list *reader, const struct members *
     for (size_t i = 0; i < members->count; i++) {
         const struct value *value = members->values[i];
         cells[i] = !value ? members->texts[i] : value_is_true(value) ? STR("1") : value_text(value);
+        if (i == reader->columns.export.has_password && value_kind(value) == VALUE_BOOL) cells[i] = STR("1");
     }
     cells_choose(reader, cells, &row, &texts);
     row_doubts_check(reader, cells, &row, &texts);

@@ -35,7 +35,7 @@ void record_clear(struct list_record *record) {
         record->has_password = record->email_dropped = record->attribute_dropped = false;
     record->declared_unverified = record->locked = record->digest = record->drops_uuid = false;
     record->drops_sub = record->declared_verified = record->guest = record->foreign_bot = false;
-    record->expired = record->has_expiry = false;
+    record->expired = record->has_expiry = record->exported = false;
     record->expires_ms = 0;
     record->plain = record->attribute_bytes = 0;
     record->attributes[0] = '\0';
@@ -509,6 +509,8 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
         return LIST_DELETED;
     }
     record->foreign_bot = texts->role == SLACK_BOT;
+    record->exported =
+        texts->exported || (texts->of[COLUMN_UUID].len > 0 && texts->of[COLUMN_CREATED].len > 0);
     if (drop_duplicate_groups(reader, &record->groups, err)) return LIST_WRONG;
     record->has_expiry = texts->of[COLUMN_EXPIRES].len > 0;
     if (record->has_expiry && expiry_cell_parse(texts->of[COLUMN_EXPIRES], &record->expires_ms, err))

@@ -13,9 +13,10 @@ struct texts {
     bool drops_uuid;                   // The row has an entryUUID that is not imported.
     bool drops_sub;                    // The row has a sub that is not imported.
     bool own;                          // The row is a JSON line from `herald export`.
-    bool has_full_name;                // The full name has its own column, and is not joined from its parts.
-    bool drops_attribute;              // The row has an invalid first or last name, which is left out.
-    bool login_is_email;               // The login comes from the e-mail column.
+    bool exported;        // The row has a value for has_password, or for both uuid and created_at.
+    bool has_full_name;   // The full name has its own column, and is not joined from its parts.
+    bool drops_attribute; // The row has an invalid first or last name, which is left out.
+    bool login_is_email;  // The login comes from the e-mail column.
     enum slack_role role;
     const struct column_candidate *suspect; // An unused column suggests that the user is blocked; or NULL.
 };

@@ -1,4 +1,4 @@
-// Recognizes Slack's guests and bots. See slack_roles.h.
+// Recognizes the guests and bots of other chat products. See slack_roles.h.
 #include "lists/slack_roles.h"
 
 #include "lists/account_status.h"
@@ -16,6 +16,14 @@ bool slack_is_slackbot(struct str id) {
     return str_equal_text(id, "USLACKBOT");
 }
 
+static bool contains(struct str text, const char *part) {
+    return text.len > 0 && memmem(text.ptr, text.len, part, strlen(part)) != NULL;
+}
+
+bool slack_is_mattermost_role(struct str roles) {
+    return contains(roles, "system_user") || contains(roles, "system_guest");
+}
+
 static struct str cell_at(const struct str *cells, size_t at) {
     return at == COLUMN_ABSENT ? STR("") : record_trim(cells[at]);
 }
@@ -23,6 +31,8 @@ static struct str cell_at(const struct str *cells, size_t at) {
 enum slack_role slack_role_of_row(const struct column_places *columns, const struct str *cells) {
     if (slack_is_slackbot(cell_at(cells, columns->slack_id))) return SLACK_BOT;
     enum slack_role role = account_status_role(cell_at(cells, columns->at[COLUMN_STATUS]));
+    if (role == SLACK_MEMBER && contains(cell_at(cells, columns->role_names), "system_guest"))
+        role = SLACK_GUEST;
     for (size_t i = 0; i < columns->role_count; i++)
         if (columns->roles[i].is > role && account_status_truth(cell_at(cells, columns->roles[i].at)) == 1)
             role = columns->roles[i].is;

@@ -1,4 +1,4 @@
-// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json.
+// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json, and the guests in Mattermost's exports.
 //
 // Herald has no restricted users: an enabled guest could read every open room.
 #pragma once
@@ -9,4 +9,6 @@
 enum slack_role slack_role_of_heading(const char *heading);
 // Returns true for the ID of Slackbot, which Slack does not mark as a bot.
 bool slack_is_slackbot(struct str id);
+// Returns true for a list of Mattermost's roles, such as "system_admin system_user".
+bool slack_is_mattermost_role(struct str roles);
 enum slack_role slack_role_of_row(const struct column_places *columns, const struct str *cells);

@@ -3,9 +3,9 @@
 #include "cli/import/work.h"
 
 #include "base/expiry_date.h"
+#include "lists/line_remedy.h"
 #include "wire/change.h"
 
-#include <stdio.h>
 #include <string.h>
 
 // Removes the fields that an older server has refused as unknown.
@@ -96,7 +96,7 @@ static struct line_account read_account(struct import *import, const struct slot
 }
 
 // Adds the login and the command's options to the plan's refusal.
-static void refuse(struct import *import, struct slot *slot) {
+static void refuse(struct import *import, struct slot *slot, const struct line_account *account) {
     const struct line_plan *plan = &slot->plan;
     struct str login = buf_str(&slot->record.login);
     struct err err;
@@ -108,27 +108,14 @@ static void refuse(struct import *import, struct slot *slot) {
         err_set(&err, ERR_EXISTS, "%.*s: another account has already verified this e-mail address; %s",
                 (int)login.len, login.ptr, plan->why);
         work_refuse(import, slot, err.text);
-    } else if (plan->refusal == LINE_FORBIDDEN) {
-        work_refuse(import, slot, plan->why);
-    } else if (plan->refusal == LINE_UNCLEAR_OWNER && !slot->record.disabled) {
-        char why[512];
-        (void)snprintf(why, sizeof why,
-                       "%.*s; for the same person, change the full name first with herald user modify LOGIN "
-                       "--name NAME; for another person, %simport only this line with --reassign "
-                       "--enable-listed --passwords FILE",
-                       (int)strcspn(plan->why, ";"), plan->why,
-                       read_account(import, slot).disabled
-                           ? ""
-                           : "disable the account first with herald user disable LOGIN, and ");
-        work_say_rename(import, slot, "refused, because ", why);
+    } else if (plan->refusal == LINE_OTHER_OWNER || plan->refusal == LINE_UNCLEAR_OWNER) {
+        struct buf words = {0};
+        work_say_rename(import, slot, "refused, because ",
+                        line_remedy_owner(plan, &slot->record, account, &words));
+        buf_free(&words);
         work_finish(import, slot, REFUSED);
     } else {
-        work_say_rename(import, slot, "refused, because ",
-                        plan->refusal == LINE_OTHER_OWNER
-                            ? "the account seems to belong to another person; use another login, delete the "
-                              "account, or give --reassign to disable it and create a new account"
-                            : plan->why);
-        work_finish(import, slot, REFUSED);
+        work_refuse(import, slot, plan->why);
     }
 }
 
@@ -139,13 +126,17 @@ static bool drop_verification(struct import *import, struct slot *slot) {
     return true;
 }
 
-// Only the server knows whether an account is self-registered. A dry run also learns from the preview whether an address
-// is taken.
-static bool needs_preview(const struct import *import, const struct line_plan *plan,
+// Only the server knows whether an account is self-registered, whether a password or UUID is acceptable, and for whom
+// a login is reserved. A dry run also learns from the preview whether an address is taken.
+static bool needs_preview(const struct import *import, const struct slot *slot,
                           const struct line_account *account) {
     const struct args *args = import->api.args;
+    const struct line_plan *plan = &slot->plan;
     if (!import->api.is_admin) return false;
-    if (line_plan_creates(plan)) return args->dry_run || plan->action == LINE_REASSIGN;
+    if (line_plan_creates(plan))
+        return args->dry_run || plan->action == LINE_REASSIGN ||
+               (slot->conflicts > 0 && !slot->reassignment.renamed);
+    if ((slot->record.has_password || plan->other_uuid) && !slot->tried_creating) return true;
     if (args->allow_self_registered || account->admin) return args->dry_run && plan->verifies;
     return plan->verifies || plan->enables || plan->joins;
 }
@@ -154,7 +145,7 @@ static void preview(struct import *import, struct slot *slot, struct str address
     bool reassigns = slot->plan.action == LINE_REASSIGN;
     if (slot->plan.action == LINE_CREATE)
         work_send(import, slot, STEP_PREVIEW_NEW, 0);
-    else if (reassigns ? work_write_new_owner(slot) : work_write_guard(slot, address))
+    else if (reassigns ? work_write_new_owner(slot) : work_write_guard(import, slot, address))
         work_refuse(import, slot, "out of memory");
     else
         work_send(import, slot, reassigns ? STEP_PREVIEW_OWNER : STEP_PREVIEW_GUARD, 0);
@@ -228,10 +219,10 @@ void apply_plan(struct import *import, struct slot *slot, bool previewed) {
     if (line_plan_creates(plan) && (freed || !plan->verifies)) (void)drop_verification(import, slot);
 
     if (plan->action == LINE_REFUSE)
-        refuse(import, slot);
+        refuse(import, slot, &account);
     else if (plan->action == LINE_SKIP)
         work_finish(import, slot, LEFT_OUT);
-    else if (!previewed && needs_preview(import, plan, &account))
+    else if (!previewed && needs_preview(import, slot, &account))
         preview(import, slot, freed ? STR("unused@dry-run.invalid") : address);
     else if (import->api.args->dry_run &&
              line_forecast_add(&import->forecast, &slot->record, slot->line, &account, plan, &err) != 0)

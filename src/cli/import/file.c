@@ -117,7 +117,7 @@ static enum exits import_file(struct import *import) {
     enum exits settings = groups_apply_deferred(import);
     if (settings > outcome) outcome = settings;
     enum exits groups = update_groups(import),
-               missing = args->disable_missing ? update_missing(import) : EXIT_DONE;
+               missing = args->disable_missing ? missing_disable(import) : EXIT_DONE;
     if (outcome == EXIT_DONE && import->incomplete) outcome = EXIT_REFUSED;
     return outcome != EXIT_DONE ? outcome : groups != EXIT_DONE ? groups : missing;
 }
@@ -164,6 +164,8 @@ enum exits import_run(struct args *args) {
         buf_free(&import->groups);
         buf_free(&import->words);
         buf_free(&import->deferred);
+        buf_free(&import->refused_logins);
+        buf_free(&import->unmatched.names);
         line_forecast_fini(&import->forecast);
         update_forget(import);
         secret_wipe(&import->key, sizeof import->key);

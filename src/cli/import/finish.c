@@ -18,6 +18,7 @@ void work_moved(struct import *import, uint64_t at_ms) {
 
 void work_finish(struct import *import, struct slot *slot, enum record_end end) {
     slot->end = end == CREATED && slot->reassignment.renamed ? CHANGED : end;
+    if (end == REFUSED) missing_note_refusal(import, slot);
     if (end == REFUSED || slot->plan.action == LINE_SKIP) {
         update_refused(import, &slot->record);
         buf_truncate(&slot->told, 0);

@@ -27,9 +27,11 @@ void work_say_lines(struct import *import, uint64_t from, uint64_t to, const cha
 // These reports are never suppressed, because the admin has to check each of them.
 void work_say_rename(struct import *import, const struct slot *slot, const char *what, const char *more) {
     struct err err;
-    struct str login = buf_str(&slot->record.login), name = buf_str(&slot->record.name);
-    struct str before =
-        value_member_text(value_read(import->api.parser, buf_str(&slot->identity), &err), "name");
+    bool named = slot->record.name.len > 0;
+    struct str login = buf_str(&slot->record.login),
+               name = buf_str(named ? &slot->record.name : &slot->record.email);
+    struct str before = value_member_text(value_read(import->api.parser, buf_str(&slot->identity), &err),
+                                          named ? "name" : "email");
     progress_hide(&import->progress);
     say("line %" PRIu64 ": %.*s, \"%.*s\" to \"%.*s\": %s%s", slot->line, (int)login.len, login.ptr,
         (int)before.len, before.ptr ? before.ptr : "", (int)name.len, name.ptr ? name.ptr : "", what, more);

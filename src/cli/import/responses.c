@@ -134,24 +134,24 @@ static void take_update(struct import *import, struct slot *slot) {
         refuse_response(import, slot);
 }
 
-// Returns 0 if the preview accepts the line. Returns -1 with the cause if it refuses the line or has not checked it.
-static int check_preview(struct import *import, const struct slot *slot, struct err *err) {
-    const struct value *preview = value_read(import->api.parser, buf_str(&slot->ask.answer), err);
+// Returns true if the preview accepts the line. If it refuses the line or has not checked it, appends the cause to `out`.
+static bool check_preview(struct import *import, const struct slot *slot, struct buf *out) {
+    struct err err;
+    struct buf words = {0};
+    const struct value *preview = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
     const struct value *lines = value_member(preview, "lines");
-    if (slot->ask.status != 200 || value_kind(lines) != VALUE_ARRAY) {
-        struct buf words = {0};
-        err_set(err, ERR_INVALID, "the server did not check the line: %s",
-                refusal_words(import->api.parser, &slot->ask, &words));
-        buf_free(&words);
-        return -1;
-    }
     struct value_walk walk = value_walk(lines);
-    struct str why = value_member_text(value_next(&walk), "why");
-    struct str trouble = value_member_text(preview, "trouble");
-    if (why.len > 0) return err_set(err, ERR_INVALID, "%.*s", (int)why.len, why.ptr);
-    if (trouble.len == 0) return 0;
-    return err_set(err, ERR_INVALID, "the server did not check the line: %.*s", (int)trouble.len,
-                   trouble.ptr);
+    struct str why = {0}, trouble = value_member_text(preview, "trouble");
+    if (slot->ask.status != 200 || value_kind(lines) != VALUE_ARRAY)
+        trouble = str_of(refusal_words(import->api.parser, &slot->ask, &words));
+    else
+        why = value_member_text(value_next(&walk), "why");
+    if (why.len > 0)
+        (void)buf_append_str(out, why);
+    else if (trouble.len > 0)
+        (void)buf_printf(out, "the server did not check the line: %.*s", (int)trouble.len, trouble.ptr);
+    buf_free(&words);
+    return why.len == 0 && trouble.len == 0;
 }
 
 // Without previews, only the command's own checks apply, which is not enough for a reassignment. A server that lacks a
@@ -163,18 +163,19 @@ static bool may_skip_preview(struct import *import, const struct slot *slot) {
 }
 
 static void take_preview(struct import *import, struct slot *slot) {
-    bool reassigns = slot->step == STEP_PREVIEW_OWNER;
-    struct err why, err;
-    if (reassigns) buf_wipe(&slot->change); // It may hold a password.
-    if (may_skip_preview(import, slot) || check_preview(import, slot, &why) == 0) {
+    struct buf why = {0};
+    buf_wipe(&slot->change); // It may hold a password.
+    if (slot->step == STEP_PREVIEW_OWNER)
+        (void)buf_append_text(&why, "refused, so the old account is unchanged: ");
+    if (may_skip_preview(import, slot) || check_preview(import, slot, &why))
         apply_plan(import, slot, true);
-    } else if (slot->plan.verifies && strstr(why.text, LINE_ADDRESS_HELD)) {
+    else if (buf_append(&why, "", 1) != 0)
+        work_refuse(import, slot, "out of memory");
+    else if (slot->plan.verifies && strstr(why.data, LINE_ADDRESS_HELD))
         take_shared_address(import, slot);
-    } else if (!slot->turn.login || !turns_wait_after_conflict(import, slot)) {
-        err_set(&err, ERR_INVALID, "%s%s", reassigns ? "refused, so the old account is unchanged: " : "",
-                why.text);
-        work_refuse(import, slot, err.text);
-    }
+    else if (!slot->turn.login || !turns_wait_after_conflict(import, slot))
+        work_refuse(import, slot, why.data);
+    buf_free(&why);
 }
 
 // The lookup of an admin's own verified address returns that admin's account, which is not the account of this line.

@@ -81,11 +81,29 @@ int work_write_update(struct slot *slot) {
     return status || buf_append_text(out, "}") ? -1 : 0;
 }
 
+static int add_password(struct import *import, const struct list_record *record, struct buf *out) {
+    const char *field = line_has_hash(record) ? "password_hash" : "password";
+    struct err err;
+    const struct value *body = value_read(import->api.parser, buf_str(&record->body), &err);
+    // A buffer that grows later would leave a copy of the password in freed memory.
+    int status = buf_reserve(out, record->body.len + 6 * record->groups.len + 256) ||
+                 add(out, field, value_member_text(body, field));
+    parser_forget(import->api.parser);
+    return status;
+}
+
 // The line has no full name and keeps `bot`, so that the preview applies no rule about new owners.
-int work_write_guard(struct slot *slot, struct str address) {
+int work_write_guard(struct import *import, struct slot *slot, struct str address) {
     struct buf *out = &slot->change;
     buf_truncate(out, 0);
     int status = add(out, "login", buf_str(&slot->record.login));
+    if (!status && slot->record.has_password) status = add_password(import, &slot->record, out);
+    struct uuid uuid;
+    if (!status && slot->plan.other_uuid && line_uuid(&slot->record, &uuid)) {
+        char text[UUID_TEXT_SIZE];
+        uuid_format(&uuid, text);
+        status = add(out, "uuid", str_of(text));
+    }
     if (!status && line_is_bot(&slot->record)) status = buf_append_text(out, ",\"bot\":true");
     // Without its new date, the preview would not enable an expired account, and so would not check it.
     if (!status && slot->plan.sets_expiry) status = add_expiry(out, "account_expires_at", &slot->record);
@@ -131,6 +149,7 @@ static void fill_create(struct import *import, struct slot *slot) {
     slot->ask.type = slot->record.setting ? BYTES : JSON;
     slot->ask.body = buf_str(&slot->record.body);
     slot->ask.key = slot->key;
+    slot->tried_creating = true;
     slot->ask.changes = true;
 }
 
@@ -145,18 +164,19 @@ static void fill_update(struct import *import, struct slot *slot) {
 static void fill_preview(struct import *import, struct slot *slot) {
     bool guards = slot->step == STEP_PREVIEW_GUARD, reassigns = slot->step == STEP_PREVIEW_OWNER;
     char path[160], columns[LINE_COLUMNS_SIZE];
-    (void)snprintf(path, sizeof path, "/v1/import?preview=true%s%s%s&file=line.jsonl&columns=",
-                   guards      ? "&update=true"
-                   : reassigns ? "&reassign=true"
-                               : "",
+    (void)snprintf(path, sizeof path, "/v1/import?preview=true%s%s%s&file=" LINE_PREVIEW_FILE "&columns=",
+                   guards                   ? "&update=true"
+                   : import->rules.reassign ? "&reassign=true"
+                                            : "",
                    reassigns || slot->plan.enables ? "&enable_listed=true" : "",
                    guards && import->api.args->allow_self_registered ? "&allow_self_registered=true" : "");
+    line_columns(&slot->record, import->api.parser, columns);
+    const char *confirmation = strstr(columns, LINE_CONFIRMS_PASSWORD) ? LINE_CONFIRMS_PASSWORD : "";
     if (guards)
-        (void)snprintf(columns, sizeof columns, "login=login%s%s",
+        (void)snprintf(columns, sizeof columns, "login=login%s%s%s%s", confirmation,
+                       slot->plan.other_uuid ? ",uuid=uuid" : "",
                        line_is_bot(&slot->record) ? ",bot=bot" : "",
                        slot->plan.verifies ? ",email_verified=email_verified" : "");
-    else
-        line_columns(&slot->record, import->api.parser, columns);
     fill(import, slot, "POST", path, str_of(columns));
     slot->ask.type = BYTES;
     slot->ask.body = buf_str(guards || reassigns ? &slot->change : &slot->record.body);

@@ -60,6 +60,7 @@ struct slot {
     unsigned conflicts;    // 409 responses so far
     bool address_conflict; // The last of them was about the address, which the line's own account may hold.
     bool address_taken;    // Another account has verified the line's address.
+    bool tried_creating;   // That request has let the server check the password and the UUID.
     bool doubt;            // an earlier request for this record got no response
     bool busy, done;       // a request is in flight; the record is finished
     uint64_t begun_ms, due_ms; // when the record was read; when its next request is due

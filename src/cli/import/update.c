@@ -1,5 +1,4 @@
-// The steps after the last record: removes users from groups (--update), and handles users who are not in the file
-// (--disable-missing).
+// Removes users from groups after the last record (--update), and lists the memberships that a dry run would change.
 #include "cli/import/work.h"
 
 #include "cli/manage/pages.h"
@@ -10,10 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define NAMED_MOST 10u // maximum number of missing users named in the report
-
-// --- removing users from groups ---------------------------------------------------------------------------
 
 struct pair { // a membership in normalized form: "group\nlogin"
     char text[2 * sizeof((struct login *)0)->fold];
@@ -102,7 +97,9 @@ static int add_moves(void *context, struct buf *out, const struct value *identit
     struct pair pair;
     int status = 0;
     (void)out;
-    if (!list_has(&import->reader, login) || has_login(&import->listed.refused, login)) return 0;
+    if (!list_has(&import->reader, login) || has_login(&import->listed.refused, login) ||
+        has_login(&import->listed.reassigned, login))
+        return 0;
     while (!status && (group = value_next(&walk))) {
         if (!pair_of(login, value_text(group), &pair)) continue;
         if (seen_has(&import->listed.members, pair.both))
@@ -110,7 +107,7 @@ static int add_moves(void *context, struct buf *out, const struct value *identit
         else if (line_leaves_group(pair.group, &import->listed.groups, &import->rules))
             status = put_text(&moves->leaving, value_member_text(identity, "uuid")) ||
                      put_text(&moves->leaving, login) || put_text(&moves->leaving, value_text(group));
-        else if (import->rules.update && !has_login(&import->listed.reassigned, login))
+        else if (import->rules.update)
             noted_add(&moves->kept, login, value_text(group));
     }
     return status;
@@ -201,106 +198,5 @@ enum exits update_groups(struct import *import) {
               "--replace-groups removes them");
     seen_fini(&moves.stay);
     buf_free(&moves.leaving);
-    return outcome;
-}
-
-// --- users who are not in the file ------------------------------------------------------------------------
-
-struct missing {
-    const struct import *import;
-    struct noted refused; // enabled users whose lines were refused
-    struct buf people;    // UUID and login of each user, NUL-terminated
-    uint64_t count, all;
-};
-
-// Records an existing user who is not in the file. Admins and bots are skipped, so they are never disabled.
-static int add_missing(void *context, struct buf *out, const struct value *identity) {
-    struct missing *missing = context;
-    struct str login = value_member_text(identity, "login");
-    (void)out;
-    missing->all++;
-    if (value_is_true(value_member(identity, "disabled")) || value_is_true(value_member(identity, "admin")) ||
-        value_is_true(value_member(identity, "bot")))
-        return 0;
-    if (has_login(&missing->import->listed.refused, login)) noted_add(&missing->refused, login, STR(""));
-    if (list_has(&missing->import->reader, login)) return 0;
-    missing->count++;
-    return put_text(&missing->people, value_member_text(identity, "uuid")) ||
-           put_text(&missing->people, login);
-}
-
-static void tell(const struct import *import, const struct missing *missing) {
-    const char *at = missing->people.data;
-    struct buf names = {0};
-    int status = 0;
-    for (uint64_t i = 0; i < missing->count && i < NAMED_MOST && !status; i++) {
-        const char *login = at + strlen(at) + 1;
-        status = buf_printf(&names, "%s%s", i > 0 ? ", " : "", login);
-        at = login + strlen(login) + 1;
-    }
-    if (!status && missing->count > NAMED_MOST)
-        status = buf_printf(&names, " and %llu more", (unsigned long long)(missing->count - NAMED_MOST));
-    if (!status)
-        say("%llu of %llu existing users are not in %s: %.*s", (unsigned long long)missing->count,
-            (unsigned long long)missing->all, import->api.args->words[0], (int)names.len, names.data);
-    buf_free(&names);
-}
-
-static enum exits disable(struct import *import, struct missing *missing) {
-    const char *at = missing->people.data;
-    enum exits outcome = EXIT_DONE;
-    uint64_t done = 0;
-    for (; done < missing->count && outcome == EXIT_DONE; done++) {
-        struct ask ask = {0};
-        api_fill(&import->api, &ask, "PATCH", "/v1/identities/", str_of(at));
-        ask.type = "Content-Type: application/json";
-        ask.body = STR("{\"disabled\":true}");
-        ask.changes = true;
-        ask.patient = true;
-        bool gone = api_wait(&import->api, &ask) && ask.status == 404;
-        bool old = ask.end == ASK_ANSWERED && ask.status == 422;
-        if (old) say("this server does not support disabled accounts");
-        if (old)
-            outcome = EXIT_REFUSED;
-        else if (!gone && (ask.end != ASK_ANSWERED || ask.status != 200))
-            outcome = refusal_say(&import->api, &ask);
-        ask_fini(&ask);
-        at += strlen(at) + 1;
-        if (outcome == EXIT_DONE && !gone) work_add_leaver(import, str_of(at));
-        at += strlen(at) + 1;
-    }
-    if (outcome != EXIT_DONE) done--;
-    say("disabled %llu", (unsigned long long)done);
-    return outcome;
-}
-
-enum exits update_missing(struct import *import) {
-    struct missing missing = {.import = import};
-    const struct pages pages = {.api = &import->api,
-                                .path = "/v1/identities?" PAGES_LIMIT,
-                                .things = "identities",
-                                .fd = STDOUT_FILENO,
-                                .where = "standard output",
-                                .patient = true,
-                                .add = add_missing,
-                                .context = &missing};
-    if (import->unread > 0 || import->reader.seen.count == 0) {
-        say("no user was disabled: %s",
-            import->unread > 0 ? "the refused lines could be about any user" : "the file contains no users");
-        return EXIT_REFUSED;
-    }
-    enum exits outcome = pages_write(&pages);
-    if (outcome == EXIT_DONE && missing.count > 0) {
-        tell(import, &missing);
-        if (import->api.args->yes && !import->api.args->dry_run) {
-            outcome = disable(import, &missing);
-        } else {
-            say("no user was disabled; add --yes to disable these users");
-            outcome = import->api.args->dry_run ? EXIT_DONE : EXIT_REFUSED;
-        }
-    }
-    noted_say(&missing.refused, "these users stay enabled, because their lines were refused",
-              "disable those who have left with herald user disable LOGIN");
-    buf_free(&missing.people);
     return outcome;
 }

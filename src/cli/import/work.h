@@ -6,7 +6,7 @@
 //   apply_plan.c                        calls line_plan, and starts the requests for the result
 //   reassign.c                          replaces an account
 //   finish.c                            ends a record
-//   groups.c, update.c                  adds users to groups; removes and disables users after the last record
+//   groups.c, update.c, missing.c       adds users to groups; removes and disables users after the last record
 //   turns.c                             keeps records that depend on each other in the order of the file
 //   send_step.c                         builds and sends the requests
 //   report.c                            prints messages and totals
@@ -70,6 +70,8 @@ struct import {
     struct list_doubt new_uuid, new_sub; // new accounts that do not keep their entryUUID or sub
     struct list_doubt kept_attributes;   // lines to which LIST_ATTRIBUTES_KEPT applies
     struct list_doubt disabled, locked;  // accepted lines that leave their accounts disabled
+    struct buf refused_logins;           // --disable-missing: the NUL-terminated logins of refused lines
+    struct noted unmatched;              // --disable-missing: refused lines that have no account
     struct buf leavers;                  // the logins that this run has disabled, as shell words
     bool incomplete;                     // a group could not be changed as the file asks
     bool refused_earlier;                // lines were rejected before the import resumed
@@ -93,7 +95,7 @@ void work_ask(struct import *import, struct slot *slot, const char *method, cons
               unsigned delay_ms);
 // These write slot->change for a step, and return -1 if out of memory.
 int work_write_update(struct slot *slot);
-int work_write_guard(struct slot *slot, struct str address);
+int work_write_guard(struct import *import, struct slot *slot, struct str address);
 int work_write_new_owner(struct slot *slot);
 // Derives the idempotency key from the imported record. If `anew` is true, generates a random key instead.
 void work_make_key(const struct import *import, struct slot *slot, bool anew);
@@ -154,7 +156,7 @@ struct slot *work_slot(struct import *import, uint64_t number);
 bool work_created(const struct slot *slot);                         // a finished record got a new account
 void work_count(struct import_mark *mark, const struct slot *slot); // counts a finished record
 void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why);
-// Reports a line that has another full name than its account. The message ends with `what` and `more`.
+// Reports a line that has another full name, or else address, than its account. The message ends with `what` and `more`.
 void work_say_rename(struct import *import, const struct slot *slot, const char *what, const char *more);
 // Prints "line 7: LOGIN WHAT", however many lines have been reported.
 void work_say_user(struct import *import, const struct slot *slot, const char *what);
@@ -186,5 +188,7 @@ void update_refused(struct import *import, const struct list_record *record);   
 int update_reassigned(struct import *import, const struct list_record *record); // returns -1 if out of memory
 void update_forget(struct import *import);       // frees the recorded memberships
 enum exits update_groups(struct import *import); // call after the whole file is read
-// Implements --disable-missing. Call it after the whole file is read.
-enum exits update_missing(struct import *import);
+
+// missing.c: implements --disable-missing.
+void missing_note_refusal(struct import *import, const struct slot *slot);
+enum exits missing_disable(struct import *import); // call after the whole file is read

@@ -19,6 +19,7 @@
 #include "http/directory/import_update.h"
 #include "http/handlers.h"
 #include "http/step_refusals.h"
+#include "lists/line_remedy.h"
 #include "store/directory/directory.h"
 
 #include <poll.h>
@@ -99,6 +100,7 @@ static bool begin(struct call *call) {
         !import_read_text(call, "encoding", import->encoding) || !take_place(call, import) ||
         !import_read_options(call, &import->options))
         return false;
+    import->options.rules.name_checked = import->preview && strcmp(import->file, LINE_PREVIEW_FILE) == 0;
     import->reader.scanning = import->options.rules.update;
     struct list_source *source = &import->reader.source;
     *source = import_source(import->file, import->encoding, call->request->body);
@@ -405,8 +407,17 @@ static bool decide(struct call *call, const struct account *account) {
     char why[CHANGE_NAME_MAX + sizeof err.text];
     bool taken = import_address_is_taken(store, &import->forecast, change, account, &err);
     import->plan = line_plan(record, account ? &facts : NULL, taken, &import->options.rules);
-    bool predicts = plan->action == LINE_REASSIGN || (plan->action == LINE_CREATE && import->preview);
-    if (plan->refusal == LINE_OTHER_NAME) {
+    bool predicts =
+        plan->other_uuid || plan->action == LINE_REASSIGN || (plan->action == LINE_CREATE && import->preview);
+    const char *reserved =
+        plan->action == LINE_CREATE && !import->reassignment.renamed
+            ? import_check_reserved(store, change, record, import->options.rules.reassign, &import->why)
+            : NULL;
+    if (reserved != NULL) {
+        refuse(import, str_of(reserved));
+    } else if (plan->refusal == LINE_OTHER_OWNER || plan->refusal == LINE_UNCLEAR_OWNER) {
+        refuse(import, str_of(line_remedy_owner(plan, record, &facts, &import->why)));
+    } else if (plan->refusal == LINE_OTHER_NAME) {
         (void)snprintf(why, sizeof why, "the login is already taken by %s",
                        facts.name.len > 0 ? facts.name.ptr : "a user without a full name");
         refuse_with_code(import, str_of(why), "login_taken");

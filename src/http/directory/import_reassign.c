@@ -1,7 +1,10 @@
 // Plans how an import gives a login to another person. See import_reassign.h.
 #include "http/directory/import_reassign.h"
 
+#include "lists/line_remedy.h"
 #include "store/signin/apps.h"
+
+#include <string.h>
 
 static bool is_verified_by_other(struct store *store, const char *fold, const struct account *owner,
                                  struct account *other) {
@@ -30,12 +33,13 @@ int import_check_conflicts(struct store *store, const struct change *change, con
                            struct err *err) {
     struct account account;
     if (change->moved && store_find_uuid(store, &change->uuid, &account, NULL, NULL) == 1)
-        return owner != NULL
-                   ? err_set(err, ERR_EXISTS,
-                             "the account %s has this uuid; leave the uuid empty for a new owner",
-                             account.login)
-                   : err_set(err, ERR_EXISTS, "the account %s has this uuid; it may have been renamed",
-                             account.login);
+        return owner != NULL ? err_set(err, ERR_EXISTS,
+                                       "the account %s has this uuid; leave the uuid empty for a new owner",
+                                       account.login)
+                             : err_set(err, ERR_EXISTS,
+                                       "the account %s has this uuid; it may have been renamed, so correct "
+                                       "the login in the file",
+                                       account.login);
     if (!change->moved && is_verified_by_other(store, change->login.fold, owner, &account))
         return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of the account %s",
                        account.login);
@@ -61,6 +65,26 @@ static bool has_former_owner(struct store *store, const struct list_record *reco
     struct account account;
     return line_former_login(record, 1, &former) == 0 &&
            store_find(store, former.fold, &account, NULL, NULL) == 1 && account.disabled;
+}
+
+static bool was_reassigned(const struct list_record *record, const struct account *holder) {
+    struct login former, login;
+    if (!holder->disabled || login_parse(str_of(holder->login), &login, NULL) != 0) return false;
+    for (unsigned number = 1; number <= LINE_FORMER_MOST; number++)
+        if (line_former_login(record, number, &former) == 0 && strcmp(former.fold, login.fold) == 0)
+            return true;
+    return false;
+}
+
+const char *import_check_reserved(struct store *store, const struct change *change,
+                                  const struct list_record *record, bool reassign, struct buf *out) {
+    struct uuid uuid;
+    struct account holder;
+    if (store_former_owner(store, change->login.fold, &uuid, NULL) != 1 || uuid_equal(&uuid, &change->uuid))
+        return NULL;
+    bool exists = store_find_uuid(store, &uuid, &holder, NULL, NULL) == 1;
+    if (reassign && exists && was_reassigned(record, &holder) && has_former_owner(store, record)) return NULL;
+    return line_remedy_reserved(record, exists ? holder.login : NULL, out);
 }
 
 bool import_release_login(struct store *store, struct import_reassignment *state,

@@ -18,10 +18,15 @@ struct import_reassignment { // Zero it for each line.
 bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
                              const struct change *change, const struct account *owner, struct err *cause);
 
-// Predicts the other conflicts that the store would find when it creates the account. `owner` is the account that gives
-// up the login first, or NULL. Returns -1 and sets `err` for a conflict.
+// Predicts the other conflicts that the store would find when it creates the account. `owner` is the account that has
+// the login now, or NULL. Returns -1 and sets `err` for a conflict.
 int import_check_conflicts(struct store *store, const struct change *change, const struct account *owner,
                            struct err *err);
+
+// Returns the refusal, in `out`, if the login of the new account is reserved and the import will not release it.
+// Otherwise it returns NULL.
+const char *import_check_reserved(struct store *store, const struct change *change,
+                                  const struct list_record *record, bool reassign, struct buf *out);
 
 // Turns `change` into the change that disables and renames `owner`. That change fails if the account is modified in
 // the meantime. Returns -1 and sets `err` on failure.

@@ -78,3 +78,5 @@ int store_token_acts_for(struct store *store, const struct uuid *token, const st
 // Returns 1 and sets *refusal to a static text if they do, 0 if not, and -1 on error.
 int store_login_refusal(struct store *store, const struct login *login, const char **refusal,
                         struct err *err);
+// Finds the account, possibly deleted, for which a case-folded login is reserved. Returns 1, 0 or -1.
+int store_former_owner(struct store *store, const char *fold, struct uuid *owner, struct err *err);

@@ -38,6 +38,13 @@ static int find_former(struct store *store, const char *fold, struct former_logi
     return found;
 }
 
+int store_former_owner(struct store *store, const char *fold, struct uuid *owner, struct err *err) {
+    struct former_login former;
+    int found = find_former(store, fold, &former, err);
+    if (found == 1) *owner = former.account;
+    return found;
+}
+
 enum outcome login_permit(struct store *store, const struct change *change, const struct account *before,
                           struct answer *answer, struct err *err) {
     if (admin_allows(change) || (before != NULL && before->admin && change_is_own(change)))

@@ -46,7 +46,7 @@ const OPTIONS = [
     "Remove them from all other groups",
     "For example, from last year’s class. This includes groups that you added by hand.",
   ],
-  ["enable_listed", "Enable disabled users who are in the file", ""],
+  ["enable_listed", "Enable disabled users who are in the file", "An older list or export may still have users who have left."],
   [
     "reassign",
     "Reassign accounts that belong to another person",

@@ -29,7 +29,7 @@ export async function exportUsers(query) {
     name: (user) => user.name,
     email: (user) => user.email,
     groups: (user) => cell(user.groups || []),
-    disabled: (user) => (user.disabled ? "yes" : "no"),
+    disabled: (user) => (user.disabled ? "yes" : ""),
   };
   if (users.some((user) => user.email_verified)) columns.email_verified = (user) => user.email_verified && "yes";
   if (users.some((user) => user.first_name || user.last_name)) {
@@ -37,12 +37,12 @@ export async function exportUsers(query) {
     columns.last_name = (user) => user.last_name;
   }
   if (users.some((user) => user.expires_at)) columns.account_expires_at = (user) => expiryCell(user.expires_at);
-  // The import of an older node does not know these columns.
-  if (query.hasActivity) {
+  // An older node knows neither the last activity nor the second factors.
+  if (query.hasActivity)
     columns.last_active = (user) => user.last_active ?? (user.not_active_since ? `not since ${user.not_active_since}` : "never");
-    columns.has_password = (user) => (user.has_password ? "yes" : "no");
-    columns.second_factors = (user) => user.second_factors?.join("; ");
-  }
+  // An import recognizes an exported line by this column.
+  columns.has_password = (user) => (user.has_password ? "yes" : "no");
+  if (query.hasActivity) columns.second_factors = (user) => user.second_factors?.join("; ");
   const rows = users.map((user) => Object.values(columns).map((read) => read(user) || ""));
   sheet("people.csv", [Object.keys(columns), ...rows]).click();
   const scope = query.isFiltered || query.criteria.begins ? " It has only the users who match the search and filters." : "";

@@ -108,7 +108,7 @@ def test_addresses_are_verified_unless_they_are_shared_or_the_name_changes(api):
     result = api.load(f"login,email\n{ann},{ann}@a.example\n{twin},{ann}@a.example\n", "verified")
     assert result["made"] == 2 and "shares its e-mail address" in result["notes"][0]["why"]
     assert api.user(ann)["email_verified"] and "email_verified" not in api.user(twin)
-    api.load(f"login,name,email\n{bo},Bo,{bo}@a.example\n{cy},Cy,\n")
+    api.load(f"login,name,email\n{bo},Bo,{bo}@a.example\n{cy},Cy,{cy}@a.example\n")
     text = f"login,name,email\n{bo},Bo,{bo}@a.example\n{cy},Somebody Else,{cy}@a.example\n"
     assert api.load(text, "update", "verified")["updated"] == 2
     assert api.user(bo)["email_verified"] and "email_verified" not in api.user(cy)

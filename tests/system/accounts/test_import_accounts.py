@@ -237,7 +237,8 @@ def test_disabling_the_account_first_forces_a_reassignment_within_a_group(site):
 
 
 def test_an_update_that_changes_the_name_does_not_verify_the_address(site):
-    login = site.add(name="Ida Roth", email="ida@example.org")
+    login = new_name()
+    site.add(login=login, name="Ida Roth", email=f"{login}@example.org")
     text = f"login,name,email\n{login},Ida Kern,{login}@example.org\n"
     refused = site.load(text).stderr
     done = site.load(text, "--update", "--email-verified", "yes")
@@ -250,7 +251,7 @@ def test_an_update_that_changes_the_name_does_not_verify_the_address(site):
 def test_other_renames_are_reported_and_keep_the_password(site):
     group = new_name("class")
     login = site.add([group], name="Ida Roth", email="ida@example.org", password=OLD)
-    done = site.load(f"login,name,email,groups\n{login},Ida Kern,kern@example.org,{group.upper()}\n", "--update")
+    done = site.load(f"login,name,email,groups\n{login},Ida Kern,IDA@example.org,{group.upper()}\n", "--update")
     assert done.returncode == DONE and f'line 2: {login}, "Ida Roth" to "Ida Kern": the full name changes' in done.stderr, done
     assert site.accepts(login, OLD)
 
@@ -350,6 +351,13 @@ def test_the_dry_run_and_the_preview_refuse_the_lines_that_the_import_refuses(si
                 refused |= {line["line"] for line in result["lines"]}
         assert (created, refused) == (2, expected), trial
     assert [bool(site.user(line["login"])) for line in lines[5:]] == [False] * (len(lines) - 6) + [True]
+
+
+@pytest.mark.parametrize("column, value, status", [("password", "short", REFUSED), ("password_hash", "$9$unknown", REFUSED),
+                                                   ("password", "{PLAIN}" + "0123456789abcdef" * 2, DONE)])
+def test_a_dry_run_checks_the_password_of_an_existing_account(site, column, value, status):
+    text = f"login,{column},groups\n{site.add()},{value},\n{site.add()},,{new_name()}\n"
+    assert [site.load(text, "--update", *flags).returncode for flags in (["--dry-run"], [])] == [status] * 2
 
 
 def test_a_dry_run_lists_the_groups_and_a_preview_the_status(site):

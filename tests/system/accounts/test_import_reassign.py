@@ -86,7 +86,7 @@ def test_the_command_names_the_commands_for_an_unclear_line(server, home, disabl
     (home / "a.csv").write_text(f"login,name,groups\n{login},Ivo,{'' if disabled else new_name()}\n")
     why = herald_run(home, "import", home / "a.csv", "--update", HERALD_SERVERS=url(server), HERALD_TOKEN=site.token).stderr
     assert "could mean another person; for the same person, change the full name first with herald user modify" in why
-    assert "--reassign --enable-listed --passwords FILE\n" in why and ("user disable LOGIN" in why) != disabled
+    assert "--reassign --enable-listed --passwords FILE\n" in why and (f"user disable {login};" in why) != disabled
 
 
 def test_a_line_that_cannot_be_created_leaves_the_old_account_alone(site):

@@ -1,7 +1,14 @@
-"""Random lists give the same accounts and groups through `herald import` and through POST /v1/import."""
+"""Random lists and old exports, between renames and deletions, through `herald import` and through POST /v1/import.
 
+Both must give the same accounts. Each is also judged by its accounts before and after, because both could be wrong.
+"""
+
+import copy
+import csv
+import io
 import json
 import re
+from types import SimpleNamespace
 
 import pytest
 from herald_harness import Http, admin, control
@@ -11,11 +18,22 @@ from herald_harness.importer import flags_of
 
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
-KINDS = ["visitor", "admin", "bot", "disabled", "a", "b", "c", "d"]
-OPTIONS = {"update": 0.5, "replace_groups": 0.2, "enable_listed": 0.3, "reassign": 0.4, "allow_self_registered": 0.3,
+PUPILS = ["a", "b", "c", "d", "e", "f"]
+KINDS = ["visitor", "admin", "bot", "disabled", *PUPILS]
+OPTIONS = {"update": 0.7, "replace_groups": 0.2, "enable_listed": 0.3, "reassign": 0.4, "allow_self_registered": 0.3,
            "verified": 0.7}
-COLUMNS = {"name": 0.8, "email": 0.8, "groups": 0.8, "disabled": 0.3, "email_verified": 0.3, "password": 0.3, "status": 0.3,
-           "account_expires_at": 0.5}
+UPDATES = {"update", "replace_groups", "enable_listed", "reassign"}
+COLUMNS = {"name": 0.7, "email": 0.8, "groups": 0.7, "disabled": 0.4, "email_verified": 0.3, "password": 0.4, "status": 0.3,
+           "account_expires_at": 0.6}
+FIELDS = "login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password"
+
+
+def as_csv(lines):
+    out = io.StringIO()
+    writer = csv.DictWriter(out, list(lines[0]) if lines else ["login"])
+    writer.writeheader()
+    writer.writerows(lines)
+    return out.getvalue()
 
 
 class Site:
@@ -27,87 +45,249 @@ class Site:
             self.ask("POST", "/v1/identities", {"login": f"visitor{school}", "name": "Jon Lee", "password": PASSWORD}, token=None)
             for kind, more in ("admin", {"password": PASSWORD}), ("bot", {"bot": True}), ("disabled", {"disabled": True}):
                 self.ask("POST", "/v1/identities", {"login": f"{kind}{school}", "name": "Jon Lee", **more})
+            for kind, more in ("a", {}), ("b", {}), ("c", {}), ("d", {"expires_at": "2998-07-31"}):
+                self.ask("POST", "/v1/identities",
+                         {"login": f"{kind}{school}", "name": "Jon Lee", "email": f"{kind}@a.example", **more})
             assert control(server, command="admin_add", login=f"admin{school}")["ok"]
         self.ask("POST", "/v1/identities", {"login": "head", "password": PASSWORD})
+        self.ask("POST", "/v1/identities", {"login": "robot"})
         assert control(server, command="admin_add", login="head")["ok"]
-        assert herald_run(home, "app", "add", "wiki", "--directory", "--everyone", "--data", server.directory).returncode == DONE
+        for app in ["wiki", "--directory", "--everyone"], ["timetable", "--account", "robot"]:
+            assert herald_run(home, "app", "add", *app, "--data", server.directory).returncode == DONE
 
     def ask(self, method, path, body=None, **credentials):
         with Http(self.server) as http:
             response = http.request(method, path, body, **(credentials or {"token": self.token}))
         assert response.status < 300, response
-        return response.json
+        return response.json if response.body else None
 
-    def by_command(self, text, options, as_user):
-        """Returns the numbers of created and refused lines, and the logins that are reported as enabled."""
-        (self.home / "a.csv").write_text(text)
+    def change(self, login, fields):
+        """Deletes the account if `fields` is None."""
+        uuid = self.ask("GET", f"/v1/identities?login={login}")["uuid"]
+        self.ask("PATCH" if fields else "DELETE", f"/v1/identities/{uuid}", fields)
+
+    def export(self, from_web):
+        """Returns the lines of the command's export, or those that the web UI of release 0.4.0 wrote."""
+        columns = "login,name,email,groups,disabled,account_expires_at,has_password"
+        done = herald_run(self.home, "export", "--format", "csv", *(["--columns", columns] if from_web else []),
+                          HERALD_SERVERS=url(self.server), HERALD_TOKEN=self.token)
+        lines = sorted(csv.DictReader(done.stdout.splitlines()), key=lambda line: line["login"])
+        assert {line.get("disabled", "") for line in lines} <= {"", "yes"}
+        return [line | {"disabled": line["disabled"] or "no"} for line in lines] if from_web else lines
+
+    def by_command(self, lines, options, as_user):
+        (self.home / "a.csv").write_text(as_csv(lines))
         flags = flags_of(options)
         flags += ["--user", "head", "--password", PASSWORD] if as_user else []
-        done = herald_run(self.home, "import", self.home / "a.csv", "--json", *flags, HERALD_SERVERS=url(self.server),
+        done = herald_run(self.home, "import", self.home / "a.csv", *flags, HERALD_SERVERS=url(self.server),
                           HERALD_TOKEN=None if as_user else self.token)
-        print(done.stderr)
-        result = json.loads(done.stdout)
-        return result["created"], result["refused"], set(re.findall(r"(\S+) \w+ disabled, and this import", done.stderr))
+        print(done.stdout, done.stderr)
+        created, refused = re.search(r"(?m)^(?:would create|created) (\d+),.* refused (\d+);", done.stdout).groups()
+        enabled = set(re.findall(r"(\S+) \w+ disabled, and this import", done.stderr))
+        return SimpleNamespace(counts=(int(created), int(refused), enabled), stdout=done.stdout, stderr=done.stderr)
 
-    def by_route(self, text, options, as_user):
+    def by_route(self, lines, options, as_user):
         path = "/v1/import?file=a.csv&codes=true" + "".join(f"&{one}=true" for one in options)
-        created, refused, enabled, after = 0, 0, set(), ""
+        created, refused, notes, after = 0, [], [], ""
         while after is not None:
-            piece = self.ask("POST", path + (after and f"&after={after}"), text.encode(),
+            piece = self.ask("POST", path + (after and f"&after={after}"), as_csv(lines).encode(),
                              **({"user": ("head", PASSWORD)} if as_user else {}))
             print(*piece["lines"], sep="\n")
-            created, refused, after = created + piece["made"], refused + piece["refused"], piece["next"]
-            enabled |= {note["login"] for note in piece["notes"] if note.get("code") == "enabled"}
-        return created, refused, enabled
+            created, notes, after = created + piece["made"], notes + piece["notes"], piece["next"]
+            refused += [line["line"] - 2 for line in piece["lines"]]
+        enabled = {note["login"] for note in notes if note.get("code") == "enabled"}
+        return SimpleNamespace(counts=(created, len(refused), enabled), refused=refused, notes=notes)
 
     def accounts(self):
+        """Returns the accounts by UUID."""
         page = self.ask("GET", "/v1/identities?groups=true&has_password=true&limit=1000")
         assert page["next"] is None
-        fields = ("name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password",
-                  "expires_at")
-        return {one["login"]: [*map(one.get, fields), sorted(one.get("groups", []))] for one in page["identities"]}
+        return {one["uuid"]: {**{field: one.get(field) or "" for field in FIELDS},
+                              "expires_at": one.get("expires_at", "never")[:10],
+                              "groups": {group.lower() for group in one.get("groups", [])}} for one in page["identities"]}
 
     def groups(self):
         return sorted(one["name"] for one in self.ask("GET", "/v1/groups?limit=1000")["groups"])
 
 
-def random_line(random, login, school, accounts):
+def by_login(accounts):
+    return {one["login"]: one for one in accounts.values()}
+
+
+def random_line(random, login, school, account):
     """Each school has few addresses and groups, so that its lines compete for them."""
     first, last = random.choice(NAMES)
-    if login in accounts and accounts[login][0] and random.random() < 0.7:
-        first, last = accounts[login][0].split()
-    return {"login": login, "name": f"{first} {last}" if random.random() < 0.9 else "", "first_name": first, "last_name": last,
-            "email": random.choices([f"{random.choice('pqrsP')}@s{school}.example", "", "invalid"], [16, 3, 1])[0],
+    if account.get("name") and random.random() < 0.6:
+        first, last = account["name"].split()
+    return {"login": login, "name": f"{first} {last}" if random.random() < 0.8 else "", "first_name": first, "last_name": last,
+            "email": random.choices([f"{random.choice('pqrsP')}@s{school}.example", account.get("email", ""), "", "invalid"],
+                                    [16, 6, 3, 1])[0],
             "groups": ";".join(f"{group}{school}" for group in random.sample("wxyzXY", random.randrange(3))),
-            "disabled": random.choice(["", "", "no", "yes"]), "email_verified": random.choice(["", "no", "yes"]),
+            "disabled": random.choice(["", "no", "no", "yes"]), "email_verified": random.choice(["", "no", "yes"]),
             "account_expires_at": random.choices(["", "never", "2020-07-31", "2998-07-31", "2999-07-31T12:00Z", "03/04/2999"],
-                                                 [20, 10, 15, 10, 10, 1])[0],
+                                                 [30, 30, 15, 40, 30, 1])[0],
             "status": random.choice(["", "Member", "Member", "Single-Channel Guest", "Bot", "Deactivated"]),
-            "password": random.choice(["", "", "", PASSWORD])}  # Later lines overtake a line whose password is hashed.
+            # Later lines overtake a line whose password is hashed.
+            "password": random.choices(["", PASSWORD, "short"], [12, 1, 1])[0]}
 
 
 def random_list(random, schools, accounts):
     columns = ["login", *(column for column, share in COLUMNS.items() if random.random() < share)]
     columns += random.choice([[], [], ["first_name", "last_name"]])
-    lines = [random_line(random, f"{kind}{school}", school, accounts) for school in schools for kind in random.sample(KINDS, 6)]
-    if random.random() < 0.3:
+    lines = [random_line(random, f"{kind}{school}", school, accounts.get(f"{kind}{school}", {}))
+             for school in schools for kind in random.sample(KINDS, 8)]
+    for line in lines:  # The command skips such a bot, and the route refuses it. Neither creates an account.
+        if (line["status"], line["password"]) == ("Bot", "short") and "status" in columns:
+            line["password"] = ""
+    if random.random() < 0.2:
         lines.append(random.choice(lines) | random.choice([{}, {"name": "Second Line"}]))
-    heading = ",".join(columns).replace(",name", ",full name")
-    return heading + "\n" + "".join(",".join(line[column] for column in columns) + "\n" for line in lines)
+    return [{"full name" if column == "name" else column: line[column] for column in columns} for line in lines]
 
 
-@pytest.mark.parametrize("rounds", [10, pytest.param(60, marks=pytest.mark.long)])
-def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home, rounds):
-    random, schools, lists = new_dice(), range(4), []
-    one, other = Site(start(), home, schools), Site(start(), home, schools)
-    for _ in range(rounds):
-        # If an earlier list is imported again, the server replays its responses to the command.
-        text = random.choice(lists) if lists and random.random() < 0.2 else random_list(random, schools, one.accounts())
-        lists.append(text)
+def suspicious_list(random, accounts, number):
+    """Each line has one sign of another person and at most one gain, so that no rule hides the lack of another."""
+    lines = []
+    for login, account in sorted(accounts.items()):
+        if login[:-1] not in KINDS:
+            continue
+        name = {"name": random.choice([" ".join(name) for name in NAMES if " ".join(name) != account["name"]])}
+        address, group = {"email": f"{login}@year{number}.example"}, {"groups": f"year{number}"}
+        later = {"account_expires_at": "never"}
+        if account["disabled"]:
+            cells = [name, name | {"disabled": "no"}, address | {"disabled": "no"}]
+        elif account["expires_at"] != "never":
+            cells = [name | later, address | later]
+        else:
+            cells = [name | address, name | group, address | group, name | address | group, {"account_expires_at": "2998-07-31"}]
+        lines.append(dict.fromkeys([*name, *address, *group, *later, "disabled"], "") | {"login": login} | random.choice(cells))
+    return lines
+
+
+def change_by_hand(random, sites, number):
+    pupils = sorted(login for login in by_login(sites[0].accounts()) if login[:-1] in PUPILS)
+    changes = [None, {"login": f"renamed{number}"}, *[{"disabled": True}] * 2, *[{"disabled": False}] * 6]
+    for login, fields in zip(random.sample(pupils, len(pupils)), changes, strict=False):
+        releases = not (fields and "disabled" in fields) and random.random() < 0.6
+        reuses = releases and random.random() < 0.7
+        for site in sites:
+            site.change(login, fields)
+            if releases:
+                site.ask("DELETE", f"/v1/reserved-logins/{login}")
+            if reuses:
+                site.ask("POST", "/v1/identities", {"login": login})
+
+
+def check_access(before, after, lines, options):
+    """No account passes to another person, and no export brings a leaver back."""
+    listed = {line["login"]: line for line in reversed(lines)}
+    exported = any("uuid" in line or "has_password" in line for line in lines)
+    if exported and UPDATES & set(options):
+        assert after.keys() == before.keys(), "an update created an account from an export"
+    for uuid, old in before.items():
+        new, line = after[uuid], listed.get(old["login"], {})
+        if new["login"] != old["login"]:
+            assert "reassign" in options and new["disabled"] and (new["name"], new["groups"]) == (old["name"], old["groups"])
+            continue
+        enabled, other_address = old["disabled"] and not new["disabled"], new["email"].lower() != old["email"].lower()
+        gains = enabled or new["groups"] - old["groups"] or new["expires_at"] > old["expires_at"]
+        if new["name"] != old["name"]:
+            assert not old["disabled"], f"a leaver was renamed: {old} {new}"
+            assert not old["name"] or not (gains or other_address), f"a new name brought more: {old} {new}"
+        if old["email"] and other_address and not any(map(line.get, ("name", "full name", "first_name"))):
+            assert not gains, f"a new address brought access: {old} {new}"
+        assert not (enabled and exported) or "enable_listed" in options, f"an export enabled {old}"
+        if line.get("uuid", uuid) != uuid and UPDATES & set(options):
+            assert new == old, "the export of another account took effect"
+
+
+def check_dry_run(before, after, dry):
+    """Carries out the printed lines on a copy of the accounts."""
+    expected, actual = copy.deepcopy(by_login(before)), by_login(after)
+    reassigned = re.findall(r"would be disabled and renamed to ((\S+)\.former\d+)", dry.stderr)
+    for former, login in reassigned:
+        address = {} if actual[former]["email"] else {"email": "", "email_verified": ""}
+        expected[former] = expected.pop(login) | {"login": former, "disabled": True} | address
+    for verb, login, rest in re.findall(r"(?m)^(create|change|join|leave|disable) +(\S+) *(.*)", dry.stdout):
+        if verb == "create" or login not in expected:
+            assert login in actual and rest.startswith(actual[login]["name"]), f"the dry run promised {login}"
+            expected[login] = actual[login] | {"groups": set(), "disabled": "(disabled)" in rest or ""}
+        elif verb == "change":
+            fields = {field: value or "" for field, value in json.loads(rest[rest.index("{"):]).items()}
+            expected[login] |= ({"email_verified": ""} if "email" in fields else {}) | fields
+            expected[login]["expires_at"] = expected[login]["expires_at"][:10] or "never"
+            if "name" in fields:  # The parts of the old name go with it.
+                expected[login] |= {part: fields.get(part, "") for part in ("first_name", "last_name")}
+        elif verb == "disable":
+            expected[login]["disabled"] = True
+        else:
+            (set.add if verb == "join" else set.remove)(expected[login]["groups"], rest.lower())
+    assert actual == expected, "the import differs from its dry run"
+
+
+def check_preview(before, after, preview):
+    """The notes announce exactly the changes of existing accounts."""
+    reassigned = sum(after[uuid]["login"] != old["login"] for uuid, old in before.items())
+    assert len(after) - len(before) == preview.counts[0] + reassigned, "the import differs from its preview"
+    for uuid, old in before.items():
+        new, notes = after[uuid], "; ".join(note["why"] for note in preview.notes if note["login"] == old["login"])
+        changed = {field for field in old if old[field] != new[field]}
+        assert ("passes to a new owner" in notes) == ("login" in changed)
+        announcements = {f'to "{new["name"]}", and': "name" in changed, "expiry date changes": "expires_at" in changed,
+                         f"address becomes {new['email']}": changed & {"email", "email_verified"},
+                         "the account is ": "disabled" in changed, "gets new groups": new["groups"] - old["groups"],
+                         "leaves ": old["groups"] - new["groups"]}
+        for text, happened in announcements.items():
+            assert "login" in changed or (text in notes) == bool(happened), (text, notes, old, new)
+
+
+def check_missing(before, after, lines, refused):
+    """Returns the logins that --disable-missing has disabled."""
+    listed = {line["login"] for line in lines}
+    missing = {uuid for uuid, old in before.items() if old["login"] not in listed and not old["disabled"]}
+    disabled = {uuid for uuid in missing if after[uuid]["disabled"]}
+    people = {uuid for uuid in missing if not (before[uuid]["admin"] or before[uuid]["bot"] or before[uuid]["login"] == "robot")}
+    if any(lines[index]["login"] not in by_login(after) for index in refused):
+        assert not disabled, "a refused line without an account did not stop --disable-missing"
+    assert disabled == people or (refused and not disabled), "--disable-missing disabled the wrong users"
+    return [before[uuid]["login"] for uuid in disabled]
+
+
+@pytest.mark.parametrize("rounds, seed", [(12, 1), pytest.param(36, None, marks=pytest.mark.long)])
+def test_both_importers_keep_the_rules_and_do_what_they_predict(start, home, rounds, seed):
+    random, schools, lists, exports = new_dice(seed), range(4), [], []
+    one, other = sites = [Site(start(password_min=8), home, schools) for _ in range(2)]
+    for number in range(rounds):
+        if number % 4 == 1:
+            exports.append([site.export(from_web=number % 8 == 5) for site in sites])
+        change_by_hand(random, sites, number)
+        before = [site.accounts() for site in sites]
         options, as_user = [option for option, share in OPTIONS.items() if random.random() < share], random.random() < 0.3
-        print(f"--- {options}, {as_user=}\n{text}")
-        predicted = [way(text, [*options, "preview"], as_user) for way in (one.by_command, other.by_route)]
-        counts = [way(text, options, as_user) for way in (one.by_command, other.by_route)]
-        assert one.accounts() == other.accounts()
+        if number % 12 in (3, 7):
+            files, options = exports[-1], ["update"]
+        elif number % 12 == 11:
+            files = random.choice(exports)
+        elif number % 4 == 2:
+            files, options = [suspicious_list(random, by_login(before[0]), number)] * 2, sorted({*options, "update"})
+        else:
+            # If an earlier list is imported again, the server replays its responses to the command.
+            repeats = lists and random.random() < 0.2
+            lists.append(random.choice(lists[-3:]) if repeats else random_list(random, schools, by_login(before[0])))
+            files = [lists[-1]] * 2
+        missing = ["disable_missing", "yes"] if number % 12 in (4, 8, 9, 11) else []
+        if number % 12 == 8:  # The admin removes the lines that a preview has refused.
+            refused = other.by_route(files[1], [*options, "preview"], as_user).refused
+            files = [[line for index, line in enumerate(lines) if index not in refused] for lines in files]
+        print(f"--- {options + missing}, {as_user=}\n{as_csv(files[0])}")
+
+        dry, done = [one.by_command(files[0], options + missing + more, as_user) for more in (["preview"], [])]
+        preview, result = [other.by_route(files[1], options + more, as_user) for more in (["preview"], [])]
+        after = [site.accounts() for site in sites]
+        for states in zip(before, after, files, strict=True):
+            check_access(*states, options)
+        check_dry_run(before[0], after[0], dry)
+        check_preview(before[1], after[1], preview)
+        assert dry.counts == done.counts == preview.counts == result.counts and preview.refused == result.refused
+        for login in check_missing(before[0], after[0], files[0], result.refused) if missing else []:
+            other.change(login, {"disabled": True})  # The route lacks that option.
+        assert by_login(after[0]) == by_login(other.accounts())
         assert one.groups() == other.groups()
-        assert counts[0] == counts[1] and predicted == counts

@@ -101,9 +101,8 @@ def test_an_address_that_the_account_already_holds_needs_the_flag_too(site, way)
     site.local("app", "add", "wiki", "--redirect", "https://wiki.example.org/", "--everyone")
     options = "--update", "--email-verified=yes"
     assert site.refusals(way, "login,email\neve,\n", *options) == []
-    # An update that changes the full name stores the address without verifying it.
-    text = "login,name,email\neve,Eve English,eve@example.org\n"
-    assert site.command(text, *options).returncode == DONE and site.user("eve")["email"] == "eve@example.org"
+    text = "login,name,email\neve,Eve Eng,eve@example.org\n"
+    assert site.command(text, "--update").returncode == DONE and site.user("eve")["email"] == "eve@example.org"
     for more in (["--dry-run"], []):
         refusal, = site.refusals(way, text, *options, *more)
         assert "wiki would trust its verified address" in refusal

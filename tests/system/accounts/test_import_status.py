@@ -78,7 +78,7 @@ def test_the_yearly_import_of_the_manual(start, home, tmp_path, monkeypatch):
     assert "Jade Moe" in (tmp_path / "jm-sheet.csv").read_text()
 
 
-def test_every_account_that_an_older_export_enables_is_named(importer):
+def test_every_account_that_a_list_enables_is_named(importer):
     leavers, colleague = [importer.add(disabled=True) for _ in range(22)], importer.add()
     text = "login,disabled\n" + "".join(f"{login},no\n" for login in [colleague, *leavers])
     for preview in ["preview"], []:
@@ -125,6 +125,19 @@ def test_slacks_guests_are_created_disabled_and_its_bots_are_left_out(importer, 
         assert "stay" not in importer.report(text, *options, name=name)
         assert [importer.user(login).get("disabled") for login in (member, single, multi)] == [None, True, None]
     assert not any(map(importer.user, [*bots, "USLACKBOT"]))
+
+
+def test_mattermosts_guests_are_created_disabled(importer):
+    member, guest, admitted = logins = [new_name() for _ in range(3)]
+    lines = [json.dumps({"type": "user", "user": {"username": login, "roles": roles, "delete_at": 0}}) + "\n"
+             for login, roles in zip(logins, ["system_admin system_user", "system_guest", "system_guest"], strict=True)]
+    text = '{"type":"version","version":1}\n' + "".join(lines[:2])
+    for preview in ["preview"], []:
+        report = importer.report(text, *preview, name="export.jsonl")
+        assert re.findall(r"(\S+) is a guest and is created disabled", report) == [guest] and "roles" not in report
+    importer.report(text, *YEARLY, name="export.jsonl")
+    importer.report(lines[2], name="export.jsonl", columns="status=")
+    assert [importer.user(login).get("disabled") for login in (member, guest, admitted)] == [None, True, None]
 
 
 def test_a_guest_whom_the_file_also_blocks_is_disabled(importer):

@@ -92,6 +92,10 @@ def test_the_import_names_whom_it_enables_or_disables_and_the_export_has_the_dat
     eventually(lambda: saved.exists() and saved.stat().st_size > 0, "the file is saved")
     dates = {row["login"]: row["account_expires_at"] for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines())}
     assert [dates[login] for login in ("lea", "gus", "old")] == ["", "2999-07-31", "2020-07-31"]
+    assert {row["disabled"] for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines())} == {"", "yes"}
+    ask(server, "DELETE", f"/v1/identities/{user(server, 'lea')['uuid']}")
+    refused, = ask(server, "POST", "/v1/import?update=true&preview=true", saved.read_bytes())["lines"]
+    assert refused["login"] == "lea" and "comes from an export" in refused["why"]
 
 
 def test_the_import_asks_which_of_several_columns_is_the_username(window, tmp_path):

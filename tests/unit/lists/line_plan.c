@@ -1,5 +1,6 @@
 // The rules of an import: what one line does to an account.
 #include "lists/line_forecast.h"
+#include "lists/line_gate.h"
 #include "wire/change.h"
 
 #include <setjmp.h>
@@ -88,7 +89,7 @@ static void an_update_sets_the_cells_that_differ_and_are_not_empty(void **state)
     (void)state;
     assert_int_equal(plan(JON, UPDATE).action, LINE_KEEP);
     assert_int_equal(plan(",,,,,", UPDATE).action, LINE_KEEP);
-    assert_int_equal(plan(JADE, UPDATE).sets, CHANGE_SETS_NAME | CHANGE_SETS_EMAIL);
+    assert_int_equal(plan(JADE, UPDATE | NAMELESS).sets, CHANGE_SETS_NAME | CHANGE_SETS_EMAIL);
     assert_int_equal(plan("Jade Lin,jade@x.example,yes,,,", UPDATE | NAMES_ONLY).sets, CHANGE_SETS_NAME);
     struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE),
                      new_name = plan("Jonas Li,,,,Jonas,", UPDATE);
@@ -119,7 +120,7 @@ static void another_person_needs_a_reassignment(void **state) {
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(plan(cases[i].cells, cases[i].facts | UPDATE).refusal, LINE_OTHER_OWNER);
         assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN).action, LINE_REASSIGN);
-        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN | ADMIN).refusal, LINE_ADMIN_OWNER);
+        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN | ADMIN).refusal, LINE_OTHER_OWNER);
     }
     assert_false(plan(JADE, REASSIGN | NEW_GROUP).frees_address);
     assert_true(plan("Jade Lin,JON@x.example,,,,", REASSIGN | DISABLED | NEW_GROUP).frees_address);
@@ -132,6 +133,41 @@ static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
     assert_int_equal(plan(RENAMED, REASSIGN).action, LINE_UPDATE);
     assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).action, LINE_KEEP);
     assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
+}
+
+static void another_address_needs_the_same_name(void **state) {
+    (void)state;
+    assert_int_equal(plan(JADE, REASSIGN).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan("Jade Lin,jade@x.example,yes,,,", UPDATE).sets, CHANGE_SETS_DISABLED);
+    assert_int_equal(plan(",jade@x.example,,,,", UPDATE).action, LINE_UPDATE);
+    assert_int_equal(plan(",jade@x.example,,,,", REASSIGN | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan(",jade@x.example,,,,", ENABLE | DISABLED).refusal, LINE_UNCLEAR_OWNER);
+    assert_int_equal(plan(MOVED, ENABLE | DISABLED | NEW_GROUP).action, LINE_UPDATE);
+}
+
+static void the_gate_refuses_plans_that_no_line_should_cause(void **state) {
+    (void)state;
+    const struct line_options update = {.update = true};
+    struct line_plan made = plan(RENAMED, UPDATE);
+    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_UPDATE);
+    assert_int_equal(line_gate(&made, &record, &account, &(struct line_options){0}).action, LINE_REFUSE);
+    made.sets |= CHANGE_SETS_SECRET;
+    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_REFUSE);
+    made = (struct line_plan){.action = LINE_UPDATE, .renames = true, .verifies = true};
+    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_REFUSE);
+    made = (struct line_plan){.action = LINE_UPDATE, .renames = true, .enables = true};
+    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_REFUSE);
+}
+
+static void an_export_does_not_extend_an_account_that_has_just_expired(void **state) {
+    (void)state;
+    struct line_options options = {.importer = IMPORTER_ADMIN, .update = true};
+    (void)plan(JON, EXPIRED);
+    account.expires_ms = 1;
+    record.exported = record.has_expiry = true;
+    assert_int_equal(line_plan(&record, &account, false, &options).action, LINE_REFUSE);
+    options.enable_listed = true;
+    assert_true(line_plan(&record, &account, false, &options).extends);
 }
 
 static void only_an_enabled_account_gets_its_first_full_name(void **state) {
@@ -173,7 +209,7 @@ static void a_cell_overrides_the_option_to_verify(void **state) {
     assert_false(plan("Jon Lee,jon@x.example,,no,,", ABSENT | VERIFY).verifies);
     assert_int_equal(plan("Jon Lee,jon@x.example,,no,,", UPDATE | VERIFIED).action, LINE_KEEP);
     assert_int_equal(plan(JON, UPDATE | VERIFY | VERIFIED).action, LINE_KEEP);
-    assert_true(plan("Jade Lin,jade@x.example,,yes,,", UPDATE | VERIFY).unverified);
+    assert_true(plan("Jade Lin,jon@x.example,,yes,,", UPDATE | VERIFY).unverified);
 }
 
 static void a_shared_address_stays_unverified_unless_the_file_insists(void **state) {
@@ -231,6 +267,9 @@ int main(void) {
         cmocka_unit_test(an_account_is_enabled_only_on_request),
         cmocka_unit_test(another_person_needs_a_reassignment),
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
+        cmocka_unit_test(another_address_needs_the_same_name),
+        cmocka_unit_test(the_gate_refuses_plans_that_no_line_should_cause),
+        cmocka_unit_test(an_export_does_not_extend_an_account_that_has_just_expired),
         cmocka_unit_test(only_an_enabled_account_gets_its_first_full_name),
         cmocka_unit_test(a_disabled_account_is_not_renamed_even_if_the_line_has_its_address),
         cmocka_unit_test(an_account_has_expired_even_before_the_server_disables_it),

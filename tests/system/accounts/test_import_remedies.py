@@ -1,0 +1,165 @@
+"""Each refusal in the years of a school says what to type next, and that works. All names are invented."""
+
+import csv
+import json
+import re
+import shlex
+
+import pytest
+from herald_harness import Server, new_name
+from herald_harness.command import DONE, herald_run
+from herald_harness.importer import Importer
+
+PASSWORD = "a long password"
+YEARLY = "verified", "replace_groups", "enable_listed"
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    """Has an application, so that former logins are reserved."""
+    server = Server(tmp_path_factory.mktemp("remedies") / "data")
+    home = tmp_path_factory.mktemp("home")
+    added = herald_run(home, "app", "add", "wiki", "--directory", "--everyone", "--data", server.directory)
+    assert added.returncode == DONE, added
+    yield server
+    server.finish()
+
+
+@pytest.fixture(params=["command", "http"])
+def site(request, server, home, tmp_path):
+    return Importer(request.param, server, home, tmp_path)
+
+
+def run(site, *words):
+    done = herald_run(site.home, *words[:2], "--data", site.server.directory, *words[2:])
+    assert done.returncode == DONE, done
+    return done.stdout
+
+
+def paste(site, report, command):
+    run(site, *shlex.split(re.search(f"herald ({command} [^;\n]*)", report)[1]))
+
+
+def refusal(site, login, text, *options, **more):
+    """Returns the report, after it has checked that the dry run agrees and that the account stays as it is."""
+    before = site.user(login)
+    predicted, report = site.report(text, *options, "preview", **more), site.report(text, *options, **more)
+    assert predicted == report and site.user(login) == before
+    return report
+
+
+def pupil(site, **fields):
+    return site.add(name="Jon Lee", email=f"{new_name()}@example.org", email_verified=True, password=PASSWORD, **fields)
+
+
+@pytest.mark.parametrize("name, group, disabled, prefix", [
+    ("Jon O'Neil $HOME", "", False, ""), ("Jon Berg", "8b", False, "-"), ("Jon Berg", "8b", True, ""), ("", "8b", True, "")],
+    ids=["marriage", "marriage and new class", "returning pupil", "list without names"])
+def test_the_same_person_keeps_the_account(site, name, group, disabled, prefix):
+    login, address = pupil(site, login=prefix + new_name(), disabled=disabled), f"{new_name()}@example.org"
+    text = f"login,name,email,groups\n{login},{name},{address},{group}\n"
+    paste(site, refusal(site, login, text, *YEARLY), "user modify")
+    site.report(text, *YEARLY)
+    user = site.user(login)
+    assert (user["name"], user["email"], user["email_verified"]) == (name or "Jon Lee", address, True)
+    assert user.get("groups", [""]) == [group] and site.signs_in(login, PASSWORD)
+
+
+@pytest.mark.parametrize("name, group", [("Jade Lin", ""), ("", "5b")])
+def test_another_person_gets_a_new_account(site, name, group):
+    login, address = pupil(site), f"{new_name()}@example.org"
+    uuid, text = site.user(login)["uuid"], f"login,name,email,groups\n{login},{{}},{address},{group}\n"
+    report = refusal(site, login, text.format(name), *YEARLY, "reassign")
+    assert "--reassign --enable-listed" in report and ("add the full name" in report) == (not name)
+    paste(site, report, "user disable")
+    site.report(text.format("Jade Lin"), "reassign", "enable_listed")
+    assert site.user(f"{login}.former1")["uuid"] == uuid and site.user(login)["email"] == address
+    assert not site.signs_in(login, PASSWORD)
+
+
+def test_only_the_commands_preview_may_omit_the_name(server, home, tmp_path):
+    site = Importer("http", server, home, tmp_path)
+    line = json.dumps({"login": pupil(site), "email": "jade@example.org", "groups": ["5b"]})
+    for name, options, refused in ("line.jsonl", ["preview"], False), ("a.jsonl", ["preview"], True), ("line.jsonl", [], True):
+        assert ("another person" in site.report(line, "update", *options, name=name)) == refused
+
+
+@pytest.mark.parametrize("deleted", [False, True])
+def test_a_reserved_login_is_refused_with_its_owner(site, deleted):
+    login, present = pupil(site), new_name()
+    site.add(login=f"{login}.former1", disabled=True)  # An earlier reassignment does not release the login again.
+    run(site, "user", *(["delete", login] if deleted else ["modify", login, "--login", present]))
+    text = f"login,name\n{login},Jon Lee\n"
+    for options in [], ["reassign"]:
+        report = refusal(site, login, text, *options)
+        assert ("a deleted user" if deleted else f"who is now {present};") in report
+    paste(site, report, "app release")
+    assert site.report(text) == "" and site.user(login)
+
+
+def export(site, form, logins):
+    """Returns the file's name, its text and the value of --columns."""
+    if form == "JSON":
+        return "a.jsonl", "".join(json.dumps(site.user(login)) + "\n" for login in logins), ""
+    if form == "API":
+        return "a.json", json.dumps([{"login": login, "disabled": False, "has_password": False} for login in logins]), ""
+    if form == "web UI of 0.4.0":
+        return "a.csv", "login,name,disabled,last_active,has_password,second_factors\n" + "".join(
+            f"{login},Jon Lee,no,never,no,\n" for login in logins), ""
+    lines = run(site, "user", "export", "--format", "csv").splitlines()
+    rows = [row for row in csv.reader(lines) if row[0] in ("login", *logins)]
+    if form == "CSV":
+        return "a.csv", "".join(",".join(row) + "\n" for row in rows), ""
+    text = re.sub(r"\d{4}-\d\d-\d\dT[^;]*Z", "31.01.2026 08:00", "".join(";".join(row) + "\r\n" for row in rows))
+    return "a.csv", "\ufeff" + text, re.search(r"--columns (\S+)", site.report(text, "update"))[1]
+
+
+@pytest.mark.parametrize("form", ["CSV", "JSON", "API", "web UI of 0.4.0", "spreadsheet"])
+def test_an_old_export_brings_no_leaver_back(site, form):
+    deleted, disabled = pupil(site), pupil(site)
+    name, text, columns = export(site, form, [deleted, disabled])
+    run(site, "user", "delete", deleted)
+    run(site, "app", "release", deleted)
+    site.modify(disabled, disabled=True)
+    report = refusal(site, disabled, text, "update", name=name, columns=columns)
+    assert "comes from an export" in report and "without --update" in report and re.search("stays? disabled", report)
+    site.report(text, "enable_listed", "reassign", name=name, columns=columns)
+    assert not site.user(deleted) and site.signs_in(disabled, PASSWORD)
+    site.report(text, name=name, columns=columns)
+    assert site.user(deleted)
+
+
+def test_a_line_that_the_admin_adds_to_an_export_creates_an_account(site):
+    login = new_name()
+    site.report(f"login,uuid,created_at,modified_at,created_from,has_password\n{login},,2026-01-31 08:00,,,\n", "update")
+    assert site.user(login)
+
+
+@pytest.mark.parametrize("successor", ["Jon Lee", "Jade Lin"])
+def test_an_old_export_leaves_the_next_owner_of_a_login_alone(site, successor):
+    login = pupil(site)
+    run(site, "group", "add", new_name(), login)
+    _, text, _ = export(site, "CSV", [login])
+    run(site, "user", "modify", login, "--login", new_name())
+    run(site, "app", "release", login)
+    site.add(login=login, name=successor)
+    assert "no longer has this login" in refusal(site, login, text, "reassign")
+    if successor == "Jon Lee":
+        assert all("has this uuid" in site.report(text, *more) for more in (["preview"], [])) and "groups" not in site.user(login)
+    assert site.way == "http" or "match no account" in site.report(text, "update", "disable_missing", "preview")
+
+
+def test_an_old_export_does_not_undo_a_marriage(site):
+    login = pupil(site)
+    _, text, _ = export(site, "CSV", [login])
+    site.modify(login, name="Jon Berg", email="berg@example.org")
+    assert "export the users again" in refusal(site, login, text, "reassign")
+
+
+def test_a_line_that_was_refused_before_an_interruption_stops_the_disabling(start, home, tmp_path):
+    site = Importer("command", start(), home, tmp_path)
+    missing, options = [site.add() for _ in range(12)], ("update", "disable_missing", "yes")
+    assert "to resume" in site.report('login\nann\ntwo words\n"' + "x" * 20000, *options)
+    for cause in "could be about any user; correct", "match no account and could be about any user: two words; correct":
+        assert cause in site.report("login\nann\ntwo words\n", *options) and "disabled" not in site.user(missing[0])
+    assert ", ".join(missing) in site.report("login\nann\n", *options) and site.user(missing[0])["disabled"]
