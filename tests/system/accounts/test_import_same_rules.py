@@ -253,7 +253,7 @@ def check_missing(before, after, lines, refused):
 
 
 @pytest.mark.parametrize("rounds, seed", [(12, 1), pytest.param(36, None, marks=pytest.mark.long)])
-def test_both_importers_keep_the_rules_and_do_what_they_predict(start, home, rounds, seed):
+def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home, rounds, seed):
     random, schools, lists, exports = new_dice(seed), range(4), [], []
     one, other = sites = [Site(start(password_min=8), home, schools) for _ in range(2)]
     for number in range(rounds):
