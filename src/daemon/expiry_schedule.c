@@ -18,6 +18,7 @@
 #define RETRY_MS 5000u   // the pause after a failed write
 #define WARN_MS  600000u // the pause between warnings
 #define PEERS_MS 10000u  // how long blocking waits for the time of the other nodes
+#define BLOCK_MS 60000   // how often the time is saved while an account is only blocked
 #define ROUND    64u     // rule 5
 
 struct expiry_schedule {
@@ -34,6 +35,7 @@ struct expiry_schedule {
     int64_t jumped_ms;  // the reading at which the current wait began, or 0
     int64_t lead_ms;    // how far this node's clock is ahead of the confirmed time
     int64_t saved_ms;
+    bool save_failed;
     bool peers_agree;    // The other nodes confirmed this node's clock when they last responded.
     bool jump_confirmed; // They have confirmed the current jump, or this is a single server.
     bool ever_confirmed; // They have confirmed `trusted_ms` since the start, so a slow peer cannot lower it.
@@ -110,23 +112,38 @@ static void load_time(struct expiry_schedule *schedule) {
     buf_free(&text);
 }
 
+// While the clock is in doubt, only the time of rule 6 advances.
+static int64_t time_to_save(const struct expiry_schedule *schedule) {
+    int64_t counted_ms = (int64_t)clock_monotonic_ms() + schedule->blocking_offset_ms;
+    return schedule->jumped_ms != 0 && counted_ms > schedule->trusted_ms ? counted_ms : schedule->trusted_ms;
+}
+
+// Only the saved time keeps an overdue account blocked if the next run begins with a doubtful clock.
+static int64_t save_interval(const struct expiry_schedule *schedule) {
+    if (!blocked_any_overdue()) return SAVE_MS;
+    return expiry_has_passed(schedule->next_ms, schedule->saved_ms) ? BLOCK_MS : 1;
+}
+
 // Rule 4. It writes if the saved time is at least `age_ms` off. The main thread must not wait for a sync.
 static void save_time(struct expiry_schedule *schedule, int64_t age_ms) {
     char text[CLOCK_RFC3339_SIZE], temporary[ATOMIC_FILE_PATH + sizeof ".new"];
     struct atomic_file file;
     struct err err;
-    int64_t time_ms = schedule->trusted_ms;
+    int64_t time_ms = time_to_save(schedule);
     if (!keeps_time(schedule) || llabs(time_ms - schedule->saved_ms) < age_ms) return;
     schedule->saved_ms = time_ms;
     clock_rfc3339(time_ms, text);
     (void)snprintf(temporary, sizeof temporary, "%s.new", schedule->path);
-    if (atomic_file_begin(&file, schedule->path, temporary, &err) == 0) {
+    int status = atomic_file_begin(&file, schedule->path, temporary, &err);
+    if (status == 0) {
         file.hasty = true;
         atomic_file_piece(&file, str_of(text));
-        if (atomic_file_commit(&file, &err) == 0) return;
+        status = atomic_file_commit(&file, &err);
     }
-    log_warn(L_MSG("cannot save the time, so the next start may misjudge whether the clock has jumped"),
-             L_STR("why", err.text));
+    if (status != 0 && !schedule->save_failed)
+        log_warn(L_MSG("cannot save the time, so the next start may misjudge whether the clock has jumped"),
+                 L_STR("why", err.text));
+    schedule->save_failed = status != 0;
 }
 
 // Rule 6. A node without quorum never gets the peers' time, so it eventually relies on its own clock.
@@ -265,7 +282,7 @@ void expiry_schedule_tick(struct expiry_schedule *schedule) {
     watch_clock(schedule, now_ms, peers_ms);
     block_due(schedule, now_ms, peers_ms);
     int64_t until_ms = choose_time(schedule, now_ms, peers_ms);
-    save_time(schedule, SAVE_MS);
+    save_time(schedule, save_interval(schedule));
     if (expiry_has_passed(schedule->next_ms, until_ms) && schedule->outstanding == 0 &&
         clock_monotonic_ms() >= schedule->retry_ms)
         disable_due(schedule, until_ms);

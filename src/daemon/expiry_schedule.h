@@ -10,8 +10,9 @@
 //     can be idle for weeks. A stop of more than a week looks like a jump.
 //  5. A few changes are outstanding at a time, so that other writes take turns with them.
 //  6. Every node blocks expired accounts without a write (auth/blocked.h). Rule 2 applies while the other nodes respond.
-//     While its clock is in doubt, a node counts on from the last good time with the monotonic clock, so that a jump
-//     neither blocks an account early nor spares an account.
+//     While its clock is in doubt, a node counts on from the last good time with the monotonic clock, so that a jump ahead
+//     neither blocks an account early nor spares an account. `last_running` gets that time too, and gets it every minute
+//     while an account is overdue. A clock that is set back lifts the blocking, because that may be a correction.
 #pragma once
 
 #include "cluster/members/member.h"

@@ -142,6 +142,24 @@ def test_a_server_that_starts_on_a_full_disk_admits_no_expired_account(start, cl
     assert not is_admitted(site, leaver) and is_admitted(site, stayer) and not is_disabled(site, leaver)
 
 
+@pytest.mark.parametrize("end", ["kill", "stop"])
+def test_a_blocked_account_stays_blocked_after_a_restart_with_a_doubtful_clock(start, clock, tmp_path, end):
+    options, saved = {"data": tmp_path / "data", "env": clock.env}, tmp_path / "data/last_running"
+    site = Site(start(**options))
+    stayer = site.add_user(expires_at=after(DAY))
+    eventually(saved.exists, "the server saves the time")
+    clock.jump(MONTH)
+    await_delay(site, "the clock jumped")
+    date = after(1)
+    leaver = site.add_user(expires_at=date)
+    await_blocked(site, leaver)
+    if end == "kill":
+        eventually(lambda: saved.read_text() >= date, "the server saves the time of the blocking")
+    getattr(site.server, end)()
+    site = site.at(start(**options))
+    assert not is_admitted(site, leaver) and is_admitted(site, stayer) and not is_disabled(site, leaver)
+
+
 def test_a_blocked_account_writes_nothing_and_gets_no_notification(start, clock, tmp_path):
     """After a jump of the clock, the server disables nobody for an hour, but it stores other changes."""
     smtp, push = start.keep(MailServer(tmp_path)), start.keep(PushService())
