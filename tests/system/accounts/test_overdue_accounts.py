@@ -1,9 +1,11 @@
 """An expired account is blocked while the server cannot disable it, and a wrong clock blocks nobody."""
 
 import signal
+from functools import partial
 
 import pytest
 from herald_harness import eventually, forward, new_name, new_secret
+from herald_harness.clock import patience, set_patience
 from herald_harness.cluster import needs_etcd
 from herald_harness.directory import BASE, OPTIONS, PEOPLE, Ldap, user_dn
 from herald_harness.expiry import after, await_delay, await_disabled, delay_of, is_disabled, path_of
@@ -225,7 +227,10 @@ def pair(start, tmp_path):
 
 @needs_etcd
 @pytest.mark.long
-def test_an_account_expires_without_quorum_also_after_a_restart_and_its_logouts_follow(start, pair):
+def test_an_account_expires_without_quorum_also_after_a_restart_and_its_logouts_follow(start, pair, request):
+    # Without quorum, the refusal of a password can take longer than the default deadline.
+    request.addfinalizer(partial(set_patience, patience()))
+    set_patience(60)
     site = pair.site
     receiver, leaver, stayer = add_guests(start, site)
     leaver.expect_access(True)
