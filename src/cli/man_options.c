@@ -94,19 +94,20 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_update] =
         "This needs an admin. Passwords do not change, and an empty cell changes nothing. A disabled user is "
         "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
-        "file lists only for other users. Groups that the file does not mention are not changed.",
+        "file lists only for other users. Groups that the file does not mention are not changed. An exported "
+        "line creates no account, and enables one only with --enable-listed.",
     [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled or as guests stay disabled.",
     [CLI_OPTION_reassign] =
         "This accepts lines that seem to give an account to another person. Such a line changes the name, "
         "changes the e-mail address or matches a disabled account, and also adds a group or enables the "
         "account. The old account is disabled and renamed, and the new owner gets a new account. Without "
-        "this option the line is refused. A new name with a new group and no other address is refused even "
-        "with "
-        "this option, until you change the name or disable the account.",
+        "this option the line is refused. A new name with only another address, a new group or a later "
+        "expiry date is refused even with this option, until you change the name or disable the account.",
     [CLI_OPTION_allow_self_registered] = "This accepts lines that give a self-registered account access to "
                                          "an application, or make it a moderator.",
-    [CLI_OPTION_disable_missing] = "No user is deleted, and admins are not disabled. If any line was "
-                                   "refused, no user is disabled, because that line could be about any user.",
+    [CLI_OPTION_disable_missing] =
+        "No user is deleted. Admins, bots and applications' accounts are not disabled. If a line is "
+        "unreadable, or is refused and matches no account, no user is disabled.",
     [CLI_OPTION_passwords] = "Only accounts that have no password in the imported file get one. The list has "
                              "the logins, names and passwords, and only its owner can read it. Moodle's "
                              "placeholder `changeme` counts as no password.",
