@@ -592,5 +592,5 @@ static void help_row(struct buf *out, const char *key, const char *names) {
 
 void columns_help(struct buf *out) {
     for (size_t i = 0; i < COLUMN_COUNT; i++) help_row(out, known[i].key, known[i].names);
-    help_row(out, "", IDS ", id, " EMAILS ", " TRANSLATED_EMAILS);
+    help_row(out, "(if no login)", IDS ", id, " EMAILS ", " TRANSLATED_EMAILS);
 }

@@ -56,9 +56,8 @@ static const struct {
 } refusals[] = {
     {NO_EXPORT | SAME_UUID, LINE_OLD_EXPORT,
      "this line comes from an export, and its account no longer has this login; remove the line, or export "
-     "the "
-     "users again; to import it anyway, empty its cells uuid and has_password; to move accounts from another "
-     "server, import without --update"},
+     "the users again; to import it anyway, empty its cells uuid and has_password; to move accounts from "
+     "another server, import without --update"},
     {ACTIVE, LINE_UNCLEAR_OWNER, "a new name for a disabled account could mean another person"},
     {SAME_NAME, LINE_UNCLEAR_OWNER,
      "a new name with another address, a new group or a later expiry date could mean another person"},

@@ -31,8 +31,6 @@ static int add_same_person(struct buf *out, const struct list_record *record,
 
 static int add_other_person(struct buf *out, const struct line_plan *plan, const struct list_record *record,
                             const struct line_account *account) {
-    if (record->exported)
-        return buf_append_text(out, "; if this export is out of date, export the users again");
     if (buf_append_text(out, "; for another person, ")) return -1;
     if (account->admin)
         return buf_append_text(out,
@@ -46,8 +44,11 @@ static int add_other_person(struct buf *out, const struct line_plan *plan, const
         (buf_append_text(out, "disable the account first with") ||
          add_command(out, "user disable", record, STR("")) || buf_append_text(out, "; then ")))
         return -1;
-    return buf_printf(out, "%simport only this line with --reassign --enable-listed --passwords FILE",
-                      record->name.len > 0 ? "" : "add the full name, and ");
+    return buf_printf(out,
+                      "%simport only this line, without --disable-missing and with "
+                      "%s--reassign --enable-listed --passwords FILE",
+                      record->name.len > 0 ? "" : "add the full name, and ",
+                      record->verified ? "--email-verified yes " : "");
 }
 
 static const char *finish(struct buf *out, int status) {
@@ -57,6 +58,13 @@ static const char *finish(struct buf *out, int status) {
 const char *line_remedy_owner(const struct line_plan *plan, const struct list_record *record,
                               const struct line_account *account, struct buf *out) {
     buf_truncate(out, 0);
+    // With an old export, the command would restore an old name, or give it to the login's next owner.
+    if (record->exported)
+        return finish(out, buf_printf(out,
+                                      "%s; this export may be out of date, so export the users again "
+                                      "unless you have edited this line",
+                                      plan->why) ||
+                               add_same_person(out, record, account));
     return finish(out, buf_append_text(out, plan->why) || add_same_person(out, record, account) ||
                            add_other_person(out, plan, record, account));
 }

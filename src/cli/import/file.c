@@ -80,6 +80,15 @@ bool work_resume(struct import *import, struct err *err) {
 
 // --- beginning and end ----------------------------------------------------------------------------------
 
+// An interrupted import continues its own password sheet.
+static void preview_sheet(const struct args *args) {
+    char name[IMPORT_MARK_NAME];
+    struct import_mark mark;
+    import_mark_name(args, name);
+    if (args->forget || !import_mark_read(name, &mark)) handout_check(args->passwords);
+    secret_wipe(&mark, sizeof mark);
+}
+
 static enum exits import_file(struct import *import) {
     struct args *args = import->api.args;
     struct err err = {0};
@@ -101,6 +110,7 @@ static enum exits import_file(struct import *import) {
         say("%s", err.text);
         return EXIT_REFUSED;
     }
+    if (args->passwords && args->dry_run) preview_sheet(args);
     if (args->passwords && !args->dry_run) {
         if (!handout_open(&import->handout, args->passwords, import->resumed)) return EXIT_USAGE;
         import_mark_write(import->name,

@@ -134,10 +134,14 @@ static enum exits finish(struct import *import, struct missing *missing) {
     const struct args *args = import->api.args;
     if (prints_lines(import) && output_line(&missing->shown, 0) != EXIT_DONE) return EXIT_REFUSED;
     struct str logins = prints_lines(import) ? STR("") : buf_str(&missing->shown);
+    // The accounts that this run has created do not count, so that the number equals the dry run's.
+    uint64_t created = args->dry_run ? 0 : import->progress.count;
+    if (missing->all >= missing->count + created) missing->all -= created;
     say("%" PRIu64 " of %" PRIu64 " existing users are not in %s%.*s", missing->count, missing->all,
         args->words[0], (int)logins.len, logins.ptr);
     if (args->yes && !args->dry_run) return disable(import, missing);
-    say("no user was disabled; add --yes to disable these users");
+    say("no user was disabled; %s to disable these users",
+        args->dry_run ? "import with --yes and without --dry-run" : "add --yes");
     return args->dry_run ? EXIT_DONE : EXIT_REFUSED;
 }
 

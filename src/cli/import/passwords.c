@@ -12,8 +12,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <langinfo.h>
+#include <libgen.h>
+#include <limits.h>
 #include <locale.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define GROUPS     5u
@@ -79,16 +82,32 @@ static int add_row(struct handout *handout, struct str login, struct str name, s
            add_field(out, password, handout->separator) || buf_append_text(out, "\r\n");
 }
 
+static void say_unusable(const char *path, int error) {
+    if (error == EEXIST)
+        say("%s already exists and may hold the only copy of its passwords; choose another file name", path);
+    else
+        say("cannot write %s: %s", path, strerror(error));
+}
+
+void handout_check(const char *path) {
+    struct stat existing;
+    char copy[PATH_MAX];
+    if (lstat(path, &existing) == 0)
+        say_unusable(path, EEXIST);
+    else if (errno != ENOENT || !str_copy(str_of(path), copy, sizeof copy) ||
+             access(dirname(copy), W_OK) != 0)
+        say_unusable(path, errno);
+}
+
 bool handout_open(struct handout *handout, const char *path, bool goes_on) {
     *handout = (struct handout){.fd = -1, .separator = separator_here()};
     handout->fd =
         open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (goes_on ? 0 : O_CREAT | O_EXCL), 0600);
     if (handout->fd < 0 && goes_on && errno == ENOENT) return handout_open(handout, path, false);
-    if (handout->fd < 0 && errno == EEXIST)
-        say("%s already exists and may hold the only copy of its passwords; choose another file name", path);
-    else if (handout->fd < 0)
-        say("cannot write %s: %s", path, strerror(errno));
-    if (handout->fd < 0) return false;
+    if (handout->fd < 0) {
+        say_unusable(path, errno);
+        return false;
+    }
     if (goes_on) return true;
     handout->fresh = true;
     // The byte order mark tells spreadsheets that the password list is UTF-8.

@@ -245,7 +245,8 @@ enum exits work_report(struct import *import) {
               "if the addresses are correct, import with --update --email-verified yes");
     noted_say(&import->shared,
               "these users share an e-mail address with another user, so it is not verified for them",
-              "give them their own addresses if applications need one");
+              "give them their own addresses if applications need one; if a user only has a new login, "
+              "run herald user modify OLD --login NEW; do that before an import creates a second account");
     bool shown = print_counts(import, &all);
     // If the import cannot be resumed, write these passwords now, because no later run will list them.
     for (uint64_t number = import->first; number < import->next && !import->name[0]; number++)

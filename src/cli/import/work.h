@@ -174,6 +174,7 @@ void noted_say(struct noted *noted, const char *what, const char *remedy);
 // passwords.c: opens the file that lists the generated passwords. With `goes_on` (a resumed import), the file
 // may already exist. Prints the cause and returns false on failure.
 bool handout_open(struct handout *handout, const char *path, bool goes_on);
+void handout_check(const char *path); // Warns if handout_open could not create the file.
 // Gives the record a generated password, which depends only on the seed and the login. Returns -1 if out of
 // memory.
 int handout_make(const struct secret_key *seed, struct slot *slot);

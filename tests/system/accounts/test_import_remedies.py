@@ -153,7 +153,7 @@ def test_an_old_export_does_not_undo_a_marriage(site):
     login = pupil(site)
     _, text, _ = export(site, "CSV", [login])
     site.modify(login, name="Jon Berg", email="berg@example.org")
-    assert "export the users again" in refusal(site, login, text, "reassign")
+    assert re.search("export the users again.*herald user modify", refusal(site, login, text, "reassign"))
 
 
 def test_a_line_that_was_refused_before_an_interruption_stops_the_disabling(start, home, tmp_path):
@@ -163,3 +163,50 @@ def test_a_line_that_was_refused_before_an_interruption_stops_the_disabling(star
     for cause in "could be about any user; correct", "match no account and could be about any user: two words; correct":
         assert cause in site.report("login\nann\ntwo words\n", *options) and "disabled" not in site.user(missing[0])
     assert ", ".join(missing) in site.report("login\nann\n", *options) and site.user(missing[0])["disabled"]
+
+
+@pytest.mark.parametrize("name, cause", [("a.csv", "already exists"), ("absent/sheet.csv", "cannot write"), ("sheet.csv", "")])
+def test_a_dry_run_warns_about_an_unusable_password_sheet(server, home, tmp_path, name, cause):
+    site, file = Importer("command", server, home, tmp_path), tmp_path / "a.csv"
+    file.write_text(f"login\n{new_name()}\n")
+    dry = site.command(file, "--passwords", tmp_path / name, "--dry-run")
+    assert dry.returncode == DONE and cause in dry.stderr and not (tmp_path / "sheet.csv").exists()
+    assert dry.stderr == (site.command(file, "--passwords", tmp_path / name).stderr if cause else "")
+
+
+def test_a_dry_run_counts_missing_users_like_the_import(start, home, tmp_path):
+    site = Importer("command", start(), home, tmp_path)
+    site.add()
+    text = f"login,name\nann,Ann\n{site.add(name='Jon Lee', disabled=True)},Jade Lin\n"
+    options = "reassign", "enable_listed", "disable_missing"
+    for more in [], ["yes"]:
+        report = site.report(text, *options, *more, "preview")
+        assert "1 of 2 existing users" in report and "with --yes and without --dry-run" in report
+    assert "1 of 2 existing users" in site.report(text, *options, "yes")
+
+
+def test_the_options_for_a_single_line_keep_the_verification_and_disable_nobody(site):
+    text = f"login,name,email,groups\n{pupil(site)},Jade Lin,{new_name()}@example.org,\n"
+    assert "without --disable-missing and with --email-verified yes --reassign" in site.report(text, *YEARLY)
+    assert "without --disable-missing and with --reassign" in site.report(text, "update")
+
+
+def test_a_dry_run_says_how_to_keep_the_account_of_a_user_with_a_new_login(server, home, tmp_path):
+    site = Importer("command", server, home, tmp_path)
+    old, new = site.user(pupil(site)), new_name()
+    text = f"login,name,email\n{new},Jon Lee,{old['email']}\n"
+    paste(site, site.report(text, *YEARLY, "preview").replace("OLD", old["login"]).replace("NEW", new), "user modify")
+    assert site.report(text, *YEARLY) == "" and site.user(new)["uuid"] == old["uuid"]
+
+
+def test_the_help_explains_the_headings_that_replace_a_login(home):
+    assert re.search(r"\n  \(if no login\) +uid, ", herald_run(home, "user", "import", "--help").stdout)
+
+
+def test_a_dry_run_accepts_the_password_sheet_of_an_interrupted_import(server, home, tmp_path):
+    site, file = Importer("command", server, home, tmp_path), tmp_path / "a.csv"
+    text, sheet = f"login\n{new_name()}\n", tmp_path / "sheet.csv"
+    file.write_text(text + '"' + "x" * 20000)
+    assert "to resume" in site.command(file, "--passwords", sheet).stderr and sheet.exists()
+    file.write_text(text)
+    assert site.command(file, "--passwords", sheet, "--dry-run").stderr == ""
