@@ -21,7 +21,7 @@ enum need {
     NO_EXPORT = 1 << 1,    // In an update, the line does not come from an export.
     SAME_UUID = 1 << 2,    // In an update, an exported line has the account's UUID, or none.
     ACTIVE = 1 << 3,       // The account is neither disabled nor expired.
-    SAME_NAME = 1 << 4,    // The plan replaces no full name.
+    SAME_NAME = 1 << 4,    // The plan replaces no full name, and adds none while it replaces the address.
     SAME_ADDRESS = 1 << 5, // The plan replaces no address, unless a full name identifies the user.
     CONSENT = 1 << 6,      // The line does not come from an export, or `enable_listed` is set.
     NOT_DECLARED = 1 << 7, // The file itself does not mark the address as verified.
@@ -56,8 +56,8 @@ static const struct {
 } refusals[] = {
     {NO_EXPORT | SAME_UUID, LINE_OLD_EXPORT,
      "this line comes from an export, and its account no longer has this login; remove the line, or export "
-     "the users again; to import it anyway, empty its cells uuid and has_password; to move accounts from "
-     "another server, import without --update"},
+     "the users again; to import it anyway, empty its cells uuid and has_password; only if the export is "
+     "from another server, import without --update and --disable-missing"},
     {ACTIVE, LINE_UNCLEAR_OWNER, "a new name for a disabled account could mean another person"},
     {SAME_NAME, LINE_UNCLEAR_OWNER,
      "a new name with another address, a new group or a later expiry date could mean another person"},
@@ -88,16 +88,19 @@ static unsigned find_effects(const struct line_plan *plan, const struct list_rec
 
 static unsigned find_unmet(const struct line_plan *plan, const struct list_record *record,
                            const struct line_account *account, const struct line_options *options) {
-    bool exported = record->exported && options->update;
+    bool exported = record->exported && (options->update || options->disable_missing);
     unsigned unmet = flag_if(!options->update, UPDATE) | flag_if(exported, NO_EXPORT) |
                      flag_if(exported && plan->other_uuid, SAME_UUID) |
                      flag_if(exported && !options->enable_listed, CONSENT) |
                      flag_if(record->declared_verified, NOT_DECLARED);
     if (account == NULL) return unmet;
     bool has_names = options->name_checked || (record->name.len > 0 && account->name.len > 0);
-    return unmet | flag_if(account->disabled || account->expired, ACTIVE) |
-           flag_if(plan->renames && account->name.len > 0, SAME_NAME) |
-           flag_if(plan->changes_address && account->email.len > 0 && !has_names, SAME_ADDRESS);
+    bool has_left = account->disabled || account->expired;
+    // A leaver's first address counts too, because its holder could reset the password.
+    bool replaces_address = plan->changes_address && (account->email.len > 0 || has_left);
+    return unmet | flag_if(has_left, ACTIVE) |
+           flag_if(plan->renames && (account->name.len > 0 || replaces_address), SAME_NAME) |
+           flag_if(replaces_address && !has_names, SAME_ADDRESS);
 }
 
 struct line_plan line_gate(const struct line_plan *plan, const struct list_record *record,

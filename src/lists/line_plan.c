@@ -95,8 +95,9 @@ static bool is_other_person(const struct list_record *record, const struct line_
     if (account->bot)
         return !line_is_bot(record) && (renames(record, account) || has_other_address(record, account));
     bool gains_access = account->lacks_group || (has_left(account) && asks_to_enable(record, options));
+    // The same line may have disabled the account, and repeating an import must not reassign the login.
     return gains_access && renames(record, account) &&
-           (has_left(account) || has_other_address(record, account));
+           ((has_left(account) && !disables(record)) || has_other_address(record, account));
 }
 
 // Finds the fields that differ. An empty cell keeps the stored value, unless that value is a part of a full name that the
@@ -163,7 +164,7 @@ static struct line_plan complete(const struct list_record *record, const struct 
     plan.action = plan.sets || plan.sets_expiry ? LINE_UPDATE : LINE_KEEP;
     plan.frees_address = sets_address && account->verified && !plan.stays_verified;
     plan.enables = sets_status && account->disabled;
-    plan.joins = account->lacks_group;
+    plan.joins = account->lacks_group && !plan.kept_name;
     plan.renames = plan.sets & CHANGE_SETS_NAME && renames(record, account);
     plan.changes_address = sets_address && has_other_address(record, account);
     plan.unverified =
@@ -244,7 +245,7 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
                             : options->update ? plan_update(record, account, address_taken, options)
                                               : plan_without_update(record, account, options);
     // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
-    if (account != NULL && !account->admin && plan.renames && disables(record) &&
+    if (account != NULL && !account->admin && (plan.renames || plan.changes_address) && disables(record) &&
         line_gate(&plan, record, account, options).refusal == LINE_UNCLEAR_OWNER)
         plan = plan_only_disabling(record, account, &plan);
     return line_gate(&plan, record, account, options);
@@ -256,8 +257,8 @@ bool line_plan_creates(const struct line_plan *plan) {
 
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record) {
     if (plan->kept_name)
-        return "is disabled, but the account keeps its name and address, because the new name could mean "
-               "another person";
+        return "is disabled, but the account keeps its name and address and joins no group, because the "
+               "line could mean another person";
     if (plan->disabled_admin)
         return "stays disabled, because an import never enables an admin; use herald user enable LOGIN";
     if (plan->awaits_expiry)

@@ -10,12 +10,13 @@
 
 struct line_options {
     enum importer importer;
-    bool update;         // Set the names, the e-mail address, the status and the groups from the file.
-    bool replace_groups; // Users also leave the groups that the file does not mention.
-    bool enable_listed;  // Enable disabled users, unless the file marks them as disabled.
-    bool reassign;       // Accept a line that gives a login to another person.
-    bool names_only;     // The server is too old to store addresses and a status.
-    bool name_checked;   // The line lacks its full name, which `herald import` has already compared.
+    bool update;          // Set the names, the e-mail address, the status and the groups from the file.
+    bool replace_groups;  // Users also leave the groups that the file does not mention.
+    bool enable_listed;   // Enable disabled users, unless the file marks them as disabled.
+    bool reassign;        // Accept a line that gives a login to another person.
+    bool disable_missing; // The file replaces the list of users, so it is no move from another server.
+    bool names_only;      // The server is too old to store addresses and a status.
+    bool name_checked;    // The line lacks its full name, which `herald import` has already compared.
 };
 
 // The existing account with the line's login.
@@ -28,7 +29,7 @@ struct line_account {
     bool lacks_group;   // The line lists a group that the account is not in.
 };
 
-// After every action but LINE_REFUSE and LINE_SKIP, the account joins the groups of the line.
+// After every action but LINE_REFUSE and LINE_SKIP, the account joins the groups of the line, unless `kept_name` is set.
 enum line_action {
     LINE_REFUSE,
     LINE_SKIP, // The caller reports LIST_BOT_SKIPPED.

@@ -30,24 +30,27 @@ static int add_same_person(struct buf *out, const struct list_record *record,
 }
 
 static int add_other_person(struct buf *out, const struct line_plan *plan, const struct list_record *record,
-                            const struct line_account *account) {
+                            const struct line_account *account, bool in_web_ui) {
     if (buf_append_text(out, "; for another person, ")) return -1;
     if (account->admin)
         return buf_append_text(out,
                                "use another login, because an import never gives an admin's account away");
     if (plan->refusal == LINE_OTHER_OWNER)
-        return buf_append_text(
-            out, "use another login, or add --reassign to disable the account and create a new one");
+        return buf_printf(out, "use another login, or %s to disable the account and create a new one",
+                          in_web_ui ? "select \"Reassign accounts\" (--reassign)" : "add --reassign");
     // No option makes such a line reassign the login.
     if (record->disabled || account->bot) return buf_append_text(out, "use another login");
     if (!account->disabled &&
         (buf_append_text(out, "disable the account first with") ||
          add_command(out, "user disable", record, STR("")) || buf_append_text(out, "; then ")))
         return -1;
+    if (record->name.len == 0 && buf_append_text(out, "add the full name, and ")) return -1;
+    if (in_web_ui)
+        return buf_append_text(out, "import only this line with \"Reassign accounts\" and "
+                                    "\"Enable disabled users\" (--reassign --enable-listed)");
     return buf_printf(out,
-                      "%simport only this line, without --disable-missing and with "
+                      "import only this line, without --disable-missing and with "
                       "%s--reassign --enable-listed --passwords FILE",
-                      record->name.len > 0 ? "" : "add the full name, and ",
                       record->verified ? "--email-verified yes " : "");
 }
 
@@ -56,7 +59,7 @@ static const char *finish(struct buf *out, int status) {
 }
 
 const char *line_remedy_owner(const struct line_plan *plan, const struct list_record *record,
-                              const struct line_account *account, struct buf *out) {
+                              const struct line_account *account, bool in_web_ui, struct buf *out) {
     buf_truncate(out, 0);
     // With an old export, the command would restore an old name, or give it to the login's next owner.
     if (record->exported)
@@ -66,7 +69,7 @@ const char *line_remedy_owner(const struct line_plan *plan, const struct list_re
                                       plan->why) ||
                                add_same_person(out, record, account));
     return finish(out, buf_append_text(out, plan->why) || add_same_person(out, record, account) ||
-                           add_other_person(out, plan, record, account));
+                           add_other_person(out, plan, record, account, in_web_ui));
 }
 
 const char *line_remedy_reserved(const struct list_record *record, const char *holder, struct buf *out) {

@@ -111,7 +111,7 @@ static void refuse(struct import *import, struct slot *slot, const struct line_a
     } else if (plan->refusal == LINE_OTHER_OWNER || plan->refusal == LINE_UNCLEAR_OWNER) {
         struct buf words = {0};
         work_say_rename(import, slot, "refused, because ",
-                        line_remedy_owner(plan, &slot->record, account, &words));
+                        line_remedy_owner(plan, &slot->record, account, false, &words));
         buf_free(&words);
         work_finish(import, slot, REFUSED);
     } else {

@@ -98,7 +98,8 @@ static enum exits import_file(struct import *import) {
                                           .update = args->update,
                                           .replace_groups = args->replace_groups,
                                           .enable_listed = args->enable_listed,
-                                          .reassign = args->reassign};
+                                          .reassign = args->reassign,
+                                          .disable_missing = args->disable_missing};
     if (work_open(import, &err)) {
         say("%s", err.text);
         return EXIT_USAGE;

@@ -24,7 +24,10 @@ void work_finish(struct import *import, struct slot *slot, enum record_end end) 
         buf_truncate(&slot->told, 0);
     } else if (end != LEFT_OUT && !slot->record.setting && slot->step < STEP_FIND_GROUP) {
         work_note(import, slot);
-        if (groups_begin(import, slot)) return;
+        if (slot->plan.kept_name)
+            update_without_joins(import, &slot->record);
+        else if (groups_begin(import, slot))
+            return;
     }
     uint64_t now = clock_monotonic_ms(), took = now - slot->begun_ms;
     if (took < SOON_MS && import->most < WINDOW) import->most++;

@@ -109,7 +109,8 @@ int work_write_guard(struct import *import, struct slot *slot, struct str addres
     if (!status && slot->plan.sets_expiry) status = add_expiry(out, "account_expires_at", &slot->record);
     if (!status && slot->plan.verifies)
         status = add(out, "email", address) || buf_append_text(out, ",\"email_verified\":true");
-    return status ? -1 : end_with_groups(&slot->record, out);
+    static const struct list_record no_groups;
+    return status ? -1 : end_with_groups(slot->plan.kept_name ? &no_groups : &slot->record, out);
 }
 
 // The preview needs the groups to recognize that the line has a new owner.

@@ -62,6 +62,12 @@ void update_refused(struct import *import, const struct list_record *record) {
     if (put(&import->listed.refused, str_of(login.fold)) != 0) import->unread++;
 }
 
+void update_without_joins(struct import *import, const struct list_record *record) {
+    struct login login;
+    if (login_parse(buf_str(&record->login), &login, NULL) != 0) return;
+    if (put(&import->listed.without_joins, str_of(login.fold)) != 0) import->unread++;
+}
+
 int update_reassigned(struct import *import, const struct list_record *record) {
     struct login login;
     if (login_parse(buf_str(&record->login), &login, NULL) != 0) return 0;
@@ -75,6 +81,7 @@ static bool has_login(const struct seen *logins, struct str login) {
 
 void update_forget(struct import *import) {
     seen_fini(&import->listed.refused);
+    seen_fini(&import->listed.without_joins);
     seen_fini(&import->listed.reassigned);
     seen_fini(&import->listed.groups);
     seen_fini(&import->listed.members);
@@ -126,7 +133,8 @@ static enum exits tell_moves(const struct moves *moves) {
     for (size_t at = 0; shown && at < pairs->len;) {
         struct str login = next_text(pairs, &at), group = next_text(pairs, &at);
         if (pair_of(login, group, &pair) && !seen_has(&moves->stay, pair.both) &&
-            !has_login(&moves->import->listed.refused, login))
+            !has_login(&moves->import->listed.refused, login) &&
+            !has_login(&moves->import->listed.without_joins, login))
             shown = print_move("join    ", login, group);
     }
     for (size_t at = 0; shown && at < moves->leaving.len;) {

@@ -55,9 +55,10 @@ struct import {
     bool no_groups;    // the server does not support groups
     struct {           // --update: the groups and memberships that the file lists
         struct seen groups, members;
-        struct seen refused;    // logins of refused lines, whose groups are left alone
-        struct seen reassigned; // --dry-run: logins that would get a new account, which inherits no groups
-        struct buf pairs;       // --dry-run: the memberships as written; login and group, NUL-terminated
+        struct seen refused;       // logins of refused lines, whose groups are left alone
+        struct seen reassigned;    // --dry-run: logins that would get a new account, which inherits no groups
+        struct seen without_joins; // logins whose lines only disable the account
+        struct buf pairs;          // --dry-run: the memberships as written; login and group, NUL-terminated
     } listed;
     // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
     // number and the NUL-terminated line.
@@ -184,8 +185,9 @@ bool handout_write(struct handout *handout);
 void handout_close(struct handout *handout, const char *path); // prints the path, or deletes an empty file
 
 // update.c: records the group memberships that the file lists, for line_leaves_group.
-int update_note(struct import *import, const struct list_record *record);       // returns -1 if out of memory
-void update_refused(struct import *import, const struct list_record *record);   // keeps this user's groups
+int update_note(struct import *import, const struct list_record *record);     // returns -1 if out of memory
+void update_refused(struct import *import, const struct list_record *record); // keeps this user's groups
+void update_without_joins(struct import *import, const struct list_record *record);
 int update_reassigned(struct import *import, const struct list_record *record); // returns -1 if out of memory
 void update_forget(struct import *import);       // frees the recorded memberships
 enum exits update_groups(struct import *import); // call after the whole file is read

@@ -263,7 +263,7 @@ static void join(struct import *import, const struct account *account) {
     list_without_password(import, account);
     import->who = account->uuid;
     import->group_at = 0;
-    import->joins = !import->preview;
+    import->joins = !import->preview && !import->plan.kept_name;
 }
 
 static void note_with_code(struct import *import, struct str text, const char *code) {
@@ -416,7 +416,7 @@ static bool decide(struct call *call, const struct account *account) {
     if (reserved != NULL) {
         refuse(import, str_of(reserved));
     } else if (plan->refusal == LINE_OTHER_OWNER || plan->refusal == LINE_UNCLEAR_OWNER) {
-        refuse(import, str_of(line_remedy_owner(plan, record, &facts, &import->why)));
+        refuse(import, str_of(line_remedy_owner(plan, record, &facts, true, &import->why)));
     } else if (plan->refusal == LINE_OTHER_NAME) {
         (void)snprintf(why, sizeof why, "the login is already taken by %s",
                        facts.name.len > 0 ? facts.name.ptr : "a user without a full name");
@@ -450,7 +450,13 @@ static bool take_account(struct call *call) {
     int found = change != NULL ? store_find(worker_store(call->worker), change->login.fold, &account, NULL,
                                             &import->trouble)
                                : -1;
-    if (change == NULL) refuse(import, buf_str(&import->why));
+    struct login login;
+    if (change == NULL && import->record.foreign_bot &&
+        login_parse(buf_str(&import->record.login), &login, NULL) == 0 &&
+        store_find(worker_store(call->worker), login.fold, &account, NULL, &import->trouble) == 0)
+        note(import, LIST_BOT_SKIPPED); // It gets no account, so its password does not matter.
+    else if (change == NULL)
+        refuse(import, buf_str(&import->why));
     const struct account *existing = found == 1 ? &account : NULL;
     if (found >= 0 && decide(call, existing) &&
         (line_plan_creates(&import->plan) ? take_new(call, existing) : take_update(call, &account)))

@@ -185,8 +185,13 @@ def test_a_dry_run_counts_missing_users_like_the_import(start, home, tmp_path):
     assert "1 of 2 existing users" in site.report(text, *options, "yes")
 
 
-def test_the_options_for_a_single_line_keep_the_verification_and_disable_nobody(site):
+def test_a_refusal_names_the_options_that_the_importer_has(site):
     text = f"login,name,email,groups\n{pupil(site)},Jade Lin,{new_name()}@example.org,\n"
+    if site.way == "http":
+        report = site.report(text, *YEARLY)
+        assert '"Reassign accounts" and "Enable disabled users"' in report and "--passwords" not in report
+        assert '"Reassign accounts"' in site.report(text.rstrip() + "5b", *YEARLY)
+        return
     assert "without --disable-missing and with --email-verified yes --reassign" in site.report(text, *YEARLY)
     assert "without --disable-missing and with --reassign" in site.report(text, "update")
 
@@ -210,3 +215,43 @@ def test_a_dry_run_accepts_the_password_sheet_of_an_interrupted_import(server, h
     assert "to resume" in site.command(file, "--passwords", sheet).stderr and sheet.exists()
     file.write_text(text)
     assert site.command(file, "--passwords", sheet, "--dry-run").stderr == ""
+
+
+@pytest.mark.parametrize("name", ["", "Jade Lin"])
+def test_a_doubtful_line_disables_a_leaver_and_adds_no_group(site, name):
+    login = site.add(name="Jon Lee", email="jon@example.org")
+    text = f"login,name,email,groups,disabled\n{login},{name},{'' if name else 'home@example.org'},staff,yes\n"
+    if site.way == "command":
+        (site.folder / "a.csv").write_text(text)
+        assert "staff" not in site.command(site.folder / "a.csv", "--update", "--dry-run").stdout
+    assert "joins no group" in site.report(text, "update")
+    user = site.user(login)
+    assert (user["disabled"], user["name"], user["email"], user.get("groups")) == (True, "Jon Lee", "jon@example.org", None)
+
+
+@pytest.mark.parametrize("fields, name", [
+    ({"email": "jon@example.org"}, "Jade Lin"), ({"name": "Jon Lee", "disabled": True}, "")])
+def test_an_account_without_a_name_or_address_is_not_handed_over(site, fields, name):
+    login = site.add(**fields)
+    text = f"login,name,email\n{login},{name},{new_name()}@example.org\n"
+    paste(site, refusal(site, login, text, *YEARLY), "user modify")
+    site.report(text, *YEARLY)
+    assert site.user(login)["email_verified"] and "disabled" not in site.user(login)
+
+
+def test_disable_missing_creates_no_account_from_an_export(server, home, tmp_path):
+    site, login = Importer("command", server, home, tmp_path), new_name()
+    assert "comes from an export" in refusal(site, login, f"login,has_password\n{login},yes\n", "disable_missing")
+
+
+def test_a_move_warns_when_a_namesake_gets_groups(site):
+    login = site.add(name="Jon Lee")
+    text = json.dumps(site.user(login) | {"uuid": "3f2b8c1e-1111-4222-8333-123456789abc", "groups": ["staff"]})
+    report = site.report(text, "preview", name="a.jsonl")
+    assert "another UUID" in report and "new groups" in report
+
+
+def test_the_route_skips_a_foreign_bot_with_a_short_password(start, home, tmp_path):
+    site = Importer("http", start(password_min=8), home, tmp_path)
+    text = f"login,status,password\n{new_name()},Bot,"
+    assert site.report(text + "short") == site.report(text)

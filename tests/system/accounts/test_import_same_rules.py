@@ -136,9 +136,6 @@ def random_list(random, schools, accounts):
     columns += random.choice([[], [], ["first_name", "last_name"]])
     lines = [random_line(random, f"{kind}{school}", school, accounts.get(f"{kind}{school}", {}))
              for school in schools for kind in random.sample(KINDS, 8)]
-    for line in lines:  # The command skips such a bot, and the route refuses it. Neither creates an account.
-        if (line["status"], line["password"]) == ("Bot", "short") and "status" in columns:
-            line["password"] = ""
     if random.random() < 0.2:
         lines.append(random.choice(lines) | random.choice([{}, {"name": "Second Line"}]))
     return [{"full name" if column == "name" else column: line[column] for column in columns} for line in lines]
@@ -274,6 +271,8 @@ def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home
             lists.append(random.choice(lists[-3:]) if repeats else random_list(random, schools, by_login(before[0])))
             files = [lists[-1]] * 2
         missing = ["disable_missing", "yes"] if number % 12 in (4, 8, 9, 11) else []
+        if number % 12 == 11 and not UPDATES & set(options):
+            missing = []  # The route lacks that option, which refuses an export's deleted users.
         if number % 12 == 8:  # The admin removes the lines that a preview has refused.
             refused = other.by_route(files[1], [*options, "preview"], as_user).refused
             files = [[line for index, line in enumerate(lines) if index not in refused] for lines in files]

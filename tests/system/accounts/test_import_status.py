@@ -171,11 +171,11 @@ def test_the_existing_account_of_a_bot_is_updated(importer):
 def test_a_leaver_with_a_new_name_and_group_is_disabled_and_keeps_the_name(importer, column, cell):
     login, group = importer.add(name="Jon Lee", email="jlee@example.org"), new_name()
     text = f"login,name,email,groups,{column}\n{login},Jon Lee (left),jlee@example.org,{group},"
-    for preview in ["preview"], [], []:
-        report = importer.report(text + cell, "update", *preview)
+    for more in ["preview"], [], [], ["reassign"]:
+        report = importer.report(text + cell, "update", *more)
         assert "keeps its name" in report and "refused" not in report
     leaver = importer.user(login)
-    assert (leaver["name"], leaver["disabled"], leaver["groups"]) == ("Jon Lee", True, [group])
+    assert (leaver["name"], leaver["disabled"], leaver.get("groups")) == ("Jon Lee", True, None)
     assert "another person" in importer.report(text, "enable_listed") and importer.user(login) == leaver
 
 

@@ -89,7 +89,9 @@ static void an_update_sets_the_cells_that_differ_and_are_not_empty(void **state)
     (void)state;
     assert_int_equal(plan(JON, UPDATE).action, LINE_KEEP);
     assert_int_equal(plan(",,,,,", UPDATE).action, LINE_KEEP);
-    assert_int_equal(plan(JADE, UPDATE | NAMELESS).sets, CHANGE_SETS_NAME | CHANGE_SETS_EMAIL);
+    assert_int_equal(plan(RENAMED, UPDATE | NAMELESS).sets, CHANGE_SETS_NAME);
+    assert_int_equal(plan(MOVED, UPDATE).sets, CHANGE_SETS_EMAIL);
+    assert_int_equal(plan(JADE, UPDATE | NAMELESS).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan("Jade Lin,jade@x.example,yes,,,", UPDATE | NAMES_ONLY).sets, CHANGE_SETS_NAME);
     struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE),
                      new_name = plan("Jonas Li,,,,Jonas,", UPDATE);
