@@ -161,17 +161,17 @@ export class Herald {
     }): Promise<any>;
     /**
      * Lists the user's rooms.
-     * @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>}
+     * @param {TimelineOptions} [options] @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>}
      */
-    rooms(): Promise<(Room & {
+    rooms(options?: TimelineOptions | undefined): Promise<(Room & {
         read: number;
         unread: number;
     } & Record<string, any>)[]>;
     /**
-     * Moves the user's read marker forwards.
-     * @param {Room} room @param {number} id
+     * Moves the user's read marker forwards. With `replies: false`, the room's threads stay unread.
+     * @param {Room} room @param {number} id @param {TimelineOptions} [options]
      */
-    markRead(room: Room, id: number): Promise<any>;
+    markRead(room: Room, id: number, options?: TimelineOptions | undefined): Promise<any>;
     /**
      * Adds the user's reaction to a stored message.
      * @param {MessageRef} message @param {string} emoji
@@ -204,6 +204,24 @@ export class Herald {
     setNotify(room: Room, notify: "all" | "mentions" | "none" | null, options?: {
         default?: boolean | undefined;
     } | undefined): Promise<any>;
+    /**
+     * Returns one page of the threads that the user follows, with the latest reply first. Pass its `next` as `before` to continue.
+     * @param {{before?: number}} [query] @returns {Promise<ThreadPage>}
+     */
+    threads(query?: {
+        before?: number | undefined;
+    } | undefined): Promise<ThreadPage>;
+    /** @param {Room} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
+    getThread(room: Room, thread: number): Promise<Thread & Pick<Page, "authors">>;
+    /** @param {Room} room @param {number} thread */
+    followThread(room: Room, thread: number): Promise<any>;
+    /** @param {Room} room @param {number} thread */
+    unfollowThread(room: Room, thread: number): Promise<any>;
+    /**
+     * Moves the user's read marker of one thread forwards to a reply.
+     * @param {Room} room @param {number} thread @param {number} id
+     */
+    markThreadRead(room: Room, thread: number, id: number): Promise<any>;
     /**
      * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
      * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.
@@ -389,21 +407,43 @@ export type OwnFiles = {
 };
 export type RoomMessage = Message & RoomOfEvent & MessageExtras;
 /**
- * Only a stored message has an
- *   `id`. A reply in a thread has the ID of the thread's root in `thread`.
+ * Only a stored
+ *   message has an `id`. A reply has the ID of its thread's root in `thread`, and `in_room` if it was also sent to the room.
  */
 export type MessageExtras = {
     id?: number;
     author?: string;
     files?: StoredFile[];
     thread?: number;
+    in_room?: true;
 };
 /**
- * The replies to a root. `count` stops at 100, and `last` is the newest ID.
+ * The replies to a root. `count` stops at 100, and `last` is
+ *   the newest ID. The query `replies: false` adds the UUIDs of up to three recent `authors`.
  */
 export type Replies = {
     count: number;
     last: number;
+    authors?: string[];
+};
+export type ThreadState = RoomOfEvent & {
+    thread: number;
+    following: boolean;
+    read: number;
+    unread: number;
+};
+/**
+ * `root` is null if it is deleted or unreadable. `reply` is the first unread reply, or else the latest.
+ */
+export type Thread = ThreadState & {
+    root: StoredMessage | null;
+    reply: StoredMessage | null;
+    replies: Replies;
+};
+export type ThreadPage = {
+    threads: Thread[];
+    authors: Record<string, Author>;
+    next: number | null;
 };
 /**
  * `users` has up to 20 UUIDs.
@@ -414,12 +454,16 @@ export type Reaction = {
     users: string[];
     me?: boolean;
 };
+/**
+ * Only the query `replies: false` returns `deleted` roots, which have no `activity`, `author` or `name`.
+ */
 export type StoredMessage = RoomMessage & {
     id: number;
     author: string;
     reactions?: Reaction[];
     pinned?: boolean;
     replies?: Replies;
+    deleted?: true;
 };
 /**
  * A message, its receipt, its `id` or its `name`.
@@ -450,9 +494,16 @@ export type Heard = Message;
  */
 export type Word = RoomMessage;
 /**
- * `thread` selects one thread, and `fold` omits replies up to an ID.
+ * `replies: false` leaves out the replies that were not also sent to the room.
  */
-export type ThreadQuery = {
+export type TimelineOptions = {
+    replies?: boolean;
+};
+/**
+ * `thread` selects one thread, and `fold` omits replies
+ *   up to an ID.
+ */
+export type ThreadQuery = TimelineOptions & {
     thread?: number;
     fold?: number;
 };
@@ -529,6 +580,10 @@ export type PublishOptions = {
      * Replies in the thread of the room message with this ID. Text notifies the thread's recent authors.
      */
     thread?: number | undefined;
+    /**
+     * Also sends a reply in a thread to the room, where it counts and notifies like any message.
+     */
+    inRoom?: boolean | undefined;
 };
 export type TransferOptions = {
     /**
@@ -645,6 +700,11 @@ export type Listener = {
     read?: ((marker: RoomOfEvent & {
         read: number;
     }) => void) | undefined;
+    /**
+     * A followed thread has a new reply, or the user has read, followed or
+     * unfollowed a thread.
+     */
+    thread?: ((state: ThreadState) => void) | undefined;
     /**
      * The user's rooms or permissions have changed.
      */

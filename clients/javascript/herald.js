@@ -25,19 +25,35 @@
 /** @typedef {{files: OwnFile[], used: number, quota: number, max: number}} OwnFiles `max` is 0 while uploads are off. */
 /** @typedef {Message & RoomOfEvent & MessageExtras} RoomMessage */
 /**
- * @typedef {{id?: number, author?: string, files?: StoredFile[], thread?: number}} MessageExtras Only a stored message has an
- *   `id`. A reply in a thread has the ID of the thread's root in `thread`.
+ * @typedef {{id?: number, author?: string, files?: StoredFile[], thread?: number, in_room?: true}} MessageExtras Only a stored
+ *   message has an `id`. A reply has the ID of its thread's root in `thread`, and `in_room` if it was also sent to the room.
  */
-/** @typedef {{count: number, last: number}} Replies The replies to a root. `count` stops at 100, and `last` is the newest ID. */
+/**
+ * @typedef {{count: number, last: number, authors?: string[]}} Replies The replies to a root. `count` stops at 100, and `last` is
+ *   the newest ID. The query `replies: false` adds the UUIDs of up to three recent `authors`.
+ */
+/** @typedef {RoomOfEvent & {thread: number, following: boolean, read: number, unread: number}} ThreadState */
+/**
+ * @typedef {ThreadState & {root: StoredMessage | null, reply: StoredMessage | null, replies: Replies}} Thread
+ *   `root` is null if it is deleted or unreadable. `reply` is the first unread reply, or else the latest.
+ */
+/** @typedef {{threads: Thread[], authors: Record<string, Author>, next: number | null}} ThreadPage */
 /** @typedef {{emoji: string, count: number, users: string[], me?: boolean}} Reaction `users` has up to 20 UUIDs. */
-/** @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean, replies?: Replies}} StoredMessage */
+/**
+ * @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean, replies?: Replies, deleted?: true}}
+ *   StoredMessage Only the query `replies: false` returns `deleted` roots, which have no `activity`, `author` or `name`.
+ */
 /** @typedef {RoomMessage | Receipt | Receipt["id" | "name"]} MessageRef A message, its receipt, its `id` or its `name`. */
 /** @typedef {Blob | ArrayBuffer | ArrayBufferView} Bytes It includes a File, a Uint8Array and Node's Buffer. */
 /** @typedef {{name: string, private: boolean, archived: boolean}} RoomSettings */
 /** @typedef {RoomSettings & {uuid: string, to: string, topic: string, members: number, joined: boolean}} UserRoom */
 /** @typedef {Message} Heard An alias of Message. */
 /** @typedef {RoomMessage} Word An alias of RoomMessage. */
-/** @typedef {{thread?: number, fold?: number}} ThreadQuery `thread` selects one thread, and `fold` omits replies up to an ID. */
+/** @typedef {{replies?: boolean}} TimelineOptions `replies: false` leaves out the replies that were not also sent to the room. */
+/**
+ * @typedef {TimelineOptions & {thread?: number, fold?: number}} ThreadQuery `thread` selects one thread, and `fold` omits replies
+ *   up to an ID.
+ */
 /**
  * @typedef {Room & ThreadQuery &
  *   {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true}} Query
@@ -61,6 +77,7 @@
  * @property {AbortSignal} [signal] Gives up, such as `AbortSignal.timeout(5000)`. The message may have been published anyway.
  * @property {(StoredFile | string)[]} [files] Attaches results of upload(), or their IDs, to a room message.
  * @property {number} [thread] Replies in the thread of the room message with this ID. Text notifies the thread's recent authors.
+ * @property {boolean} [inRoom] Also sends a reply in a thread to the room, where it counts and notifies like any message.
  */
 /**
  * @typedef {object} TransferOptions
@@ -98,6 +115,8 @@
  * @property {(name: [string, number], reply?: {thread: number}) => void} [deleted] The message with this ID was deleted. Only a
  *   reply in a thread has the second argument.
  * @property {(marker: RoomOfEvent & {read: number}) => void} [read] A read marker has moved.
+ * @property {(state: ThreadState) => void} [thread] A followed thread has a new reply, or the user has read, followed or
+ *   unfollowed a thread.
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
  * @property {(event: RoomOfEvent & {user: string, joined: boolean}) => void} [members] A user has joined or left a room.
@@ -143,7 +162,15 @@ const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const LINEARIZABLE = { "Herald-Consistency": "linearizable" }; // A node first catches up with its cluster.
 // The events that a subscription must request, and the feature that the server needs for each.
-const OPTIONAL_EVENTS = { presence: "presence", members: "presence", updated: "rooms", typing: "rooms", details: "details" };
+const OPTIONAL_EVENTS = {
+  presence: "presence",
+  members: "presence",
+  updated: "rooms",
+  typing: "rooms",
+  details: "details",
+  thread: "following",
+};
+const FEATURE_NAMES = { threads: "threads", following: "followed threads" };
 
 // --- Errors ---
 
@@ -304,7 +331,7 @@ export function note(text, login) {
  * @param {{activity: Activity}} message @returns {string}
  */
 export const textOf = ({ activity }) =>
-  [activity.object?.content, activity.content].find((text) => typeof text === "string") ?? "";
+  [activity?.object?.content, activity?.content].find((text) => typeof text === "string") ?? "";
 
 /**
  * Returns the parameters that have a value as a query string.
@@ -395,18 +422,34 @@ const featuresOf = (request, isStrict = false) =>
     (why) => (why instanceof Refused && why.status === 404 && (why.code || !isStrict) ? [] : Promise.reject(why)),
   );
 
-/** @type {WeakSet<Herald>} The clients whose server is known to have threads. */
-const haveThreads = new WeakSet();
+/** @type {WeakMap<Herald, string[]>} The features that each client's server is known to have. */
+const knownFeatures = new WeakMap();
 
-/** @param {Herald} herald @param {AbortSignal} [signal] */
-async function requireThreads(herald, signal) {
-  if (haveThreads.has(herald)) return;
-  if (!(await featuresOf(herald.request("GET", "/v1/features", undefined, {}, signal), true)).includes("threads")) {
-    const detail = "This server does not support threads. An admin must upgrade every node.";
-    throw new Refused(501, { code: "threads_unsupported", detail }, 0);
-  }
-  haveThreads.add(herald);
+/** @param {Herald} herald @param {keyof FEATURE_NAMES} feature @param {AbortSignal} [signal] */
+async function requireFeature(herald, feature, signal) {
+  if (knownFeatures.get(herald)?.includes(feature)) return;
+  const features = await featuresOf(herald.request("GET", "/v1/features", undefined, {}, signal), true);
+  knownFeatures.set(herald, features);
+  if (features.includes(feature)) return;
+  const detail = `This server does not support ${FEATURE_NAMES[feature]}. An admin must upgrade every node.`;
+  throw new Refused(501, { code: `${feature}_unsupported`, detail }, 0);
 }
+
+/**
+ * Sends a request that needs followed threads. An older server refuses it, so only a refusal costs a look at the features.
+ * @param {Herald} herald @param {string} method @param {string} path @param {unknown} [body]
+ */
+async function requestFollowing(herald, method, path, body) {
+  try {
+    return await herald.request(method, path, body);
+  } catch (why) {
+    if (why instanceof Refused && why.code && why.status !== 401) await requireFeature(herald, "following");
+    throw why;
+  }
+}
+
+/** @param {Room} room @param {number} thread */
+const threadPath = (room, thread) => `/v1/threads?${roomQuery(room)}&thread=${encodeURIComponent(thread)}`;
 
 /**
  * Returns the root of a thread and its latest replies, newest first, each with its author. The list is empty if the credential
@@ -967,11 +1010,13 @@ class Stream {
     if ((wanted.length === 0 && !/^\d{16}$/.test(this.cursor)) || this.#guest) return { warnings: [] };
     const features = await featuresOf(this.#get("/v1/features", signal).then(readJson));
     const usable = wanted.filter(([, feature]) => features.includes(feature)).map(([name]) => name);
+    const missing = wanted.map(([name]) => name).filter((name) => !usable.includes(name));
     const lacks = !features.includes("presence")
       ? "presence or members events, and cannot resume from a message's ID"
-      : usable.length < wanted.length && (features.includes("rooms") ? "details events" : "updated or typing events");
+      : missing.length > 0 && `${features.includes("rooms") ? missing.join(" or ") : "updated or typing"} events`;
+    const requested = usable.filter((name) => !usable.includes("details") || !["presence", "members"].includes(name));
     return {
-      events: usable.filter((name) => !usable.includes("details") || !["presence", "members"].includes(name)).join() || undefined,
+      events: requested.map((name) => (name === "thread" ? "threads" : name)).join() || undefined,
       warnings: lacks ? [`Upgrade every node of the server. It sends no ${lacks}.`] : [],
     };
   }
@@ -1030,6 +1075,7 @@ class Stream {
       case "updated":
       case "typing":
       case "details":
+      case "thread":
         return this.#call(on[event], data);
     }
   }
@@ -1084,7 +1130,7 @@ class Pending {
    * @param {PublishOptions & {replied?: RoomMessage}} options
    * @param {string} login
    */
-  constructor(what, where, { key, as, replied, files = [], thread = replied?.thread }, login) {
+  constructor(what, where, { key, as, replied, files = [], thread = replied?.thread, inRoom }, login) {
     const room = typeof where === "object" ? { to: where?.to ?? undefined, with: where?.with ?? undefined } : { to: where };
     this.isPublic = (room.to ?? room.with) === undefined;
     if (typeof where === "object" && this.isPublic) throw new TypeError("Name the room in `to` or `with`.");
@@ -1095,7 +1141,9 @@ class Pending {
     if (thread !== undefined && (this.isPublic || !Number.isSafeInteger(thread) || thread < 1)) {
       throw new TypeError("`thread` needs a room, and must be a number: the ID of a message in that room.");
     }
+    if (inRoom && !thread && !replied) throw new TypeError("`inRoom` needs `thread`.");
     this.thread = thread;
+    this.inRoom = Boolean(inRoom);
     this.replied = replied;
     this.isText = typeof what === "string";
     this.to = room.to;
@@ -1437,8 +1485,8 @@ class Outbox {
    * Checks that the server supports a reply, and adds the tags to its text.
    * @param {Pending} message @param {AbortSignal} signal
    */
-  async #prepareReply({ room, thread, replied, activity, isText, as }, signal) {
-    await requireThreads(this.#herald, signal);
+  async #prepareReply({ room, thread, inRoom, replied, activity, isText, as }, signal) {
+    await requireFeature(this.#herald, inRoom ? "following" : "threads", signal);
     if (!isText || activity.object.tag) return;
     const messages = await readThread(this.#herald, { ...room, thread }, signal);
     const sender = (as ?? (this.#transport.user || this.#transport.login)).toLowerCase();
@@ -1470,7 +1518,7 @@ class Outbox {
     };
     try {
       if (message.thread) await this.#prepareReply(message, signal);
-      const thread = message.thread ? `&thread=${message.thread}` : "";
+      const thread = message.thread ? `&${queryOf({ thread: message.thread, in_room: message.inRoom || undefined })}` : "";
       const response = await this.#herald.ask(
         "POST",
         `/v1/activities${query && `?${query}`}${thread}`,
@@ -1954,8 +2002,8 @@ export class Herald {
     // Ignoring a room among the options would make the message public.
     if (options && ("to" in options || "with" in options))
       return Promise.reject(new TypeError("The room is the second argument."));
-    const { key, as, signal, files, thread } = { ...(typeof to === "object" && to), ...options };
-    return this.#outbox.add(what, to, { key, as, signal, files, thread });
+    const { key, as, signal, files, thread, inRoom } = { ...(typeof to === "object" && to), ...options };
+    return this.#outbox.add(what, to, { key, as, signal, files, thread, inRoom });
   }
 
   /**
@@ -2020,8 +2068,9 @@ export class Herald {
    */
   async history(query = {}) {
     query = asQuery(query);
-    if ((query.thread ?? query.fold) !== undefined) await requireThreads(this);
-    return this.request("GET", `/v1/messages?${queryOf(query)}`);
+    if ((query.thread ?? query.fold) !== undefined) await requireFeature(this, "threads");
+    if (query.replies === false) return requestFollowing(this, "GET", `/v1/messages?${queryOf(query)}`);
+    return this.request("GET", `/v1/messages?${queryOf({ ...query, replies: undefined })}`);
   }
 
   /**
@@ -2080,17 +2129,19 @@ export class Herald {
 
   /**
    * Lists the user's rooms.
-   * @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>}
+   * @param {TimelineOptions} [options] @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>}
    */
-  async rooms() {
+  async rooms(options) {
+    if (options?.replies === false) return (await requestFollowing(this, "GET", "/v1/read?replies=false")).rooms;
     return (await this.request("GET", "/v1/read")).rooms;
   }
 
   /**
-   * Moves the user's read marker forwards.
-   * @param {Room} room @param {number} id
+   * Moves the user's read marker forwards. With `replies: false`, the room's threads stay unread.
+   * @param {Room} room @param {number} id @param {TimelineOptions} [options]
    */
-  markRead(room, id) {
+  markRead(room, id, options) {
+    if (options?.replies === false) return requestFollowing(this, "PUT", `/v1/read?${roomQuery(room)}&replies=false`, { id });
     return this.request("PUT", `/v1/read?${roomQuery(room)}`, { id });
   }
 
@@ -2143,6 +2194,40 @@ export class Herald {
    */
   setNotify(room, notify, options = {}) {
     return this.request("PUT", `/v1/notify?${roomQuery(room)}`, options.default ? { default: notify } : { notify });
+  }
+
+  // --- Followed threads. The argument `thread` is the ID of the thread's root. ---
+
+  /**
+   * Returns one page of the threads that the user follows, with the latest reply first. Pass its `next` as `before` to continue.
+   * @param {{before?: number}} [query] @returns {Promise<ThreadPage>}
+   */
+  threads(query = {}) {
+    const { before } = query;
+    return requestFollowing(this, "GET", before === undefined ? "/v1/threads" : `/v1/threads?${queryOf({ before })}`);
+  }
+
+  /** @param {Room} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
+  getThread(room, thread) {
+    return requestFollowing(this, "GET", threadPath(room, thread));
+  }
+
+  /** @param {Room} room @param {number} thread */
+  followThread(room, thread) {
+    return requestFollowing(this, "PUT", threadPath(room, thread), { following: true });
+  }
+
+  /** @param {Room} room @param {number} thread */
+  unfollowThread(room, thread) {
+    return requestFollowing(this, "PUT", threadPath(room, thread), { following: false });
+  }
+
+  /**
+   * Moves the user's read marker of one thread forwards to a reply.
+   * @param {Room} room @param {number} thread @param {number} id
+   */
+  markThreadRead(room, thread, id) {
+    return requestFollowing(this, "PUT", threadPath(room, thread), { read: id });
   }
 
   // --- Files and avatars ---
