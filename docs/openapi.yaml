@@ -1377,6 +1377,10 @@ paths:
           in: query
           schema: {type: integer, format: int64, minimum: 1}
           description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+        - name: in_room
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Puts a reply into the room's timeline too. It needs `thread` and the feature `following`."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -1465,7 +1469,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1637,7 +1641,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -3933,6 +3937,10 @@ paths:
           in: query
           schema: {type: integer, format: int64, minimum: 0}
           description: "Omit the replies up to this ID whose root the user can read. It needs a room and the feature `threads`, and excludes `thread`."
+        - name: replies
+          in: query
+          schema: {type: boolean, default: true}
+          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4652,6 +4660,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The login or UUID of the other user of a direct conversation."
+        - name: replies
+          in: query
+          schema: {type: boolean, default: true}
+          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
         - name: Prefer
           in: header
           schema: {type: string}
@@ -4699,6 +4711,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The login or UUID of the other user of a direct conversation."
+        - name: replies
+          in: query
+          schema: {type: boolean, default: true}
+          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4731,6 +4747,125 @@ paths:
         "403":
           $ref: '#/components/responses/Problem'
         "404":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/threads:
+    get:
+      operationId: listThreads
+      tags: [activities]
+      summary: List followed threads
+      description: >-
+        Returns up to 100 followed threads that have a readable reply, the most recently active first. With a room and `thread`, it returns only that thread, followed or not. It needs the feature `following`.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group or a user room, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: thread
+          in: query
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+        - name: before
+          in: query
+          schema: {type: integer, format: int64, minimum: 0}
+          description: "The `next` of the previous page."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Threads'}
+              example: {threads: [], next: null, authors: {}}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: updateThread
+      tags: [activities]
+      summary: Follow a thread or mark it as read
+      description: >-
+        Needs a room, `thread` and the feature `following`. A marker can take a second, never moves back, and is ignored unless the user follows the thread.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group or a user room, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: thread
+          in: query
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ThreadUpdate'}
+            example: {following: true}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
@@ -5040,7 +5175,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor. `following` stands for followed threads, their event, and the parameters `replies` and `in_room`.
       security: []
       responses:
         "200":
@@ -8096,6 +8231,7 @@ components:
         details: {$ref: '#/components/schemas/DetailsEvent'}
         updated: {$ref: '#/components/schemas/UpdatedEvent'}
         typing: {$ref: '#/components/schemas/TypingEvent'}
+        thread: {$ref: '#/components/schemas/ThreadEvent'}
         heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
     PublicMessage:
       description: A message of the public stream. Its event has no `event` line.
@@ -8124,6 +8260,7 @@ components:
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
         thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
+        in_room: {const: true, description: The reply is also in the timeline.}
     MissedMessages:
       oneOf:
         - description: Public messages that are no longer available. Empty if their number is unknown.
@@ -8512,29 +8649,54 @@ components:
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
         thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
-        replies:
-          type: object
-          description: Only a message with replies that the user can read has this field.
-          required: [count, last]
-          properties:
-            count: {type: integer, minimum: 1, maximum: 100, description: Counting stops at 100.}
-            last: {type: integer, format: int64, description: The ID of the newest reply.}
+        in_room: {const: true, description: The reply is also in the timeline.}
+        replies: {$ref: '#/components/schemas/Replies'}
+    Replies:
+      type: object
+      description: The replies that the user can read. A message without any lacks the field.
+      required: [count, last]
+      properties:
+        count: {type: integer, minimum: 0, maximum: 100, description: Counting stops at 100.}
+        last: {type: integer, format: int64, description: The ID of the newest reply.}
+        authors:
+          description: With `replies=false`, up to three recent authors, newest first.
+          type: array
+          items: {$ref: '#/components/schemas/Uuid'}
+    DeletedRoot:
+      type: object
+      description: With `replies=false`, it stands for a deleted message that has replies.
+      required: [id, at, deleted, replies]
+      properties:
+        id: {type: integer, format: int64}
+        at: {type: integer, format: int64, description: Milliseconds since 1970.}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        deleted: {const: true}
+        replies: {$ref: '#/components/schemas/Replies'}
+    Authors:
+      type: object
+      description: The current names, by UUID, of the authors that the user may look up.
+      additionalProperties:
+        type: object
+        required: [login, name]
+        properties:
+          login: {type: string}
+          name: {type: string}
+          bot: {const: true}
+          avatar: {$ref: '#/components/schemas/ImageVersion'}
     MessagePage:
       type: object
       required: [messages, authors, next]
       properties:
-        messages: {type: array, items: {$ref: '#/components/schemas/StoredMessage'}}
-        authors:
-          type: object
-          description: The current names, by UUID, of the authors that the user may look up.
-          additionalProperties:
-            type: object
-            required: [login, name]
-            properties:
-              login: {type: string}
-              name: {type: string}
-              bot: {const: true}
-              avatar: {$ref: '#/components/schemas/ImageVersion'}
+        messages:
+          type: array
+          items:
+            oneOf:
+              - {$ref: '#/components/schemas/StoredMessage'}
+              - {$ref: '#/components/schemas/DeletedRoot'}
+        authors: {$ref: '#/components/schemas/Authors'}
         next:
           type: [integer, 'null']
           format: int64
@@ -8658,6 +8820,56 @@ components:
         direct: {enum: [anyone, shared, 'off'], description: "The value of `herald.direct`."}
         public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}
         rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}
+    ThreadUpdate:
+      type: object
+      additionalProperties: false
+      minProperties: 1
+      maxProperties: 1
+      properties:
+        read: {type: integer, format: int64, minimum: 0, description: The last reply that was read.}
+        following: {type: boolean}
+    ThreadEvent:
+      description: The user's new state in a thread. It is sent only with `events=threads`.
+      type: object
+      required: [thread, following, read, unread]
+      properties:
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        thread: {type: integer, format: int64, description: The ID of the root.}
+        following: {type: boolean}
+        read: {type: integer, format: int64, description: The replies up to this ID are read.}
+        unread: {type: integer, maximum: 100, description: It is 0 unless the user follows.}
+    Thread:
+      type: object
+      required: [thread, following, read, unread, replies, root, reply]
+      properties:
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        thread: {type: integer, format: int64, description: The ID of the root.}
+        following: {type: boolean}
+        read: {type: integer, format: int64, description: The replies up to this ID are read.}
+        unread: {type: integer, maximum: 100, description: It is 0 unless the user follows.}
+        replies: {$ref: '#/components/schemas/Replies'}
+        root:
+          description: It is null if the root is gone or the user cannot read it.
+          oneOf: [{$ref: '#/components/schemas/StoredMessage'}, {type: 'null'}]
+        reply:
+          description: The first unread reply, or else the newest.
+          oneOf: [{$ref: '#/components/schemas/StoredMessage'}, {type: 'null'}]
+        authors: {$ref: '#/components/schemas/Authors'}
+    ThreadPage:
+      type: object
+      required: [threads, authors, next]
+      properties:
+        threads: {type: array, items: {$ref: '#/components/schemas/Thread'}}
+        authors: {$ref: '#/components/schemas/Authors'}
+        next: {type: [integer, 'null'], format: int64, description: It can follow a short page.}
+    Threads:
+      oneOf: [{$ref: '#/components/schemas/ThreadPage'}, {$ref: '#/components/schemas/Thread'}]
     Topic:
       type: object
       additionalProperties: false
@@ -8696,7 +8908,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object

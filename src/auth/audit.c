@@ -384,6 +384,8 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_EDIT:
     case CHANGE_WEBHOOK_POST:
     case CHANGE_READ:
+    case CHANGE_FOLLOW:
+    case CHANGE_UNFOLLOW:
     case CHANGE_REACT:
     case CHANGE_UNREACT:
     case CHANGE_FILE_ADD:

@@ -4,6 +4,7 @@ cluster_lib = static_library('herald-cluster',
     'files/file_transfer.c',
     'files/snapshot_files.c',
     'log/marker_queue.c',
+    'log/reply_mentions.c',
     'log/order_batch.c',
     'log/order_copies.c',
     'log/order_journal.c',
@@ -70,5 +71,5 @@ cluster_lib = static_library('herald-cluster',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [store, net, etcd, tree, threads])
-cluster = declare_dependency(link_with: cluster_lib, include_directories: src, dependencies: [store, net, etcd, tree, threads])
+  dependencies: [store, render, net, etcd, tree, threads])
+cluster = declare_dependency(link_with: cluster_lib, include_directories: src, dependencies: [store, render, net, etcd, tree, threads])

@@ -181,7 +181,7 @@ static const struct route routes[] = {
      .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
     {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post, .limited = true,
-     .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files thread", .headers = "Idempotency-Key",
+     .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files thread in_room", .headers = "Idempotency-Key",
      .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
      .about =
          "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "
@@ -305,11 +305,12 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,      &backup_api,  &oauth_api,           &apps_api,         &link_check_api,  &credentials_api,
-    &mail_api,      &history_api, &user_rooms_api,      &read_markers_api, &preferences_api, &features_api,
-    &reactions_api, &typing_api,  &status_api,          &privacy_api,      &forward_api,     &webhooks_api,
-    &incoming_api,  &push_api,    &files_api,           &download_api,     &avatars_api,     &erasure_api,
-    &signups_api,   &unix_api,    &account_history_api, &leavers_api,      &missed_api,
+    &core_api,        &backup_api,      &oauth_api,           &apps_api,       &link_check_api,
+    &credentials_api, &mail_api,        &history_api,         &user_rooms_api, &read_markers_api,
+    &threads_api,     &preferences_api, &features_api,        &reactions_api,  &typing_api,
+    &status_api,      &privacy_api,     &forward_api,         &webhooks_api,   &incoming_api,
+    &push_api,        &files_api,       &download_api,        &avatars_api,    &erasure_api,
+    &signups_api,     &unix_api,        &account_history_api, &leavers_api,    &missed_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -339,7 +339,7 @@ static int try_tag(struct mention_search *search, const struct value *tag) {
     return search->visit(&login, search->context) < 0 ? -1 : 0;
 }
 
-static int search_tags(struct mention_search *search, const struct value *activity) {
+int mentions_find_in_tags(struct mention_search *search, const struct value *activity) {
     const struct value *object = value_member(activity, "object");
     const struct value *tags = value_member(value_kind(object) > VALUE_NULL ? object : activity, "tag");
     if (value_kind(tags) != VALUE_ARRAY) return try_tag(search, tags);
@@ -358,7 +358,10 @@ static int search_name(struct mention_search *search, const struct value *activi
     return rc;
 }
 
-int mentions_find(struct mention_search *search, const struct value *activity, struct str text) {
-    if (search_tags(search, activity) != 0) return -1;
+int mentions_find_in_text(struct mention_search *search, const struct value *activity, struct str text) {
     return activity_shows_fields(activity) ? search_name(search, activity) : search_text(search, text);
+}
+
+int mentions_find(struct mention_search *search, const struct value *activity, struct str text) {
+    return mentions_find_in_tags(search, activity) != 0 ? -1 : mentions_find_in_text(search, activity, text);
 }

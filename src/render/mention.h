@@ -30,6 +30,9 @@ struct mention_search {
 
 // `text` is the result of activity_render with a verbatim reader. Returns -1 if out of memory or if `visit` fails.
 int mentions_find(struct mention_search *search, const struct value *activity, struct str text);
+// These are the two halves of mentions_find.
+int mentions_find_in_tags(struct mention_search *search, const struct value *activity);
+int mentions_find_in_text(struct mention_search *search, const struct value *activity, struct str text);
 
 // Returns 1 if the text mentions everyone, 0 if not, and -1 if out of memory. MENTION_NAMES_MAX does not apply.
 int mentions_everyone(struct str text);

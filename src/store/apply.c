@@ -37,6 +37,8 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_EDIT: return apply_edit;
     case CHANGE_ERASE: return apply_erase;
     case CHANGE_READ: return apply_read;
+    case CHANGE_FOLLOW:
+    case CHANGE_UNFOLLOW: return apply_follow;
     case CHANGE_IMPORT: return apply_import;
     case CHANGE_REACT:
     case CHANGE_UNREACT:

@@ -97,6 +97,7 @@ bool store_suspend_failed_cleanup(struct store *writer) {
         [CLEANUP_ACCOUNT_HISTORY] = "removing expired events of accounts",
         [CLEANUP_LOGOUTS] = "removing expired sessions of applications",
         [CLEANUP_ENDED_SESSIONS] = "removing old records of ended sessions",
+        [CLEANUP_FOLLOWS] = "adding followers to old threads",
     };
     enum cleanup which = writer->failed_cleanup;
     writer->failed_cleanup = CLEANUP_NONE;

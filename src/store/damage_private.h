@@ -23,6 +23,7 @@ enum cleanup {
     CLEANUP_ACCOUNT_HISTORY,
     CLEANUP_LOGOUTS,
     CLEANUP_ENDED_SESSIONS,
+    CLEANUP_FOLLOWS,
     CLEANUP_COUNT
 };
 bool cleanup_is_suspended(const struct store *store, enum cleanup which);

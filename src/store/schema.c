@@ -385,6 +385,9 @@ static const struct {
     {27, ENDED_SESSIONS_MIGRATION},
     // The column behind batch level 25.
     {28, LOGOUT_METHODS_MIGRATION},
+    // The state behind batch level 26.
+    {29, TIMELINE_MIGRATION},
+    {29, FOLLOWS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

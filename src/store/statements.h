@@ -13,6 +13,7 @@
 #include "store/files/files_sql.h"
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
+#include "store/messages/follows_sql.h"
 #include "store/messages/markers_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/missed_mail_sql.h"
@@ -89,6 +90,7 @@ enum {
     GROUP_STATEMENTS(X)                                                                                      \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
+    FOLLOW_STATEMENTS(X)                                                                                     \
     THREAD_STATEMENTS(X)                                                                                     \
     ANNOTATION_STATEMENTS(X)                                                                                 \
     MARKER_STATEMENTS(X)                                                                                     \

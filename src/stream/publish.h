@@ -52,6 +52,7 @@ struct stream;
     X(TOO_MANY_FILES, "full",                                                                                \
       TRANSLATABLE("a message can have at most 20 files; send the others in another message"))               \
     X(NO_THREAD, "activity_absent", THREAD_IS_ABSENT)                                                        \
+    X(BAD_IN_ROOM, "field_invalid", "only a reply can have in_room; add thread, or remove in_room")          \
     X(BAD_THREAD, "field_invalid",                                                                           \
       TRANSLATABLE("only a new message of at most 1 MiB in a room or conversation that keeps history can "   \
                    "be a reply in a thread"))                                                                \

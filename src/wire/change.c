@@ -362,6 +362,8 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_EDIT:
     case CHANGE_ERASE:
     case CHANGE_READ:
+    case CHANGE_FOLLOW:
+    case CHANGE_UNFOLLOW:
     case CHANGE_IMPORT: message_change_code(coder, change); break;
     case CHANGE_REACT:
     case CHANGE_UNREACT:

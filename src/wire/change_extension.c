@@ -90,6 +90,20 @@ static void code_expiry(struct coder *coder, struct change *change) {
                                  kind == CHANGE_SCOPED_TOKEN_ADD);
 }
 
+static void code_thread(struct coder *coder, struct change *change) {
+    struct change_extension *extension = &change->extension;
+    enum change_kind kind = change->kind;
+    bool posts = kind == CHANGE_MESSAGE || kind == CHANGE_WEBHOOK_POST || kind == CHANGE_IMPORT;
+    coder_require(coder, extension->in_thread ? posts : !extension->in_room && !extension->adds_followers);
+    coder_require(coder, extension->reads_timeline + extension->reads_thread <= (kind == CHANGE_READ));
+    if (!extension->in_thread && !extension->reads_thread) return;
+    extension->thread = code_natural(coder, extension->thread, 8);
+    coder_require(coder, extension->thread > 0 && extension->thread <= MESSAGE_ID_MAX);
+    if (!extension->adds_followers) return;
+    code_value(coder, &extension->mentioned, REPLY_MENTIONS_MAX * sizeof(struct reply_mention));
+    coder_require(coder, extension->mentioned.len % sizeof(struct reply_mention) == 0);
+}
+
 void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
@@ -111,10 +125,5 @@ void change_extension_code(struct coder *coder, struct change *change) {
         code_uuid(coder, &extension->logouts.sid);
     }
     if (extension->sets_expiry || extension->expired) code_expiry(coder, change);
-    if (extension->in_thread) {
-        coder_require(coder, change->kind == CHANGE_MESSAGE || change->kind == CHANGE_WEBHOOK_POST ||
-                                 change->kind == CHANGE_IMPORT);
-        extension->thread = code_natural(coder, extension->thread, 8);
-        coder_require(coder, extension->thread > 0 && extension->thread <= MESSAGE_ID_MAX);
-    }
+    code_thread(coder, change);
 }

@@ -33,6 +33,11 @@
 //             (store/signin/ended_sessions.h). The storage thread of a cluster node sets it once every node has the level.
 //   spans_days  A sign-in shares its history entry with those of other days (store/directory/account_history.h). The
 //             storage thread sets it once every node has the level.
+//   in_room   A reply also belongs to its room's timeline.
+//   adds_followers  A reply adds followers to its thread, among them those in `mentioned` (store/messages/follows.h). The
+//             storage thread sets it once every node has the level.
+//   reads_timeline  A READ leaves the replies in threads unread.
+//   reads_thread  A READ moves the markers of the thread of the message `thread`, and not those of the room.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -45,13 +50,25 @@
     X(keeps_missed, 22)                                                                                      \
     X(in_thread, 23)                                                                                         \
     X(remembers_ends, 24)                                                                                    \
-    X(spans_days, 25)
+    X(spans_days, 25)                                                                                        \
+    X(in_room, 26)                                                                                           \
+    X(adds_followers, 26)                                                                                    \
+    X(reads_timeline, 26)                                                                                    \
+    X(reads_thread, 26)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out.
 struct logout_selection {
     struct uuid account, app, sid;
+};
+
+#define REPLY_MENTIONS_MAX 100 // users that one reply can add to its thread by mentions
+
+// A user whom a reply or its root mentions. The struct has only bytes, so it is its own encoding.
+struct reply_mention {
+    struct uuid account;
+    uint8_t in_text; // The text of the reply itself names the user.
 };
 
 struct change_extension {
@@ -63,6 +80,7 @@ struct change_extension {
     struct logout_selection logouts;
     int64_t expires_ms; // wall clock time, or 0 for never
     uint64_t thread;
+    struct str mentioned; // an array of struct reply_mention, which is borrowed like change.value
 };
 
 struct change;

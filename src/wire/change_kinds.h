@@ -85,6 +85,9 @@
     X(EMOJI_CLEAR,       57, "emoji_clear",       MESSAGE,    16, MESSAGES, NO_EVENT, PLAIN)                 \
     X(PIN,               27, "pin",               MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
     X(UNPIN,             28, "unpin",             MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
+    /* store/messages/follows.h describes the next two kinds. */                                             \
+    X(FOLLOW,           108, "follow",            MESSAGE,    26, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(UNFOLLOW,         109, "unfollow",          MESSAGE,    26, MESSAGES, NO_EVENT, PLAIN)                 \
     /* webhook.h describes the next four kinds. */                                                           \
     X(WEBHOOK_ADD,       60, "webhook_add",       WEBHOOK,    11, ACCOUNTS, ADMINS,   PLAIN)                 \
     X(WEBHOOK_MODIFY,    61, "webhook_modify",    WEBHOOK,    11, ACCOUNTS, ADMINS,   VERSIONED)             \

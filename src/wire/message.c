@@ -345,6 +345,7 @@ static const struct field {
                               {"key", AT(key), TEXT, OPTIONAL},
                               {"files", 0, FILES, OPTIONAL},
                               {"thread", AT(thread), MESSAGE_ID, OPTIONAL},
+                              {"in_room", AT(in_room), FLAG, OPTIONAL},
                               {"activity", AT(activity), OBJECT, REQUIRED}},
     [COMMAND_ROOM_BROADCAST] = {{"to", AT(to), TEXT, OPTIONAL},
                                 {"with", AT(with), TEXT, OPTIONAL},
@@ -541,7 +542,7 @@ static int decode(struct parser *parser, struct str line, struct message *messag
         message->command == COMMAND_ACTIVITY_MESSAGE && (has_field(root, "to") || has_field(root, "with"));
     if (message->command == COMMAND_ACTIVITY_MESSAGE || message->command == COMMAND_ACTIVITY_EDIT) {
         message->has_files = has_field(root, "files");
-        message->has_thread = has_field(root, "thread");
+        message->has_thread = has_field(root, "thread") || has_field(root, "in_room");
     }
     return take_fields(parser, root, message, err) || settle(message, err) ? -1 : 0;
 }

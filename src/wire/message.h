@@ -84,7 +84,7 @@ struct message_runs {
 //                       asked for cursors also cursor and name
 //   ACTIVITY_DELETE     name; info when it comes back
 //   ACTIVITY_EDIT       name, activity
-//   ROOM_MESSAGE        activity; to or with; key, thread, username and secret may be absent
+//   ROOM_MESSAGE        activity; to or with; key, thread, in_room, username and secret may be absent
 //   ROOM_READ           to or with; message_id
 //   ROOM_BROADCAST      as ACTIVITY_BROADCAST; to or with; author; between nodes also generation, clock and by (the run)
 //   SERVER_ANNOUNCE     id, load, hostname, port; resumes
@@ -138,6 +138,7 @@ struct message {
     size_t file_count;
     struct str author;           // the UUID of a room message's author
     uint64_t message_id, thread; // the IDs of a stored room message and of its thread's root, or 0
+    bool in_room;                // The reply also belongs to its room's timeline.
     uint64_t stored;             // the ID that acknowledges the message with `key`, or 0
     bool not_stored, typing;     // The message was only delivered live. For `typing`, see struct live_header.
     struct message_run edited;   // the name of the message whose new content is `activity`

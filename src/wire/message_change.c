@@ -81,7 +81,7 @@ void message_change_set_key(struct change *change, struct str key) {
     message->key.fingerprint = hash_content(&room, change);
     const struct str files = {(const char *)message->files.ids, message->files.count * sizeof(struct uuid)};
     if (files.len > 0) message->key.fingerprint += secret_table_hash(&room, files);
-    message->key.fingerprint += change->extension.thread;
+    message->key.fingerprint += change->extension.thread + ((uint64_t)change->extension.in_room << 63);
 }
 
 bool message_change_set_name(struct change *change, struct str origin, uint64_t number) {
@@ -164,6 +164,7 @@ void message_change_code(struct coder *coder, struct change *change) {
     if (change->kind != CHANGE_EDIT) code_room(coder, &message->room);
     bool posts = change->kind == CHANGE_MESSAGE || change->kind == CHANGE_WEBHOOK_POST;
     if (!posts) code_name(coder, message);
+    if (change->kind == CHANGE_FOLLOW || change->kind == CHANGE_UNFOLLOW) return;
     if (posts || change->kind == CHANGE_IMPORT) code_key_and_files(coder, change);
     if (change->kind == CHANGE_ERASE) {
         message->scope = (enum erase_scope)code_natural(coder, (uint64_t)message->scope, 1);

@@ -44,17 +44,16 @@ static void put_message(struct json_line *line, const struct room_event *event, 
     json_line_number(line, "at", event->at_ms);
     json_line_run(line, name_field, &event->name);
     if (event->thread != 0) json_line_number(line, "thread", event->thread);
+    if (event->in_room) put_json(line, "in_room", STR("true"));
     put_json(line, "activity", event->activity);
     put_annotations(line, event);
 }
 
 // The events that a client must ask for have the same name and the same data over SSE and WebSocket.
 static const char *optional_event_name(const struct room_event *event) {
-    static const char *const names[] = {[ROOM_EVENT_PRESENCE] = "presence",
-                                        [ROOM_EVENT_MEMBERS] = "members",
-                                        [ROOM_EVENT_UPDATED] = "updated",
-                                        [ROOM_EVENT_TYPING] = "typing",
-                                        [ROOM_EVENT_DETAILS] = "details"};
+    static const char *const names[] = {[ROOM_EVENT_PRESENCE] = "presence", [ROOM_EVENT_MEMBERS] = "members",
+                                        [ROOM_EVENT_UPDATED] = "updated",   [ROOM_EVENT_TYPING] = "typing",
+                                        [ROOM_EVENT_DETAILS] = "details",   [ROOM_EVENT_THREAD] = "thread"};
     return names[event->kind];
 }
 
@@ -71,6 +70,11 @@ static void put_optional_event(struct json_line *line, const struct room_event *
     } else if (event->kind == ROOM_EVENT_UPDATED) {
         json_line_number(line, "id", event->id);
         put_annotations(line, event);
+    } else if (event->kind == ROOM_EVENT_THREAD) {
+        json_line_number(line, "thread", event->thread);
+        put_json(line, "following", event->state ? STR("true") : STR("false"));
+        json_line_number(line, "read", event->id);
+        json_line_number(line, "unread", event->unread);
     } else if (event->kind == ROOM_EVENT_TYPING) {
         put_uuid(line, "author", &event->author);
     } else {
@@ -109,6 +113,7 @@ int room_write_line(struct buf *out, const struct room_event *event, struct str 
     case ROOM_EVENT_MEMBERS:
     case ROOM_EVENT_UPDATED:
     case ROOM_EVENT_TYPING:
+    case ROOM_EVENT_THREAD:
     case ROOM_EVENT_DETAILS:
         json_line_name(&line, optional_event_name(event));
         put_optional_event(&line, event);
@@ -148,6 +153,7 @@ int room_format_sse(struct buf *out, const struct room_event *event) {
     case ROOM_EVENT_MEMBERS:
     case ROOM_EVENT_UPDATED:
     case ROOM_EVENT_TYPING:
+    case ROOM_EVENT_THREAD:
     case ROOM_EVENT_DETAILS:
         json_line_raw(&line, "event: ");
         json_line_raw(&line, optional_event_name(event));

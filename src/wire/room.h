@@ -28,6 +28,7 @@ enum room_event_kind {
     ROOM_EVENT_UPDATED,  // The reactions or the pin of the message with `id` changed.
     ROOM_EVENT_TYPING,   // The user in `author` is typing in the room.
     ROOM_EVENT_DETAILS,  // Its JSON fields are in `annotations`. A nil room is omitted.
+    ROOM_EVENT_THREAD, // The user's state in `thread` changed. `id` is the marker, and `state` means following.
 };
 
 struct room_event {
@@ -38,6 +39,8 @@ struct room_event {
     struct str room_name; // the group's name
     uint64_t id;          // the message's ID, or 0 if the message is not stored
     uint64_t thread;      // the ID of a reply's root, or 0
+    bool in_room;         // The reply also belongs to the room's timeline.
+    unsigned unread;      // the number of unread replies in `thread`
     struct message_run name;
     struct uuid author;
     uint64_t at_ms;

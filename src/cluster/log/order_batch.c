@@ -26,7 +26,8 @@ bool proposal_is_mark(const struct proposal *proposal) {
 
 size_t batch_room(const struct proposal *proposal) {
     if (proposal_is_mark(proposal)) return 0;
-    if (change_is_of_messages(proposal->change.kind)) return MESSAGE + proposal->change.value.len;
+    if (change_is_of_messages(proposal->change.kind))
+        return MESSAGE + proposal->change.value.len + proposal->change.extension.mentioned.len;
     return (change_is_later(&proposal->change) ? LATER : FIXED) + proposal->change.value.len +
            proposal->change.attributes.len + EXTENSION;
 }
@@ -69,6 +70,7 @@ void batch_choose_latest_rules(struct change *change, uint8_t level, bool in_clu
     extension->retires_secret = level >= BATCH_LEAVERS && change_can_retire_secret(change);
     extension->keeps_missed = level >= BATCH_NOTIFICATIONS && change_can_keep_missed(change);
     extension->spans_days = level >= BATCH_ENDED_ACCESS && change_can_sign_in(change);
+    extension->adds_followers = level >= BATCH_FOLLOWING && extension->in_thread;
     // A single server cannot split.
     extension->remembers_ends = in_cluster && level >= BATCH_SESSION_ENDS && change_can_end_sessions(change);
 }

@@ -59,6 +59,7 @@ struct replica {
     uint64_t ticked_ms; // elapsed time has been written to the log up to this time
     bool kept_time;     // `keeps_time` at the last check
     bool owes_tick;     // messages were applied since this replica last advanced time
+    bool backfill_due;  // See store_backfill_is_due.
     uint64_t tick_ms;   // interval between batches that advance time; UINT64_MAX if nothing can expire
     uint8_t level;      // the batch level that all nodes support; 0 if it is not known
     struct removal_pace removal;

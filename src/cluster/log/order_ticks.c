@@ -4,6 +4,7 @@
 #include "cluster/log/order_replica.h"
 #include "store/directory/account_history.h"
 #include "store/files/files.h"
+#include "store/messages/follows.h"
 #include "store/messages/messages.h"
 #include "store/signin/ended_sessions.h"
 #include "store/signin/logouts.h"
@@ -89,6 +90,7 @@ int ticks_apply_removal(struct replica *replica, const struct batch_header *head
     if (header->level >= BATCH_REMOVALS && store_adopt_hiding(replica->store, err) != 0) return -1;
     if (store_choose_signup_ageing(replica->store, header->level >= BATCH_SIGNUP_AGEING, err) != 0) return -1;
     if (store_choose_logout_rules(replica->store, header->level >= BATCH_ENDED_ACCESS, err) != 0) return -1;
+    if (header->level >= BATCH_FOLLOWING && store_backfill_follows(replica->store, err) != 0) return -1;
     if (!header->removes) return 0;
     int more = store_remove_rows(replica->store, err);
     pace->unfinished = pace->timing = more == 1;
@@ -110,6 +112,12 @@ void ticks_plan(struct replica *replica, const struct store_meta *meta) {
     replica->removal.adopted = replica->removal.wanted &&
                                store_history_state(replica->store, &history, NULL) == 0 &&
                                history.hides_expired;
+    replica->backfill_due = store_backfill_is_due(replica->store, NULL) == 1;
+}
+
+// The level can rise without a commit, and therefore without a new plan.
+static uint64_t current_interval(const struct replica *replica) {
+    return replica->backfill_due && replica->level >= BATCH_FOLLOWING ? REPLICA_TOCK_MS : replica->tick_ms;
 }
 
 // A node that takes over advancing cluster time counts only from now; its predecessor logged the time before.
@@ -120,7 +128,7 @@ void ticks_begin(struct replica *replica, uint64_t now_ms) {
 }
 
 bool ticks_due(struct replica *replica, uint64_t now_ms) {
-    if (replica->kept_time && now_ms - replica->ticked_ms >= replica->tick_ms) return true;
+    if (replica->kept_time && now_ms - replica->ticked_ms >= current_interval(replica)) return true;
     return replica->removal.wanted && may_remove(replica, now_ms);
 }
 
@@ -128,8 +136,8 @@ bool ticks_due(struct replica *replica, uint64_t now_ms) {
 void ticks_schedule(const struct replica *replica, uint64_t now_ms, uint64_t *again_ms) {
     const struct removal_pace *pace = &replica->removal;
     if (pace->timing) *again_ms = now_ms;
-    if (!replica->kept_time || replica->tick_ms == UINT64_MAX) return;
-    uint64_t due_ms = replica->ticked_ms + replica->tick_ms;
+    if (!replica->kept_time || current_interval(replica) == UINT64_MAX) return;
+    uint64_t due_ms = replica->ticked_ms + current_interval(replica);
     if (due_ms <= now_ms) due_ms = now_ms + REPLICA_TOCK_MS;
     if (pace->wanted && pace->next_ms > now_ms && pace->next_ms < due_ms) due_ms = pace->next_ms;
     if (due_ms < *again_ms) *again_ms = due_ms;
@@ -139,10 +147,10 @@ void ticks_fill_header(struct replica *replica, bool is_empty, uint64_t now_ms, 
     uint64_t elapsed_ms = replica->kept_time ? now_ms - replica->ticked_ms : 0;
     header->elapsed_ms = elapsed_ms < UINT32_MAX ? (uint32_t)elapsed_ms : UINT32_MAX;
     if (has_removals(replica) && header->level < BATCH_REMOVALS) header->level = BATCH_REMOVALS;
-    if (replica->level >= BATCH_SIGNUP_AGEING && header->level < BATCH_SIGNUP_AGEING)
-        header->level = BATCH_SIGNUP_AGEING;
-    if (replica->level >= BATCH_ENDED_ACCESS && header->level < BATCH_ENDED_ACCESS)
-        header->level = BATCH_ENDED_ACCESS;
+    // From each of these levels on, a batch has effects besides those of its changes.
+    static const uint8_t levels[] = {BATCH_SIGNUP_AGEING, BATCH_ENDED_ACCESS, BATCH_FOLLOWING};
+    for (size_t i = 0; i < sizeof levels; i++)
+        if (replica->level >= levels[i] && header->level < levels[i]) header->level = levels[i];
     header->removes = is_empty && may_remove(replica, now_ms);
     if (!header->removes) return;
     header->asks = replica->removal.unfinished;

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cluster/log/order_batch.h"
+#include "cluster/log/reply_mentions.h"
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge_last_active.h"
 #include "cluster/merge/merge_messages.h"
@@ -20,7 +21,7 @@
 
 struct attempt { // a proposal in progress
     struct proposal proposal;
-    struct buf value;
+    struct buf value, mentioned;
     uint64_t clock; // revision of the original change
     bool partly;    // only part of the change is merged; the rest is a conflict
 };
@@ -111,6 +112,7 @@ static void want(struct merger *merger, struct attempt *attempt) {
 static void clear(struct merger *merger) {
     for (size_t i = 0; i < merger->asked; i++) {
         buf_wipe(&merger->attempts[i].value);
+        buf_free(&merger->attempts[i].mentioned);
         secret_wipe(&merger->attempts[i], sizeof merger->attempts[i]);
     }
     merger->asked = 0;
@@ -185,6 +187,13 @@ static bool want_message(const struct change *change, void *context) {
     }
     attempt->proposal.change = *change;
     if (merge_lacks(&merger->rolls, BATCH_THREADS)) message_change_set_thread(&attempt->proposal.change, 0);
+    if (merge_lacks(&merger->rolls, BATCH_FOLLOWING)) attempt->proposal.change.extension.in_room = false;
+    if (reply_mentions_find(merger->rolls.has, &attempt->proposal.change, &attempt->mentioned,
+                            &merger->message_failure) != 0) {
+        buf_wipe(&attempt->value);
+        buf_free(&attempt->mentioned);
+        return false;
+    }
     attempt->proposal.change.value = buf_str(&attempt->value);
     want(merger, attempt);
     merger->page_bytes += change->value.len;

@@ -186,11 +186,9 @@ static unsigned event_named(struct str name) {
     static const struct {
         const char *name;
         unsigned bit;
-    } events[] = {{"presence", ROOM_WANTS_PRESENCE},
-                  {"members", ROOM_WANTS_MEMBERS},
-                  {"updated", ROOM_WANTS_UPDATED},
-                  {"typing", ROOM_WANTS_TYPING},
-                  {"details", ROOM_WANTS_DETAILS}};
+    } events[] = {{"presence", ROOM_WANTS_PRESENCE}, {"members", ROOM_WANTS_MEMBERS},
+                  {"updated", ROOM_WANTS_UPDATED},   {"typing", ROOM_WANTS_TYPING},
+                  {"threads", ROOM_WANTS_THREADS},   {"details", ROOM_WANTS_DETAILS}};
     for (size_t i = 0; i < sizeof events / sizeof *events; i++)
         if (str_equal_text(name, events[i].name)) return events[i].bit;
     return 0;
@@ -207,10 +205,10 @@ static bool take_events(struct call *call, struct room_selection *selection, boo
         struct str name = {list.ptr + start, end - start};
         unsigned event = event_named(name);
         if (event == 0)
-            return call_refuse(
-                call, PROBLEM_PARAMETER,
-                "the events are details, presence, members, updated and typing; separate them with commas",
-                "events");
+            return call_refuse(call, PROBLEM_PARAMETER,
+                               "the events are details, presence, members, threads, updated and typing; "
+                               "separate them with commas",
+                               "events");
         selection->events |= event;
         start = end + 1;
     }

@@ -48,7 +48,9 @@
          "stands for ended sessions and grants that stay ended when a split cluster merges.")                \
     NEXT(complete_logouts, BATCH_ENDED_ACCESS,                                                               \
          "stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing "      \
-         "second factor.")
+         "second factor.")                                                                                   \
+    NEXT(following, BATCH_FOLLOWING,                                                                         \
+         "stands for followed threads, their event, and the parameters `replies` and `in_room`.")
 
 #define FEATURE_ROW(name, level, about)        {#name, level},
 #define FEATURE_SENTENCE(name, level, about)   " `" #name "` " about
@@ -115,7 +117,8 @@ static const struct openapi_parameter parameters[] = {
     {"events", "query", "{type: string}",
      "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the "
      "feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. "
-     "`details` needs the feature `details`, and replaces `presence` and `members`."},
+     "`details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the "
+     "feature `following`."},
     {0},
 };
 

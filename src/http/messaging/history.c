@@ -10,12 +10,13 @@
 #include "http/messaging/room_name.h"
 #include "http/signin/credentials.h"
 #include "store/messages/message_json.h"
+#include "stream/publish.h"
 
 #include <string.h>
 
 // --- GET /v1/messages --------------------------------------------------------------------------------------
 
-static bool read_id(struct call *call, const char *parameter, bool *found, uint64_t *id) {
+bool history_read_id(struct call *call, const char *parameter, bool *found, uint64_t *id) {
     struct str value;
     if (!call_parameter(call, parameter, found, &value)) return false;
     if (!*found || (text_parse_u64(value, id) && *id <= MESSAGE_ID_MAX)) return true;
@@ -33,14 +34,33 @@ bool history_read_thread(struct call *call, uint64_t *id) {
     return call_refuse(call, PROBLEM_PARAMETER, "the value must be the \"id\" of a stored message", "thread");
 }
 
-static bool read_thread_or_fold(struct call *call, struct page_request *request) {
-    bool folds;
-    if (!history_read_thread(call, &request->thread) || !read_id(call, "fold", &folds, &request->fold))
+bool history_read_reply(struct call *call, uint64_t *thread, bool *in_room) {
+    if (!history_read_thread(call, thread) || !call_switch(call, "in_room", in_room)) return false;
+    if (*thread != 0 || !*in_room) return true;
+    return call_refuse(call, PROBLEM_FIELD, publish_reason(PUBLISH_BAD_IN_ROOM), "in_room");
+}
+
+bool history_read_timeline(struct call *call, bool *timeline) {
+    bool found, replies;
+    if (!call_parameter(call, "replies", &found, &(struct str){0}) || !call_switch(call, "replies", &replies))
         return false;
-    if (folds && request->thread != 0)
-        return call_refuse(call, PROBLEM_PARAMETER, "send either `thread` or `fold`, not both", "fold");
-    if ((folds || request->thread != 0) && !request->name.given)
-        return call_refuse(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, folds ? "fold" : "thread");
+    *timeline = found && !replies;
+    return true;
+}
+
+static bool read_reply_filter(struct call *call, struct page_request *request) {
+    bool folds;
+    if (!history_read_thread(call, &request->thread) ||
+        !history_read_id(call, "fold", &folds, &request->fold) ||
+        !history_read_timeline(call, &request->timeline))
+        return false;
+    int filters = request->timeline + folds + (request->thread != 0);
+    const char *parameter = request->timeline ? "replies" : folds ? "fold" : "thread";
+    if (filters > 1)
+        return call_refuse(call, PROBLEM_PARAMETER, "send only one of `thread`, `fold` and `replies=false`",
+                           parameter);
+    if (filters > 0 && !request->name.given)
+        return call_refuse(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, parameter);
     return true;
 }
 
@@ -82,12 +102,12 @@ static enum step_result step_page_request(struct call *call) {
     bool bounded;
     if (request == NULL) return STEP_OVER;
     request->before = MESSAGE_ID_MAX;
-    if (!room_name_read(call, &request->name) || !read_id(call, "before", &bounded, &request->before) ||
-        !read_id(call, "after", &request->forward, &request->after) || !call_limit(call, &request->limit) ||
-        !call_switch(call, "pinned", &request->pinned) ||
+    if (!room_name_read(call, &request->name) ||
+        !history_read_id(call, "before", &bounded, &request->before) ||
+        !history_read_id(call, "after", &request->forward, &request->after) ||
+        !call_limit(call, &request->limit) || !call_switch(call, "pinned", &request->pinned) ||
         !call_switch(call, "mentions", &request->mentions) || !read_query(call, request) ||
-        !read_thread_or_fold(call, request) ||
-        !read_target(call, "by", &request->has_author, &request->author))
+        !read_reply_filter(call, request) || !read_target(call, "by", &request->has_author, &request->author))
         return STEP_OVER;
     (void)str_copy(str_of(call->account.login), request->login, sizeof request->login);
     request->job.query = history_page_query;
@@ -125,8 +145,8 @@ static bool prepare_deletion(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
-     .query = "to with before after limit q pinned by mentions thread fold", .operation = "listMessages",
-     .tag = "activities", .summary = "Read or search message history",
+     .query = "to with before after limit q pinned by mentions thread fold replies",
+     .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
               "first, unless `after` is given. A page has at most 1 MiB, and may be short or empty although "
@@ -160,6 +180,11 @@ static const struct openapi_parameter parameters[] = {
      "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
      "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."},
+    {"replies", "query", "{type: boolean, default: true}",
+     "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It "
+     "needs the feature `following`."},
+    {"in_room", "query", "{type: boolean, default: false}",
+     "Puts a reply into the room's timeline too. It needs `thread` and the feature `following`."},
     {"fold", "query", "{type: integer, format: int64, minimum: 0}",
      "Omit the replies up to this ID whose root the user can read. It needs a room and the feature "
      "`threads`, and excludes `thread`."},
@@ -185,29 +210,51 @@ static const char *const schemas[] = {
     "        activity: {$ref: '#/components/schemas/Activity'}",
     ANNOTATION_PROPERTIES,
     THREAD_PROPERTY,
-    "        replies:",
-    "          type: object",
-    "          description: Only a message with replies that the user can read has this field.",
-    "          required: [count, last]",
-    "          properties:",
-    "            count: {type: integer, minimum: 1, maximum: 100, description: Counting stops at 100.}",
-    "            last: {type: integer, format: int64, description: The ID of the newest reply.}",
+    IN_ROOM_PROPERTY,
+    "        replies: {$ref: '#/components/schemas/Replies'}",
+    "    Replies:",
+    "      type: object",
+    "      description: The replies that the user can read. A message without any lacks the field.",
+    "      required: [count, last]",
+    "      properties:",
+    "        count: {type: integer, minimum: 0, maximum: 100, description: Counting stops at 100.}",
+    "        last: {type: integer, format: int64, description: The ID of the newest reply.}",
+    "        authors:",
+    "          description: With `replies=false`, up to three recent authors, newest first.",
+    "          type: array",
+    "          items: {$ref: '#/components/schemas/Uuid'}",
+    "    DeletedRoot:",
+    "      type: object",
+    "      description: With `replies=false`, it stands for a deleted message that has replies.",
+    "      required: [id, at, deleted, replies]",
+    "      properties:",
+    "        id: {type: integer, format: int64}",
+    "        at: {type: integer, format: int64, description: Milliseconds since 1970.}",
+    ROOM_PROPERTIES,
+    "        deleted: {const: true}",
+    "        replies: {$ref: '#/components/schemas/Replies'}",
+    "    Authors:",
+    "      type: object",
+    "      description: The current names, by UUID, of the authors that the user may look up.",
+    "      additionalProperties:",
+    "        type: object",
+    "        required: [login, name]",
+    "        properties:",
+    "          login: {type: string}",
+    "          name: {type: string}",
+    "          bot: {const: true}",
+    "          avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "    MessagePage:",
     "      type: object",
     "      required: [messages, authors, next]",
     "      properties:",
-    "        messages: {type: array, items: {$ref: '#/components/schemas/StoredMessage'}}",
-    "        authors:",
-    "          type: object",
-    "          description: The current names, by UUID, of the authors that the user may look up.",
-    "          additionalProperties:",
-    "            type: object",
-    "            required: [login, name]",
-    "            properties:",
-    "              login: {type: string}",
-    "              name: {type: string}",
-    "              bot: {const: true}",
-    "              avatar: {$ref: '#/components/schemas/ImageVersion'}",
+    "        messages:",
+    "          type: array",
+    "          items:",
+    "            oneOf:",
+    "              - {$ref: '#/components/schemas/StoredMessage'}",
+    "              - {$ref: '#/components/schemas/DeletedRoot'}",
+    "        authors: {$ref: '#/components/schemas/Authors'}",
     "        next:",
     "          type: [integer, 'null']",
     "          format: int64",

@@ -1,4 +1,4 @@
-// The routes for stored room messages (history.c) and read markers (read_markers.c).
+// The routes for stored room messages (history.c), read markers (read_markers.c) and threads (thread_routes.c).
 #pragma once
 
 #include "http/api_section.h"
@@ -6,9 +6,20 @@
 
 extern const struct api_section history_api;
 extern const struct api_section read_markers_api;
+extern const struct api_section threads_api;
 extern const struct api_section preferences_api;
 extern const struct step preference_write_steps[]; // for an idempotent write that responds with 204
 
-// Reads the parameter `thread`, and sets *id to 0 without it. Returns false after it has sent an error response.
+// The following functions return false after they have sent an error response.
+
+// Makes the call's edit a READ change with one marker.
+bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t id);
+// Reads a parameter that is a message ID, and leaves *id unchanged without it.
+bool history_read_id(struct call *call, const char *parameter, bool *found, uint64_t *id);
+// Sets *timeline to whether the request has `replies=false`.
+bool history_read_timeline(struct call *call, bool *timeline);
+// Reads the parameters `thread` and `in_room` of a new message.
+bool history_read_reply(struct call *call, uint64_t *thread, bool *in_room);
+// Reads the parameter `thread`, and sets *id to 0 without it.
 bool history_read_thread(struct call *call, uint64_t *id);
 #define HISTORY_THREAD_NEEDS_ROOM "threads belong to a room; add to=ROOM or with=USER"

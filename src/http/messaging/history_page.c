@@ -3,18 +3,18 @@
 
 #include "base/clock.h"
 #include "http/messaging/mention_filter.h"
-#include "store/directory/directory.h"
+#include "http/messaging/page_authors.h"
 #include "store/messages/message_json.h"
 #include "store/messages/threads.h"
 
 #include <limits.h>
-#include <string.h>
 
 #define PAGE_BYTES     ((size_t)1024 * 1024) // of the messages in a page, unless it has only one
 #define MESSAGE_FIELDS 1024 // an upper bound on a message's bytes besides activity and reactions
 #define PAGE_TIME_MS   100  // A page ends after this time, even if it is empty.
 #define INDEX_TIME_MS  400  // the same for a search that can use an index, which then needs only one page
 #define SCAN_ROWS      1000 // rows between two checks of the time, if none of them is returned
+#define CACHED_AUTHORS 61
 
 struct page {
     struct page_request *request;
@@ -25,16 +25,15 @@ struct page {
     struct reply_counter replies;
     const struct probe *probe; // NULL if the search index cannot help
     struct room_view view;     // the room of the last message
-    struct buf authors;        // struct author
+    struct page_authors authors;
+    struct reply_author {
+        int64_t number;
+        struct uuid uuid;
+    } reply_authors[CACHED_AUTHORS]; // a cache for store_author_uuid
     uint64_t deadline_ms;
     uint64_t last; // the ID of the last message in the page
     unsigned count;
     enum { PAGE_OPEN, PAGE_FULL, PAGE_LATE, PAGE_AT_END, PAGE_FAILED } state;
-};
-
-struct author {
-    struct uuid uuid;
-    bool visible; // The reader may see the account's current login and name.
 };
 
 static bool fail(struct page *page) {
@@ -47,64 +46,55 @@ static bool out_of_memory(struct page *page) {
     return fail(page);
 }
 
-// Without access to the directory, users still see their own name, their correspondents' and those of the
-// members of their groups.
-static int may_see_author(const struct page *page, const struct uuid *author) {
-    const struct room_name *name = &page->request->name;
-    struct membership membership;
-    if (name->sees_directory || page->view.ref.direct || memcmp(author, &name->reader, sizeof *author) == 0)
-        return 1;
-    return store_membership(page->store, &page->view.ref.uuid, author, &membership, &page->request->job.err);
-}
-
-static bool note_author(struct page *page, const struct uuid *uuid) {
-    void *list = page->authors.data;
-    struct author *authors = list;
-    size_t count = page->authors.len / sizeof *authors, i = 0;
-    while (i < count && memcmp(&authors[i].uuid, uuid, sizeof *uuid) != 0) i++;
-    if (i < count && authors[i].visible) return true;
-    int visible = may_see_author(page, uuid);
-    if (visible < 0) return fail(page);
-    struct author author = {*uuid, visible == 1};
-    if (i == count) return buf_append(&page->authors, &author, sizeof author) == 0 || out_of_memory(page);
-    authors[i] = author;
-    return true;
-}
-
-static int write_authors(struct page *page) {
-    const struct author *authors = (const void *)page->authors.data;
-    struct account account;
-    char uuid[UUID_TEXT_SIZE];
-    json_begin_object(&page->json, "authors");
-    for (size_t i = 0; i < page->authors.len / sizeof *authors; i++) {
-        int found = authors[i].visible ? store_find_uuid(page->store, &authors[i].uuid, &account, NULL,
-                                                         &page->request->job.err)
-                                       : 0;
-        if (found < 0) return -1;
-        if (found == 0) continue;
-        uuid_format(&account.uuid, uuid);
-        json_begin_object(&page->json, uuid);
-        json_put_text(&page->json, "login", account.login);
-        json_put_text(&page->json, "name", account.name);
-        if (account.bot) json_put_bool(&page->json, "bot", true);
-        if (account.avatar != 0) json_put_int(&page->json, "avatar", (int64_t)account.avatar);
-        json_end_object(&page->json);
+static int write_reply_authors(struct page *page) {
+    struct err *err = &page->request->job.err;
+    json_begin_array(&page->json, "authors");
+    for (unsigned i = 0; i < page->replies.author_count; i++) {
+        int64_t number = page->replies.authors[i];
+        struct reply_author *author = &page->reply_authors[(uint64_t)number % CACHED_AUTHORS];
+        if (author->number != number &&
+            (store_author_uuid(page->store, number, &author->uuid, err) != 0 ||
+             page_authors_add(&page->authors, &page->view, &author->uuid, err) != 0))
+            return -1;
+        author->number = number;
+        json_put_uuid(&page->json, NULL, &author->uuid);
     }
-    json_end_object(&page->json);
+    json_end_array(&page->json);
     return 0;
+}
+
+// Returns 1 if the message has readable replies, 0 if not, or -1.
+static int count_replies(struct page *page, const struct stored_message *message) {
+    if (message->thread != 0) return 0;
+    int rc =
+        store_count_replies(page->store, &page->view, message->id, &page->replies, &page->request->job.err);
+    return rc != 0 ? -1 : page->replies.count > 0;
 }
 
 static int write_replies(struct page *page, const struct stored_message *message) {
-    if (message->thread != 0) return 0;
-    if (store_count_replies(page->store, &page->view, message->id, &page->replies, &page->request->job.err) !=
-        0)
-        return -1;
-    if (page->replies.count == 0) return 0;
+    int found = count_replies(page, message);
+    if (found != 1) return found;
     json_begin_object(&page->json, "replies");
     json_put_int(&page->json, "count", (int64_t)page->replies.count);
     json_put_int(&page->json, "last", (int64_t)page->replies.last);
+    if (page->request->timeline && write_reply_authors(page) != 0) return -1;
     json_end_object(&page->json);
     return 0;
+}
+
+// The placeholder of a deleted root does not name its author.
+static int write_fields(struct page *page, const struct stored_message *message) {
+    struct err *err = &page->request->job.err;
+    if (message->kind == MESSAGE_TOMBSTONE) {
+        json_put_int(&page->json, "id", (int64_t)message->id);
+        json_put_int(&page->json, "at", message->at_ms);
+        room_write_fields(&page->json, &page->view);
+        json_put_bool(&page->json, "deleted", true);
+        return 0;
+    }
+    if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0) return -1;
+    return message_write_fields(page->store, &page->json, message, &page->view, &page->request->name.reader,
+                                err);
 }
 
 static bool write_message(struct page *page, const struct stored_message *message) {
@@ -117,13 +107,11 @@ static bool write_message(struct page *page, const struct stored_message *messag
             return fail(page);
     }
     json_begin_object(json, NULL);
-    if (message_write_fields(page->store, json, message, &page->view, reader, &page->request->job.err) != 0 ||
-        write_replies(page, message) != 0)
-        return fail(page);
+    if (write_fields(page, message) != 0 || write_replies(page, message) != 0) return fail(page);
     json_end_object(json);
     page->last = message->id;
     page->count++;
-    return note_author(page, &message->author);
+    return true;
 }
 
 static bool take_message(const struct stored_message *message, void *context) {
@@ -136,6 +124,7 @@ static bool take_message(const struct stored_message *message, void *context) {
     int matches = request->searches ? message_search_matches(&page->search, message->body) : 1;
     if (matches < 0) return out_of_memory(page);
     if (matches == 1 && request->mentions) matches = mention_filter_matches(&page->mentions, message);
+    if (message->kind == MESSAGE_TOMBSTONE) matches = count_replies(page, message);
     if (matches < 0) return fail(page);
     size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
     if (matches == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES))
@@ -161,6 +150,7 @@ static int write_messages(struct page *page, uint64_t *next) {
                                   .pinned = request->pinned,
                                   .thread = request->thread,
                                   .fold = request->fold,
+                                  .timeline = request->timeline,
                                   .kinds = MESSAGES_HISTORY,
                                   .scan_max = SCAN_ROWS,
                                   .probe = page->probe,
@@ -171,6 +161,8 @@ static int write_messages(struct page *page, uint64_t *next) {
     if (request->job.lane == HISTORY_SEARCHES) {
         query.is_late = is_late;
         query.scan_max = UINT_MAX;
+    } else if (request->timeline) {
+        query.kinds |= MESSAGE_TOMBSTONE;
     }
     json_begin_array(&page->json, "messages");
     while (page->state == PAGE_OPEN) {
@@ -201,7 +193,9 @@ static int write_page(struct page *page) {
     page->deadline_ms =
         clock_monotonic_ms() + (page->probe || request->has_author ? INDEX_TIME_MS : PAGE_TIME_MS);
     page->json = json_begin(&request->job.body);
-    if (write_messages(page, &next) != 0 || write_authors(page) != 0) return -1;
+    if (write_messages(page, &next) != 0 ||
+        page_authors_write(&page->authors, &page->json, &request->job.err) != 0)
+        return -1;
     if (next != 0)
         json_put_int(&page->json, "next", (int64_t)next);
     else
@@ -211,11 +205,12 @@ static int write_page(struct page *page) {
 
 int history_page_query(struct history_job *job, struct store *store) {
     struct page_request *request = (struct page_request *)job;
-    struct page page = {.request = request, .store = store, .view.number = ROOM_UNUSED};
+    struct page page = {
+        .request = request, .store = store, .authors = {store, &request->name}, .view.number = ROOM_UNUSED};
     int found = request->name.given ? room_name_find(&request->name, store, &page.view, &job->err) : 1;
     if (found == 1) found = write_page(&page);
     message_search_fini(&page.search);
     mention_filter_fini(&page.mentions);
-    buf_free(&page.authors);
+    page_authors_fini(&page.authors);
     return found;
 }

@@ -106,6 +106,7 @@ static void respond(const struct publication *publication) {
         [PUBLISH_BAD_FILES] = {PROBLEM_FIELD, "files", NULL},
         [PUBLISH_TOO_MANY_FILES] = {PROBLEM_FULL, "files", NULL},
         [PUBLISH_NO_THREAD] = {PROBLEM_NO_ACTIVITY, "thread", NULL},
+        [PUBLISH_BAD_IN_ROOM] = {PROBLEM_FIELD, "in_room", NULL},
         [PUBLISH_BAD_THREAD] = {PROBLEM_FIELD, "thread", NULL},
         [PUBLISH_UNAVAILABLE] = {PROBLEM_STORAGE, NULL, NULL},
         [PUBLISH_UNKNOWN] = {PROBLEM_UNKNOWN, NULL, NULL},
@@ -274,7 +275,7 @@ void activities_post(struct call *call) {
     struct message request = {.command = COMMAND_ACTIVITY_MESSAGE};
     if (publication == NULL || !take_author(publication) ||
         !activities_room(call, &publication->target, &request.to, &request.with) ||
-        !history_read_thread(call, &request.thread) || !edit_key(call, &request.key))
+        !history_read_reply(call, &request.thread, &request.in_room) || !edit_key(call, &request.key))
         return;
     if (request.to.ptr != NULL || request.with.ptr != NULL) request.command = COMMAND_ROOM_MESSAGE;
     if (request.thread != 0 && request.command != COMMAND_ROOM_MESSAGE)

@@ -21,7 +21,7 @@
 struct list_request {
     struct history_job job;
     struct room_name name;
-    bool with_participants;
+    bool with_participants, timeline;
 };
 
 struct room_list {
@@ -117,13 +117,26 @@ static int write_participants(struct room_list *list, const struct room_view *vi
     return 0;
 }
 
+// Returns 1, or 0 for a direct conversation of which nothing is left to list, or -1.
+static int find_unread(struct room_list *list, const struct room_view *view, struct room_unread *unread) {
+    const struct list_request *request = list->request;
+    const struct uuid *reader = &request->name.reader;
+    struct err *err = &list->request->job.err;
+    struct room_unread with_replies = {0};
+    if ((request->timeline ? store_timeline_unread : store_unread)(list->store, reader, view, unread, err) !=
+        0)
+        return -1;
+    if (!view->ref.direct || unread->last != 0 || request->name.given) return 1;
+    if (request->timeline && store_unread(list->store, reader, view, &with_replies, err) != 0) return -1;
+    return with_replies.last != 0;
+}
+
 static int write_room(struct room_list *list, const struct room_view *view) {
     const struct room_name *name = &list->request->name;
     struct json_writer *json = &list->json;
     struct room_unread unread;
-    if (store_unread(list->store, &name->reader, view, &unread, &list->request->job.err) != 0) return -1;
-    if (view->ref.direct && unread.last == 0 && !name->given)
-        return 0; // Nothing is left of the conversation.
+    int listed = find_unread(list, view, &unread);
+    if (listed != 1) return listed;
     json_begin_object(json, NULL);
     room_write_fields(json, view);
     if (write_title(list, view) != 0) return -1;
@@ -177,7 +190,9 @@ static int query_rooms(struct history_job *job, struct store *store) {
 
 static enum step_result step_list_request(struct call *call) {
     struct list_request *request = history_job_new(call, sizeof *request);
-    if (request == NULL || !room_name_read(call, &request->name)) return STEP_OVER;
+    if (request == NULL || !room_name_read(call, &request->name) ||
+        !history_read_timeline(call, &request->timeline))
+        return STEP_OVER;
     request->with_participants = call_prefers(call, "participants");
     request->job.query = query_rooms;
     request->job.lane = HISTORY_PAGES;
@@ -206,12 +221,9 @@ static bool read_id(struct call *call, uint64_t *id) {
                        "send only the field id, with the ID of the last message that was read", "id");
 }
 
-static bool prepare_marker(struct call *call) {
-    struct read_marker marker = {.account = call->account.uuid};
-    struct room_view view;
-    if (!room_name_resolve(call, false, &view) || !read_id(call, &marker.id) || !edit_new(call, CHANGE_READ))
-        return false;
-    marker.room = view.ref;
+bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t id) {
+    const struct read_marker marker = {.account = call->account.uuid, .room = *room, .id = id};
+    if (!edit_new(call, CHANGE_READ)) return false;
     struct change *change = &call->edit->proposal.change;
     struct buf *value = &call->edit->value;
     if (read_marker_append(value, &marker) != 0)
@@ -221,17 +233,28 @@ static bool prepare_marker(struct call *call) {
     return true;
 }
 
+static bool prepare_marker(struct call *call) {
+    struct room_view view;
+    uint64_t id;
+    bool timeline;
+    if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline) ||
+        !read_id(call, &id) || !read_marker_prepare(call, &view.ref, id))
+        return false;
+    call->edit->proposal.change.extension.reads_timeline = timeline;
+    return true;
+}
+
 // --- the routes --------------------------------------------------------------------------------------------
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .query = "to with", .headers = "Prefer", .operation = "listConversations", .tag = "activities",
+     .query = "to with replies", .headers = "Prefer", .operation = "listConversations", .tag = "activities",
      .summary = "List rooms with unread counts",
      .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
               "room.",
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_marker,
-     .steps = authenticated_write_steps, .limited = true, .query = "to with", .operation = "markRead",
+     .steps = authenticated_write_steps, .limited = true, .query = "to with replies", .operation = "markRead",
      .tag = "activities", .summary = "Mark a room as read",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "

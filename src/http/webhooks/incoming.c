@@ -6,6 +6,7 @@
 #include "auth/uses.h"
 #include "base/clock.h"
 #include "cluster/log/order_batch.h"
+#include "cluster/log/reply_mentions.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -125,10 +126,15 @@ static enum step_result step_build_change(struct call *call) {
     const struct post *post = call->kept;
     struct str key;
     uint64_t thread;
-    if (!edit_key(call, &key) || !history_read_thread(call, &thread) || !edit_new(call, CHANGE_WEBHOOK_POST))
+    bool in_room;
+    struct err err;
+    if (!edit_key(call, &key) || !history_read_reply(call, &thread, &in_room) ||
+        !edit_new(call, CHANGE_WEBHOOK_POST))
         return STEP_OVER;
     if (thread != 0 && proposer_lacks_level(call->worker->proposer, BATCH_THREADS))
         return step_refuse(call, PROBLEM_STORAGE, "threads" NEED_UPGRADE, NULL);
+    if (in_room && proposer_lacks_level(call->worker->proposer, BATCH_FOLLOWING))
+        return step_refuse(call, PROBLEM_STORAGE, "replies with in_room" NEED_UPGRADE, NULL);
     struct change *change = &call->edit->proposal.change;
     message_change_init(change, CHANGE_WEBHOOK_POST, clock_wall_us());
     change->uuid = post->webhook.uuid;
@@ -136,6 +142,9 @@ static enum step_result step_build_change(struct call *call) {
     change->message.author = post->bot.uuid;
     change->value = buf_str(&post->activity);
     message_change_set_thread(change, thread);
+    change->extension.in_room = in_room;
+    if (reply_mentions_find(worker_store(call->worker), change, &call->edit->value, &err) != 0)
+        return step_fail(call, &err);
     set_key(change, key);
     uses_note(call->worker->server->on.desk, &post->bot.uuid);
     return STEP_DONE;
@@ -187,7 +196,7 @@ static const struct step post_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_POST, "/hooks/{secret}", WHO_ANYONE, TAKES_BYTES, INCOMING_BODY_MAX, .steps = post_steps,
-     .query = "thread", .operation = "postToWebhook", .tag = "webhooks",
+     .query = "thread in_room", .operation = "postToWebhook", .tag = "webhooks",
      .summary = "Post through an incoming webhook",
      .about =
          "Stores a message in the webhook's room, and responds with `ok`. The body is JSON in Slack's format "

@@ -13,6 +13,7 @@
 #define MISSED_SCHEMA  25 // `missed_mail`
 #define THREADS_SCHEMA 26 // `messages.thread`
 #define ENDED_SCHEMA   27 // `ended_sessions`
+#define FOLLOWS_SCHEMA 29 // `follows`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -97,6 +98,9 @@ static const char application_sessions[] =
     "FROM logouts JOIN apps ON uuid = app WHERE account = ?1 ORDER BY at_ms";
 static const char ended_sessions[] =
     RECORD("ended_session") "'ended_at', " TIME("at_ms") ") FROM ended_sessions WHERE account = ?1 ORDER BY at_ms";
+static const char threads[] =
+    RECORD("thread") PLACE ", 'thread', thread, 'following', " FLAG("following") ", 'read', read) "
+    "FROM follows JOIN rooms r ON r.id = room WHERE account = " OWNER " ORDER BY thread";
 static const char missed_mail[] =
     RECORD("missed_message_email") "'enabled', " FLAG("NOT turned_off") ", 'last_sent_at', " TIME("mailed_ms") ", "
     "'last_dropped_at', " TIME("dropped_ms") ") FROM missed_mail WHERE account = ?1";
@@ -285,6 +289,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, expiry_query, err);
     if (rc == 0 && reading.schema >= ENDED_SCHEMA) rc = run_query(&reading, ended_sessions, err);
     if (rc == 0 && reading.schema >= MISSED_SCHEMA) rc = run_query(&reading, missed_mail, err);
+    if (rc == 0 && reading.schema >= FOLLOWS_SCHEMA) rc = run_query(&reading, threads, err);
     if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

@@ -159,6 +159,7 @@ enum outcome apply_import(struct store *store, const struct change *change, stru
     struct new_message row = {
         .clock = message->clock,
         .thread = change->extension.thread,
+        .in_room = change->extension.in_room,
         .author_uuid = &message->author,
         .at_ms = import.at_ms,
         .elapsed_ms = store->meta.elapsed_ms,
@@ -180,7 +181,8 @@ enum outcome apply_import(struct store *store, const struct change *change, stru
     answer->message = row.id;
     if (message_insert(store, &row, err) != 0 ||
         (!is_deletion(change) && files_attach(store, message, row.id, err) != 0) ||
-        announce(store, change, &row, err) != 0 || retention_evict(store, err) != 0)
+        announce(store, change, &row, err) != 0 || follows_note_message(store, change, &row, err) != 0 ||
+        retention_evict(store, err) != 0)
         return OUTCOME_FAILED;
     return OUTCOME_DONE;
 }

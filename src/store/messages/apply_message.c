@@ -40,7 +40,8 @@ int message_insert(struct store *store, const struct new_message *message, struc
                   keyed ? AS_BYTES(message->key.digest, sizeof message->key.digest) : AS_NULL,
                   AS_NUMBER(keyed && !deleted ? (int64_t)message->key.fingerprint : 0),
                   bytes_or_null(message->body.ptr, message->body.len),
-                  message->thread != 0 ? AS_NATURAL(message->thread) : AS_NULL) != 0)
+                  message->thread != 0 ? AS_NATURAL(message->thread) : AS_NULL,
+                  AS_NUMBER(message->in_room)) != 0)
         return -1;
     if (message->imported && message_index_update(store, message->id, err) != 0) return -1;
     message_index_count(store, message->body.len);
@@ -138,6 +139,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
         .id = history_next_id(store, change),
         .clock = store->meta.clock,
         .thread = thread,
+        .in_room = change->extension.in_room,
         .room = access.view.number,
         .author = (int64_t)user.created,
         .author_uuid = &user.uuid,
@@ -147,7 +149,8 @@ enum outcome apply_message(struct store *store, const struct change *change, str
         .body = change->value,
     };
     answer->message = message.id;
-    if (message_insert(store, &message, err) != 0 || files_attach(store, posted, message.id, err) != 0)
+    if (message_insert(store, &message, err) != 0 || files_attach(store, posted, message.id, err) != 0 ||
+        follows_note_message(store, change, &message, err) != 0)
         return OUTCOME_FAILED;
     return retention_evict(store, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

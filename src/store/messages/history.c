@@ -50,6 +50,7 @@ static int read_state(struct store *store, struct history_state *state, struct e
             .files = row_natural(&row, 10),
             .file_bytes = row_natural(&row, 11),
             .predates_uploads = row_number(&row, 12) != 0,
+            .backfill = (enum backfill)row_number(&row, 13),
         };
     else if (found == 0)
         (void)store_refused(store, SQLITE_CORRUPT, err); // The migration creates the row.
@@ -75,7 +76,7 @@ int history_commit(struct store *store, struct err *err) {
                      AS_NATURAL(state->generation_began), AS_NATURAL(state->rows), AS_NATURAL(state->bytes),
                      AS_NATURAL(state->stored), AS_NATURAL(state->evicted), AS_NATURAL(state->markers),
                      AS_NUMBER(state->hides_expired), AS_NATURAL(state->expired_rows),
-                     AS_NATURAL(state->files), AS_NATURAL(state->file_bytes));
+                     AS_NATURAL(state->files), AS_NATURAL(state->file_bytes), AS_NUMBER(state->backfill));
 }
 
 uint64_t history_next_id(struct store *store, const struct change *change) {
@@ -108,6 +109,9 @@ int history_follow(struct store *store, const struct change *change, const struc
     if (change->kind == CHANGE_DELETE && annotations_remove_account(store, change, account, err) != 0)
         return -1;
     if (change->kind == CHANGE_DELETE && user_rooms_drop_account(store, answer->account.created, err) != 0)
+        return -1;
+    if (change->kind == CHANGE_DELETE &&
+        STORE_RUN(store, STATEMENT_FOLLOWS_OF_ACCOUNT_DELETE, err, AS_NUMBER(account)) != 0)
         return -1;
     if (change->kind == CHANGE_DELETE && store->history.last_id > 0)
         return STORE_RUN(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, err, AS_NUMBER(account));

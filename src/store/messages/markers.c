@@ -1,7 +1,21 @@
 // Read markers and unread counts. See rooms.h.
 #include "store/messages/messages_private.h"
+#include "store/messages/threads.h"
 
-static int advance_marker(struct store *store, const struct read_marker *marker, struct err *err) {
+static int write_marker(struct store *store, const struct change_extension *extension, uint64_t account,
+                        const struct room_view *view, uint64_t id, struct err *err) {
+    uint64_t serial = store->history.markers + 1, thread = extension->thread;
+    if (!extension->reads_thread)
+        return STORE_RUN(
+            store, extension->reads_timeline ? STATEMENT_MARKER_ADVANCE_TIMELINE : STATEMENT_MARKER_ADVANCE,
+            err, AS_NATURAL(account), AS_NUMBER(view->number), AS_NATURAL(id), AS_NATURAL(serial));
+    if (store_thread_root(store, view, thread, &thread, err) < 0) return -1;
+    return STORE_RUN(store, STATEMENT_FOLLOW_READ, err, AS_NUMBER(view->number), AS_NATURAL(thread),
+                     AS_NATURAL(account), AS_NATURAL(id), AS_NATURAL(serial));
+}
+
+static int advance_marker(struct store *store, const struct change_extension *extension,
+                          const struct read_marker *marker, struct err *err) {
     struct room_user user;
     struct room_access access;
     int found = room_user_find(store, &marker->account, 0, &user, err);
@@ -9,9 +23,7 @@ static int advance_marker(struct store *store, const struct read_marker *marker,
     if (found != 1 || access.empty || marker->id == 0) return found < 0 ? -1 : 0;
     // A marker never moves back, so one in the future would hide new messages for ever.
     uint64_t id = marker->id < store->history.last_id ? marker->id : store->history.last_id;
-    if (STORE_RUN(store, STATEMENT_MARKER_ADVANCE, err, AS_NATURAL(user.created),
-                  AS_NUMBER(access.view.number), AS_NATURAL(id), AS_NATURAL(store->history.markers + 1)) != 0)
-        return -1;
+    if (write_marker(store, extension, user.created, &access.view, id, err) != 0) return -1;
     if (sqlite3_changes(store->db) == 0) return 0;
     store->history.markers++;
     store->history_changed = true;
@@ -23,15 +35,15 @@ enum outcome apply_read(struct store *store, const struct change *change, struct
     struct read_marker marker;
     (void)answer;
     for (struct str rest = change->value; read_marker_next(&rest, &marker);)
-        if (advance_marker(store, &marker, err) != 0) return OUTCOME_FAILED;
+        if (advance_marker(store, &change->extension, &marker, err) != 0) return OUTCOME_FAILED;
     return OUTCOME_DONE;
 }
 
 // Scans the room's index from the newest row back to the marker.
-static int count_unread(struct store *store, uint64_t account, const struct room_view *view,
+static int count_unread(struct store *store, uint64_t account, const struct room_view *view, bool timeline,
                         struct room_unread *unread, struct err *err) {
-    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGES_NEWEST, AS_NUMBER(view->number),
-                               AS_NATURAL(view->floor), AS_NATURAL(view->since));
+    struct row row = ROW_BEGIN(store, timeline ? STATEMENT_TIMELINE_NEWEST : STATEMENT_MESSAGES_NEWEST,
+                               AS_NUMBER(view->number), AS_NATURAL(view->floor), AS_NATURAL(view->since));
     int more = 0;
     for (unsigned scanned = 0; scanned < UNREAD_SCAN && unread->unread < UNREAD_MAX; scanned++) {
         more = row_next(&row, err);
@@ -84,6 +96,18 @@ static int find_joining(struct store *store, uint64_t account, int64_t room, str
     return found;
 }
 
+int markers_of_replies(struct store *store, uint64_t account, int64_t room, uint64_t *read, uint64_t *joined,
+                       struct err *err) {
+    struct joining joining = {0};
+    int64_t marker = 0;
+    struct row row = ROW_BEGIN(store, STATEMENT_MARKER_OF_REPLIES, AS_NATURAL(account), AS_NUMBER(room));
+    if (row_take_number(&row, &marker, err) < 0) return -1;
+    if (room >= ROOM_GENERAL && find_joining(store, account, room, &joining, err) < 0) return -1;
+    *read = (uint64_t)marker;
+    *joined = joining.revision;
+    return 0;
+}
+
 // Returns 1 and sets `id` if the first message in (after, until] is older than the membership. Otherwise returns 0 or -1.
 static int find_earlier(struct store *store, struct joining *joining, uint64_t after, uint64_t until,
                         uint64_t *id, struct err *err) {
@@ -102,8 +126,8 @@ static int find_earlier(struct store *store, struct joining *joining, uint64_t a
 
 // Moves `marker` past the messages that are older than the membership. Nothing is stored, so that adding many members
 // needs no further writes. Revisions rise with the IDs, which allows a binary search.
-static int skip_earlier(struct store *store, uint64_t account, const struct room_view *view, uint64_t *marker,
-                        struct err *err) {
+static int skip_earlier(struct store *store, uint64_t account, const struct room_view *view, bool timeline,
+                        uint64_t *marker, struct err *err) {
     struct joining joining;
     uint64_t newest = *marker > view->floor ? *marker : view->floor, until = MESSAGE_ID_MAX;
     if (view->ref.direct || !view->options.past_all) return 0;
@@ -116,19 +140,36 @@ static int skip_earlier(struct store *store, uint64_t account, const struct room
         if (found < 0) return -1;
         if (found == 0) until = middle;
     }
+    if (joining.was_added && timeline) { // The message that stays unread must be in the timeline.
+        int64_t shown = (int64_t)newest;
+        struct row row = ROW_BEGIN(store, STATEMENT_TIMELINE_BEFORE, AS_NUMBER(view->number),
+                                   AS_NATURAL(*marker), AS_NATURAL(newest + 1));
+        if (row_take_number(&row, &shown, err) < 0) return -1;
+        newest = (uint64_t)shown;
+    }
     *marker = joining.was_added ? newest - 1 : newest;
     return 0;
 }
 
-int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
-                 struct room_unread *unread, struct err *err) {
+static int find_unread(struct store *store, const struct uuid *account, const struct room_view *view,
+                       bool timeline, struct room_unread *unread, struct err *err) {
     uint64_t created;
     *unread = (struct room_unread){0};
     int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &created, err);
     if (found != 1) return found;
     if (read_marker(store, created, view, &unread->read, err) != 0) return -1;
-    if (skip_earlier(store, created, view, &unread->read, err) != 0) return -1;
-    return count_unread(store, created, view, unread, err);
+    if (skip_earlier(store, created, view, timeline, &unread->read, err) != 0) return -1;
+    return count_unread(store, created, view, timeline, unread, err);
+}
+
+int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
+                 struct room_unread *unread, struct err *err) {
+    return find_unread(store, account, view, false, unread, err);
+}
+
+int store_timeline_unread(struct store *store, const struct uuid *account, const struct room_view *view,
+                          struct room_unread *unread, struct err *err) {
+    return find_unread(store, account, view, true, unread, err);
 }
 
 int store_markers_after(struct store *store, uint64_t after, unsigned limit,

@@ -27,13 +27,16 @@
     "m.clock, r.past_all, m.at_ms, m.edited_ms, m.key, m.fingerprint, "                                      \
     "CASE WHEN m.kind = 4 THEN (SELECT t.body FROM messages t WHERE t.id = m.target AND t.room = m.room "    \
     "AND t.author = m.author AND t.edited_ms = m.edited_ms AND t.id > r.expired) "                           \
-    "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED ", m.thread "            \
+    "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED ", m.thread, m.in_room " \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
 // Only the index of rooms has both columns. A UUID that was deleted and imported again has several numbers.
 #define AUTHORED_SELECT                                                                                      \
     "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 "              \
     "AND author IN (SELECT author FROM usage WHERE uuid = ?4) "
+
+// Unread counts use these columns, of which the last says whether the row is a readable message (markers.c).
+#define UNREAD_SELECT "SELECT id, author, kind = 1 AND clock >= ?3 AND NOT " MESSAGE_IS_PURGED " "
 
 // Retention selects the rows to remove with these columns (retention.c).
 #define REMOVAL_SELECT "SELECT id, room, author, kind, elapsed_ms, length(body) FROM messages "
@@ -44,10 +47,11 @@
 #define MESSAGE_STATEMENTS(X)                                                                                \
     X(HISTORY, true,                                                                                         \
       "SELECT last_id, generation_began, row_count, bytes, stored, evicted, markers, upgraded, "             \
-      "hides_expired, expired_rows, files, file_bytes, predates_user_rooms FROM history")                    \
+      "hides_expired, expired_rows, files, file_bytes, predates_user_rooms, backfill FROM history")          \
     X(HISTORY_KEEP, false,                                                                                   \
       "UPDATE history SET last_id = ?1, generation_began = ?2, row_count = ?3, bytes = ?4, stored = ?5, "    \
-      "evicted = ?6, markers = ?7, hides_expired = ?8, expired_rows = ?9, files = ?10, file_bytes = ?11")    \
+      "evicted = ?6, markers = ?7, hides_expired = ?8, expired_rows = ?9, files = ?10, file_bytes = ?11, "   \
+      "backfill = ?12")                                                                                      \
     X(ROOM_SETTINGS, true,                                                                                   \
       "SELECT key, value FROM settings WHERE key BETWEEN 'herald.direct' AND 'herald.public_stream'")        \
     X(ROOM_USER, true, "SELECT created, credential_version FROM accounts WHERE uuid = ?1 AND NOT disabled")  \
@@ -132,17 +136,16 @@
       "SELECT id FROM messages WHERE id >= (SELECT min(next_removal) FROM rooms "                            \
       "WHERE next_removal IS NOT NULL) ORDER BY id LIMIT 1 OFFSET ?1")                                       \
     X(MESSAGE_IDS, false, "SELECT id FROM messages WHERE room = ?1 AND id <= ?2 ORDER BY id")                \
-    X(MESSAGES_NEWEST, true,                                                                                 \
-      "SELECT id, author, kind = 1 AND clock >= ?3 AND NOT " MESSAGE_IS_PURGED " "                           \
-      "FROM messages m WHERE room = ?1 AND id > ?2 ORDER BY id DESC")                                        \
+    X(MESSAGES_NEWEST, true, UNREAD_SELECT "FROM messages m WHERE room = ?1 AND id > ?2 ORDER BY id DESC")   \
     X(MESSAGE_ADD, false,                                                                                    \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
-      "origin, number, key, fingerprint, body, thread) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "   \
+      "origin, number, key, fingerprint, body, thread, in_room) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "   \
+      "?, ?, ?, ?, "                                                                                         \
       "?)")                                                                                                  \
     X(MESSAGE_NOTICE, false,                                                                                 \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
-      "target, origin, number, body, thread) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "                \
-      "iif(?3 = 4, edited_ms, 0), id, origin, number, ?6, thread FROM messages WHERE id = ?1")               \
+      "target, origin, number, body, thread, in_room) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "       \
+      "iif(?3 = 4, edited_ms, 0), id, origin, number, ?6, thread, in_room FROM messages WHERE id = ?1")      \
     X(MESSAGES_RESTAMP, false,                                                                               \
       "UPDATE messages SET elapsed_ms = ?2 WHERE id > coalesce("                                             \
       "(SELECT id FROM messages WHERE elapsed_ms < ?1 ORDER BY id DESC LIMIT 1), 0)")                        \

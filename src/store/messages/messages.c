@@ -29,6 +29,7 @@ enum { // the columns of MESSAGE_SELECT
     COLUMN_BODY,
     COLUMN_HIDDEN,
     COLUMN_THREAD,
+    COLUMN_IN_ROOM,
 };
 
 // --- single rows ---------------------------------------------------------------------------------------------
@@ -47,6 +48,7 @@ static bool copy_message(struct row *row, struct stored_message *message, bool *
         .kind = (enum message_kind)row_number(row, COLUMN_KIND),
         .imported = row_number(row, COLUMN_IMPORTED) != 0,
         .thread = row_natural(row, COLUMN_THREAD),
+        .in_room = row_number(row, COLUMN_IN_ROOM) != 0,
         .number = row_natural(row, COLUMN_NUMBER),
         .room = row_number(row, COLUMN_ROOM),
         .clock = row_natural(row, COLUMN_CLOCK),
@@ -260,6 +262,7 @@ struct room_cursor {
     int64_t room;
     const struct uuid *author; // only for SOURCE_AUTHOR
     uint64_t thread;           // as in the query
+    bool timeline;             // as in the query
     struct thread_fold *fold;  // NULL unless the query folds threads
     uint64_t floor, since;     // See struct room_view.
     uint64_t next;             // The room's next stop in the direction of the query, or 0 if there is none.
@@ -286,6 +289,8 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
     if (cursor->source == SOURCE_ROWS && cursor->fold)
         return thread_fold_scan(store, cursor->fold, &scan, &cursor->next, &cursor->is_row, err);
     enum statement which = statements[cursor->source][scan.backward];
+    if (cursor->source == SOURCE_ROWS && cursor->timeline)
+        which = scan.backward ? STATEMENT_TIMELINE_BEFORE : STATEMENT_TIMELINE_AFTER;
     struct row row = cursor->source == SOURCE_AUTHOR
                          ? ROW_BEGIN(store, which, AS_SCAN(&scan), AS_ID(cursor->author))
                          : ROW_BEGIN(store, which, AS_SCAN(&scan));
@@ -340,6 +345,7 @@ static bool pass_stop(const struct stored_message *message, void *context) {
     if (message->room != cursor->room) return true;
     if (cursor->thread != 0 && message->thread != cursor->thread && message->id != cursor->thread)
         return true;
+    if (cursor->timeline && message->thread != 0 && !message->in_room) return true;
     if (cursor->fold)
         stop->folded = thread_fold_covers(stop->store, cursor->fold, message->id, message->thread, stop->err);
     return stop->folded != 0 || pass(message, stop->filter);
@@ -407,6 +413,7 @@ int store_messages_in(struct store *store, const struct room_view *views, size_t
         cursors[i] = cursor_of(&views[i], source_for(query));
         cursors[i].author = query->author;
         cursors[i].thread = query->thread;
+        cursors[i].timeline = query->timeline;
         cursors[i].fold = query->fold != 0 ? &fold : NULL;
         if (notices) cursors[count + i] = cursor_of(&views[i], SOURCE_UPDATE_NOTICES);
     }

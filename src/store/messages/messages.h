@@ -17,6 +17,9 @@
 
 // --- the whole history -----------------------------------------------------------------------------------------
 
+// The progress of store_backfill_follows. The values are stored in the database.
+enum backfill { BACKFILL_WAITING, BACKFILL_RUNNING, BACKFILL_FINISHED };
+
 struct history_state {
     uint64_t last_id; // The highest ID given out so far. It need not belong to a row.
     // The value of `last_id` when the current epoch or replicated log began. Databases that share an earlier
@@ -25,14 +28,16 @@ struct history_state {
     uint64_t rows, bytes; // The table's size, as herald.history.size counts it.
     uint64_t stored;      // The number of messages ever stored.
     uint64_t evicted;     // The number of rows ever removed to stay within herald.history.size.
-    uint64_t markers;     // The number of times that a read marker has advanced.
-    bool upgraded;        // The database was created by a release without General and direct messages.
-    bool hides_expired;   // See store_adopt_hiding.
+    uint64_t
+        markers;   // The number of times that a read marker has advanced, or rows of `follows` have changed.
+    bool upgraded; // The database was created by a release without General and direct messages.
+    bool hides_expired; // See store_adopt_hiding.
     // The number of expired rows that await their removal. It stays too high until the end of that removal if a
     // bulk deletion takes some of them.
     uint64_t expired_rows;
     uint64_t files, file_bytes; // The number and total size of all files (store/files/files.h).
     bool predates_uploads;      // The database was created by a release without user rooms and files.
+    enum backfill backfill;
 };
 // Reads a single row. Returns 0 or -1.
 int store_history_state(struct store *store, struct history_state *state, struct err *err);
@@ -81,6 +86,7 @@ struct stored_message {
     bool imported;
     uint64_t message;  // The ID of the message: `id` itself, or the target of a notice.
     uint64_t thread;   // The ID of a reply's root (threads.h), or 0.
+    bool in_room;      // The reply also belongs to its room's timeline.
     struct str origin; // The message's name is [origin, number].
     uint64_t number;
     int64_t room;        // See room_view.number.
@@ -128,9 +134,10 @@ struct message_query {
     const struct probe *probe;
     const struct uuid *author;      // The query returns only the rows of this author.
     bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
-    // Only store_messages_in with a single view accepts one of these two fields.
+    // Only store_messages_in with a single view accepts one of these three fields.
     uint64_t thread; // The query returns only this root and its replies.
     uint64_t fold;   // The query skips the replies up to this ID whose root the view allows.
+    bool timeline;   // The query skips the replies without `in_room`.
 };
 
 // Lists the rows of all rooms, forwards, without checking permissions. Live delivery and merging use this.

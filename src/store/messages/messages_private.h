@@ -96,7 +96,7 @@ struct readable_message {
 int message_find_readable(struct store *store, const struct room_user *user, bool restricted, uint64_t id,
                           struct readable_message *message, struct err *err);
 
-// --- apply_message.c, apply_import.c, markers.c --------------------------------------------------------------
+// --- apply_message.c, apply_import.c, markers.c, apply_follow.c ----------------------------------------------
 
 apply_function apply_message, apply_edit, apply_erase, apply_import, apply_read;
 
@@ -105,7 +105,7 @@ struct new_message {
     int64_t room, author; // `author` is the key of the table `usage`.
     const struct uuid *author_uuid;
     int64_t at_ms, elapsed_ms, edited_ms;
-    bool imported;
+    bool imported, in_room;
     const char *origin; // NULL unless the message keeps an older name.
     uint64_t number;
     struct message_key key;
@@ -121,6 +121,15 @@ int message_replace(struct store *store, const struct change *change, uint64_t i
                     int64_t edited_ms, struct err *err);
 int message_erase(struct store *store, const struct change *change, uint64_t id, size_t size,
                   struct err *err);
+
+// Gets the ID up to which the room's markers cover all replies, and the revision at which the account joined.
+int markers_of_replies(struct store *store, uint64_t account, int64_t room, uint64_t *read, uint64_t *joined,
+                       struct err *err);
+
+apply_function apply_follow;
+// Updates the followers of a thread after the change has inserted this message, which need not be a reply.
+int follows_note_message(struct store *store, const struct change *change, const struct new_message *message,
+                         struct err *err);
 
 // --- annotations.c, apply_annotation.c -----------------------------------------------------------------------
 

@@ -120,6 +120,9 @@ struct room_unread {
 // Returns 0 or -1. The time does not depend on the size of the history.
 int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
                  struct room_unread *unread, struct err *err);
+// The same, but `last` and `unread` leave out the replies without `in_room`.
+int store_timeline_unread(struct store *store, const struct uuid *account, const struct room_view *view,
+                          struct room_unread *unread, struct err *err);
 // Reads only the stored marker, which ignores the time of joining and is 0 if there is none. Returns 0 or -1.
 int store_read_marker(struct store *store, const struct uuid *account, const struct room_view *view,
                       uint64_t *id, struct err *err);

@@ -1,7 +1,7 @@
 // Threads. A reply is an ordinary stored message whose column `thread` has the ID of its root, a message in the same room.
 //
-// There is no table of threads and no event for them. Clients that know nothing of threads therefore still receive every
-// reply, and deletion, expiry and eviction need no rule for them. Counts are not stored, because they differ between
+// Clients that know nothing of threads still receive every reply. A room's timeline is its messages without the replies,
+// except for those with `in_room`. follows.h has each user's state. Counts are not stored, because they differ between
 // readers, and a bulk deletion hides rows long before it removes them. Only an explicit parameter selects a thread. If
 // `inReplyTo` did, the quotations and bots' answers of existing clients would disappear from their rooms.
 //
@@ -15,16 +15,28 @@
 int store_thread_root(struct store *store, const struct room_view *view, uint64_t id, uint64_t *root,
                       struct err *err);
 
+// Finds a thread by the ID of its root or of a reply. The view must allow the root or a reply, so the root may be gone.
+// Returns 1 and sets *root, and *newest to the newest readable reply or else the root. Otherwise returns 0.
+int store_find_thread(struct store *store, const struct room_view *view, uint64_t id, uint64_t *root,
+                      uint64_t *newest, struct err *err);
+
+#define REPLY_AUTHORS_MAX  3
+#define REPLY_AUTHORS_SCAN 10 // The authors come from this many of the newest replies.
+
 // Zero it before a series of calls within one snapshot.
 struct reply_counter {
     uint64_t count, last; // the number of readable replies, which stops at 100, and the ID of the newest
+    int64_t authors[REPLY_AUTHORS_MAX]; // distinct authors, newest first, for store_author_uuid
+    unsigned author_count;
     // No message of this room between these IDs has replies. It saves a page without threads a query for each message.
     int64_t room;
     uint64_t above, below;
 };
-// Sets counter->count and counter->last for the message `root`. Returns 0 or -1.
+// Sets the count, the last reply and the authors for the message `root`. Returns 0 or -1.
 int store_count_replies(struct store *store, const struct room_view *view, uint64_t root,
                         struct reply_counter *counter, struct err *err);
+// Returns 0 or -1. The UUID is nil for an unknown author of an imported message.
+int store_author_uuid(struct store *store, int64_t author, struct uuid *uuid, struct err *err);
 
 // --- for messages.c ------------------------------------------------------------------------------------------
 

@@ -9,6 +9,14 @@
     "WHERE thread IS NOT NULL AND kind = 1;"                                                                 \
     "CREATE INDEX messages_fold ON messages (room, id, thread) WHERE thread IS NOT NULL;"
 
+// The index is messages_room without the replies, so a page of the timeline never steps over them.
+#define TIMELINE_MIGRATION                                                                                   \
+    "ALTER TABLE messages ADD COLUMN in_room INTEGER DEFAULT 0;"                                             \
+    "CREATE INDEX messages_main ON messages (room, id, author, kind, clock) "                                \
+    "WHERE thread IS NULL OR in_room;"
+
+#define ROOM_TIMELINE                                                                                        \
+    "FROM messages m INDEXED BY messages_main WHERE (thread IS NULL OR in_room) AND room = ?1 "
 #define ROOM_REPLIES "FROM messages m INDEXED BY messages_thread WHERE kind = 1 AND room = ?1 "
 #define ROOM_ROW_THREADS                                                                                     \
     "SELECT m.id, t.thread FROM messages m LEFT JOIN messages t INDEXED BY messages_fold "                   \
@@ -22,9 +30,14 @@
 #define THREAD_STATEMENTS(X)                                                                                 \
     X(THREAD_ROOT, true,                                                                                     \
       "SELECT coalesce(thread, id) FROM messages m WHERE id = ?4 AND kind = 1 AND room = ?1 " VIEW_ALLOWS)   \
+    X(THREAD_NEWEST, true,                                                                                   \
+      "SELECT id, author " ROOM_REPLIES "AND thread = ?4 " VIEW_ALLOWS "ORDER BY id DESC")                   \
     X(THREAD_COUNT, true,                                                                                    \
-      "SELECT count(*), max(id) FROM (SELECT id " ROOM_REPLIES "AND thread = ?4 " VIEW_ALLOWS                \
-      "ORDER BY id DESC LIMIT 100)")                                                                         \
+      "SELECT count(*) FROM (SELECT 1 " ROOM_REPLIES "AND thread = ?4 " VIEW_ALLOWS "LIMIT 100)")            \
+    X(AUTHOR_UUID, true, "SELECT uuid FROM usage WHERE author = ?1")                                         \
+    X(TIMELINE_NEWEST, true, UNREAD_SELECT ROOM_TIMELINE "AND id > ?2 ORDER BY id DESC")                     \
+    X(TIMELINE_AFTER, true, "SELECT id " ROOM_TIMELINE "AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")        \
+    X(TIMELINE_BEFORE, true, "SELECT id " ROOM_TIMELINE "AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")  \
     X(THREADS_AROUND, true,                                                                                  \
       "SELECT (SELECT max(thread) " ROOM_REPLIES "AND thread < ?2), "                                        \
       "(SELECT min(thread) " ROOM_REPLIES "AND thread > ?2)")                                                \

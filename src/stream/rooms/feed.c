@@ -4,6 +4,7 @@
 #include "auth/principal.h"
 #include "base/log.h"
 #include "cluster/log/order_batch.h"
+#include "store/messages/follows.h"
 #include "store/messages/room_preferences.h"
 
 #include <inttypes.h>
@@ -230,6 +231,42 @@ static int read_markers(struct room_feed *feed, const struct history_state *hist
     return count < 0 ? -1 : 0;
 }
 
+// Returns the first of a user's subscriptions, from this one on, that has asked for `thread` events.
+static struct room_subscription *next_with_threads(struct room_subscription *each) {
+    while (each != NULL && !(each->filter.events & ROOM_WANTS_THREADS)) each = each->same_next;
+    return each;
+}
+
+static int take_follow(const struct changed_follow *follow, void *context, struct err *err) {
+    struct room_feed *feed = context;
+    struct store *store = feed->seats.store;
+    const struct person *person = seats_find(&feed->seats, &follow->account);
+    struct room_subscription *each = next_with_threads(person != NULL ? person->subscriptions : NULL);
+    struct room_view view;
+    struct thread_state state;
+    // Access check: the user may have left the room since the row changed.
+    int found = each != NULL ? store_room_view(store, &follow->account, &follow->room, &view, err) : 0;
+    if (found != 1) return found;
+    if (store_thread_state(store, &follow->account, &view, follow->thread, &state, err) != 0) return -1;
+    struct broadcast broadcast = {.feed = feed, .room = follow->room, .scope = room_view_scope(&view)};
+    broadcast.event = (struct room_event){.kind = ROOM_EVENT_THREAD,
+                                          .thread = state.thread,
+                                          .state = state.following,
+                                          .id = state.read,
+                                          .unread = state.unread};
+    for (; each != NULL; each = next_with_threads(each->same_next)) offer(&broadcast, each);
+    release_deliveries(&broadcast);
+    return 0;
+}
+
+static int read_follows(struct room_feed *feed, const struct history_state *history, struct err *err) {
+    if (feed->follows >= history->markers) return 0;
+    int more = store_follows_after(feed->seats.store, &feed->follows, take_follow, feed, err);
+    if (more == 0) feed->follows = history->markers;
+    feed->backlog |= more == 1;
+    return more < 0 ? -1 : 0;
+}
+
 static int read_settings(struct room_feed *feed, struct err *err) {
     struct room_settings settings;
     if (store_room_settings(feed->seats.store, &settings, err) != 0) return -1;
@@ -262,7 +299,7 @@ static int report_changes(struct room_feed *feed, struct err *err) {
 int room_feed_start(struct room_feed *feed, const struct history_state *history, struct err *err) {
     feed->generation = feed->seats.generation;
     feed->id = history->last_id;
-    feed->markers = history->markers;
+    feed->markers = feed->follows = history->markers;
     feed->live_position = reel_head(feed->live->reel);
     feed->due_ms = feed->overdue_clock = 0;
     update_throttle_clear(&feed->updates);
@@ -293,7 +330,8 @@ static int read_snapshot(struct room_feed *feed, struct err *err) {
         feed->id = query.position;
         feed->backlog = !query.finished;
     }
-    return feed->backlog ? 0 : read_markers(feed, &history, err);
+    if (feed->backlog) return 0;
+    return read_markers(feed, &history, err) != 0 ? -1 : read_follows(feed, &history, err);
 }
 
 void room_feed_read(struct room_feed *feed) {

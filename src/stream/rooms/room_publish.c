@@ -7,6 +7,7 @@
 
 #include "auth/audit.h"
 #include "base/clock.h"
+#include "cluster/log/reply_mentions.h"
 #include "store/messages/user_rooms.h"
 #include "stream/rooms/room_lookup.h"
 #include "stream/rooms/subscription_private.h"
@@ -32,7 +33,7 @@ struct pending_request {
     struct str key;
     struct address from; // Only a deletion sets this field and the next.
     char token_label[CHANGE_LABEL_MAX + 1];
-    char text[]; // the key and the change's value
+    char text[]; // the key, and the change's value and mentions
 };
 
 static enum publish_status status_of(const struct change *change, enum outcome outcome) {
@@ -143,8 +144,8 @@ static bool may_propose(const struct shard *shard, const struct publisher *publi
 static enum publish_progress submit(struct shard *shard, const struct sender *sender,
                                     const struct message *request, const struct change *change, bool hidden) {
     struct publisher *publisher = sender->publisher;
-    struct str key = request->key, value = change->value;
-    struct pending_request *pending = malloc(sizeof *pending + key.len + value.len);
+    struct str key = request->key, value = change->value, mentioned = change->extension.mentioned;
+    struct pending_request *pending = malloc(sizeof *pending + key.len + value.len + mentioned.len);
     if (pending == NULL) return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     memset(pending, 0, sizeof *pending);
     if (key.len > 0) memcpy(pending->text, key.ptr, key.len);
@@ -152,6 +153,9 @@ static enum publish_progress submit(struct shard *shard, const struct sender *se
     pending->key = (struct str){pending->text, key.len};
     pending->proposal.change = *change;
     pending->proposal.change.value.ptr = pending->text + key.len;
+    if (mentioned.len > 0)
+        pending->proposal.change.extension.mentioned.ptr =
+            memcpy(pending->text + key.len + value.len, mentioned.ptr, mentioned.len);
     pending->proposal.home = shard->mailbox;
     pending->proposal.done = on_answered;
     pending->publisher = publisher;
@@ -273,6 +277,21 @@ static enum publish_progress refuse_post(const struct sender *sender, const stru
                           (struct publish_result){.status = PUBLISH_NO_SPEAKER, .reason = ROOM_IS_ARCHIVED});
 }
 
+static enum publish_progress post_stored(struct shard *shard, const struct sender *sender,
+                                         const struct message *request, struct change *change, bool hidden) {
+    struct seats *seats = &shard->rooms.seats;
+    struct buf mentioned = {0};
+    message_change_set_key(change, request->key);
+    if (request->thread == 0) return submit(shard, sender, request, change, hidden);
+    if (seats_hold(seats) != 0) return publish_finish(sender, request, PUBLISH_UNAVAILABLE);
+    int rc = reply_mentions_find(seats->store, change, &mentioned, NULL);
+    seats_release(seats);
+    enum publish_progress progress = rc == 0 ? submit(shard, sender, request, change, hidden)
+                                             : publish_finish(sender, request, PUBLISH_UNAVAILABLE);
+    buf_free(&mentioned);
+    return progress;
+}
+
 static enum publish_progress post(struct shard *shard, const struct sender *sender,
                                   const struct message *request, struct change *change) {
     struct target target = check_target(shard, sender, request, change);
@@ -295,9 +314,8 @@ static enum publish_progress post(struct shard *shard, const struct sender *send
                               (struct publish_result){.status = PUBLISH_UNAVAILABLE, .reason = UPGRADING});
     uint64_t paid_us = *sender->paid_us;
     publish_charge(shard, sender, change->value.len, target.members);
-    if (stores) message_change_set_key(change, request->key);
     enum publish_progress progress =
-        stores ? submit(shard, sender, request, change, target.outcome == OUTCOME_ABSENT)
+        stores ? post_stored(shard, sender, request, change, target.outcome == OUTCOME_ABSENT)
                : post_live(shard, sender, request, &change->message.room);
     if (progress != PUBLISH_TAKEN) *sender->paid_us = paid_us;
     return progress;
@@ -391,10 +409,12 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
     if (direct && sender->no_direct) return publish_finish(sender, request, PUBLISH_NO_DIRECT);
     if (request->has_files) return publish_finish(sender, request, PUBLISH_BAD_FILES);
     if (request->has_thread) return publish_finish(sender, request, PUBLISH_BAD_THREAD);
+    if (request->in_room && request->thread == 0) return publish_finish(sender, request, PUBLISH_BAD_IN_ROOM);
     if (request->file_count > MESSAGE_FILES_MAX)
         return publish_finish(sender, request, PUBLISH_TOO_MANY_FILES);
     message_change_init(&change, (int)kind, clock_wall_us());
     message_change_set_thread(&change, request->thread);
+    change.extension.in_room = request->in_room;
     for (size_t i = 0; i < request->file_count; i++) change.message.files.ids[i] = request->files[i];
     change.message.files.count = (uint8_t)request->file_count;
     // An admin token cannot upload, so it may attach any file of the user for whom it posts.

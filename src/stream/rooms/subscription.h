@@ -24,6 +24,7 @@ enum {
     ROOM_WANTS_UPDATED = 4,
     ROOM_WANTS_TYPING = 8,
     ROOM_WANTS_DETAILS = 16, // It is set together with the first two, and turns their events into `details`.
+    ROOM_WANTS_THREADS = 32,
 };
 #define ROOM_WANTS_MEMBER_EVENTS (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS | ROOM_WANTS_DETAILS)
 

@@ -13,7 +13,17 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_28(struct store *store) {
+    const char *of_follows =
+        "DROP TRIGGER follows_after_removal; DROP TRIGGER follows_after_deletion; DROP TABLE follows;"
+        "DROP INDEX messages_main; ALTER TABLE messages DROP COLUMN in_room;"
+        "ALTER TABLE reads DROP COLUMN replies; ALTER TABLE history DROP COLUMN backfill;"
+        "ALTER TABLE history DROP COLUMN backfill_room; ALTER TABLE history DROP COLUMN backfill_thread";
+    assert_int_equal(store_exec(store, of_follows, NULL), 0);
+}
+
 static inline void undo_migrations_after_27(struct store *store) {
+    undo_migrations_after_28(store);
     assert_int_equal(store_exec(store, "ALTER TABLE logouts DROP COLUMN methods", NULL), 0);
 }
 

@@ -112,6 +112,7 @@ static const struct account_table {
     {"ended_sessions", NOTHING, DELETES},
     {"file_usage", DELETES, DELETES, .not_exported = "It only adds up `files`."},
     {"files", DELETES, DELETES},
+    {"follows", DELETES, DELETES},
     {"former_logins", NOTHING, NOTHING,
      .remains = "A login stays reserved, so that no other user gets its rights in an application.",
      .not_exported = "The export has the earlier logins from the change log, until that is trimmed."},

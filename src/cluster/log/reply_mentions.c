@@ -1,0 +1,81 @@
+// Finds the users that a reply and its root mention. See reply_mentions.h.
+#include "cluster/log/reply_mentions.h"
+
+#include "render/activity_text.h"
+#include "render/mention.h"
+#include "store/messages/messages.h"
+#include "store/messages/room_preferences.h"
+
+struct finder {
+    struct store *store;
+    struct parser *parser;
+    struct activity_reader reader;
+    struct buf text, *found;
+    const struct uuid *author; // of the message that is being searched
+    bool in_text;              // See struct reply_mention.
+    uint64_t root;             // It is set if the change names its thread by another reply.
+    bool failed;
+    struct err *err;
+};
+
+static int add_user(const struct login *login, void *context) {
+    struct finder *finder = context;
+    const struct reply_mention *known = (const void *)finder->found->data;
+    size_t count = finder->found->len / sizeof *known;
+    struct account account;
+    if (count == REPLY_MENTIONS_MAX) return 0;
+    int found = store_find(finder->store, login->fold, &account, NULL, finder->err);
+    if (found != 1) return found;
+    for (size_t i = 0; i < count; i++)
+        if (uuid_equal(&known[i].account, &account.uuid)) return 1;
+    // Apply checks only the reply's author, but a blocked user must not add anybody through a root either.
+    int blocks = store_blocks(finder->store, &account.uuid, finder->author, finder->err);
+    if (blocks != 0) return blocks;
+    const struct reply_mention mention = {account.uuid, finder->in_text};
+    return buf_append(finder->found, &mention, sizeof mention) == 0 ? 1 : -1;
+}
+
+// The text comes first, because its mentions are the stronger ones.
+static void search_message(struct finder *finder, struct str body, const struct uuid *author) {
+    struct mention_search search = {.visit = add_user, .context = finder};
+    struct err why = {0};
+    finder->author = author;
+    const struct value *activity = value_read(finder->parser, body, &why);
+    finder->failed |= why.code == ERR_MEMORY ||
+                      activity_render(&finder->reader, finder->parser, activity, &finder->text) != 0 ||
+                      mentions_find_in_text(&search, activity, buf_str(&finder->text)) != 0;
+    finder->in_text = false;
+    finder->failed |= mentions_find_in_tags(&search, activity) != 0;
+    parser_forget(finder->parser);
+}
+
+// This needs no access check, because apply refuses a reply to a message of another room.
+static bool search_root(const struct stored_message *message, void *context) {
+    struct finder *finder = context;
+    finder->root = message->thread;
+    if (message->thread == 0 && message->kind == MESSAGE_POSTED)
+        search_message(finder, message->body, &message->author);
+    return true;
+}
+
+int reply_mentions_find(struct store *store, struct change *change, struct buf *storage, struct err *err) {
+    if (!change->extension.in_thread || change->value.len == 0) return 0;
+    struct err why = {0};
+    struct finder finder = {.store = store,
+                            .parser = parser_open(0, PARSER_DEPTH_MAX),
+                            .reader.verbatim = true,
+                            .found = storage,
+                            .in_text = true,
+                            .err = &why};
+    if (finder.parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    search_message(&finder, change->value, &change->message.author);
+    int found = store_message(store, STR(""), change->extension.thread, search_root, &finder, &why);
+    if (finder.root != 0) found = store_message(store, STR(""), finder.root, search_root, &finder, &why);
+    parser_close(finder.parser);
+    buf_free(&finder.reader.scratch);
+    buf_free(&finder.text);
+    change->extension.mentioned = buf_str(storage);
+    if (found >= 0 && !finder.failed) return 0;
+    return why.code != ERR_NONE ? err_set(err, why.code, "%s", why.text)
+                                : err_set(err, ERR_MEMORY, "out of memory");
+}

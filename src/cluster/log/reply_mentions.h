@@ -1,0 +1,10 @@
+// Finds the users that a reply and its root mention, who may then follow the thread (store/messages/follows.h).
+//
+// The node that proposes the reply does this. If apply did, nodes with different parsers or Unicode tables would diverge.
+#pragma once
+
+#include "store/store.h"
+
+// Sets extension.mentioned of a change that has its thread and value. The list is kept in `storage`, which must be empty and
+// which the caller frees. Does nothing unless the change is a reply. Returns 0 or -1.
+int reply_mentions_find(struct store *store, struct change *change, struct buf *storage, struct err *err);

@@ -1,0 +1,51 @@
+// The field `authors` of a response. See page_authors.h.
+#include "http/messaging/page_authors.h"
+
+#include "store/directory/directory.h"
+
+// Without access to the directory, users still see their own name, their correspondents' and those of the
+// members of their groups.
+static int may_see(const struct page_authors *authors, const struct room_view *room,
+                   const struct uuid *author, struct err *err) {
+    struct membership membership;
+    if (authors->name->sees_directory || room->ref.direct || uuid_equal(author, &authors->name->reader))
+        return 1;
+    return store_membership(authors->store, &room->ref.uuid, author, &membership, err);
+}
+
+int page_authors_add(struct page_authors *authors, const struct room_view *room, const struct uuid *author,
+                     struct err *err) {
+    const struct uuid *known = (const void *)authors->uuids.data;
+    for (size_t i = 0; i < authors->uuids.len / sizeof *known; i++)
+        if (uuid_equal(&known[i], author)) return 0;
+    int visible = may_see(authors, room, author, err);
+    if (visible != 1) return visible;
+    return buf_append(&authors->uuids, author, sizeof *author) == 0
+               ? 0
+               : err_set(err, ERR_MEMORY, "out of memory");
+}
+
+int page_authors_write(const struct page_authors *authors, struct json_writer *json, struct err *err) {
+    const struct uuid *uuids = (const void *)authors->uuids.data;
+    struct account account;
+    char uuid[UUID_TEXT_SIZE];
+    json_begin_object(json, "authors");
+    for (size_t i = 0; i < authors->uuids.len / sizeof *uuids; i++) {
+        int found = store_find_uuid(authors->store, &uuids[i], &account, NULL, err);
+        if (found < 0) return -1;
+        if (found == 0) continue;
+        uuid_format(&account.uuid, uuid);
+        json_begin_object(json, uuid);
+        json_put_text(json, "login", account.login);
+        json_put_text(json, "name", account.name);
+        if (account.bot) json_put_bool(json, "bot", true);
+        if (account.avatar != 0) json_put_int(json, "avatar", (int64_t)account.avatar);
+        json_end_object(json);
+    }
+    json_end_object(json);
+    return 0;
+}
+
+void page_authors_fini(struct page_authors *authors) {
+    buf_free(&authors->uuids);
+}
