@@ -35,6 +35,13 @@ static int add_user(const struct login *login, void *context) {
     return buf_append(finder->found, &mention, sizeof mention) == 0 ? 1 : -1;
 }
 
+// It replaces the last user if the list is full.
+static int add_everyone(struct buf *found) {
+    const struct reply_mention mention = {.account = room_general};
+    if (found->len == REPLY_MENTIONS_MAX * sizeof mention) buf_truncate(found, found->len - sizeof mention);
+    return buf_append(found, &mention, sizeof mention);
+}
+
 // The text comes first, because its mentions are the stronger ones.
 static void search_message(struct finder *finder, struct str body, const struct uuid *author) {
     struct mention_search search = {.visit = add_user, .context = finder};
@@ -44,6 +51,7 @@ static void search_message(struct finder *finder, struct str body, const struct 
     finder->failed |= why.code == ERR_MEMORY ||
                       activity_render(&finder->reader, finder->parser, activity, &finder->text) != 0 ||
                       mentions_find_in_text(&search, activity, buf_str(&finder->text)) != 0;
+    if (finder->in_text && search.everyone) finder->failed |= add_everyone(finder->found) != 0;
     finder->in_text = false;
     finder->failed |= mentions_find_in_tags(&search, activity) != 0;
     parser_forget(finder->parser);

@@ -297,7 +297,7 @@ static bool emit_row(const struct stored_message *row, void *context) {
         step->rc = -1;
         return false;
     }
-    change.extension.in_room = row->in_room && change.extension.in_thread;
+    change.extension.in_room = row->in_room && !row->implicitly && change.extension.in_thread;
     struct file_merge *files = &step->merge->files;
     int has_files = files->data != NULL && row->kind == MESSAGE_POSTED
                         ? file_merge_begin(files, row, &change, step->err)

@@ -92,6 +92,7 @@ static int write_fields(struct page *page, const struct stored_message *message)
         json_put_bool(&page->json, "deleted", true);
         return 0;
     }
+    if (message->implicitly && page->request->timeline) json_put_bool(&page->json, "in_room", true);
     if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0) return -1;
     return message_write_fields(page->store, &page->json, message, &page->view, &page->request->name.reader,
                                 err);

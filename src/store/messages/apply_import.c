@@ -159,7 +159,7 @@ enum outcome apply_import(struct store *store, const struct change *change, stru
     struct new_message row = {
         .clock = message->clock,
         .thread = change->extension.thread,
-        .in_room = change->extension.in_room,
+        .in_room = reply_in_room(change),
         .author_uuid = &message->author,
         .at_ms = import.at_ms,
         .elapsed_ms = store->meta.elapsed_ms,

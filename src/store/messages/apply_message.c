@@ -100,6 +100,15 @@ int message_erase(struct store *store, const struct change *change, uint64_t id,
 
 // --- posting -------------------------------------------------------------------------------------------------
 
+enum in_room reply_in_room(const struct change *change) {
+    const struct change_extension *extension = &change->extension;
+    const struct reply_mention *mentions = (const void *)extension->mentioned.ptr;
+    if (extension->in_room) return IN_ROOM_EXPLICITLY;
+    for (size_t i = 0; extension->adds_followers && i < extension->mentioned.len / sizeof *mentions; i++)
+        if (room_is_general(&mentions[i].account)) return IN_ROOM_IMPLICITLY;
+    return IN_ROOM_NO;
+}
+
 static enum outcome check_author(struct store *store, const struct change *change,
                                  const struct room_ref *room, struct room_user *user,
                                  struct room_access *access, struct answer *answer, struct err *err) {
@@ -139,7 +148,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
         .id = history_next_id(store, change),
         .clock = store->meta.clock,
         .thread = thread,
-        .in_room = change->extension.in_room,
+        .in_room = reply_in_room(change),
         .room = access.view.number,
         .author = (int64_t)user.created,
         .author_uuid = &user.uuid,

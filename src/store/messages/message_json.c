@@ -24,7 +24,7 @@ int message_write_fields(struct store *store, struct json_writer *json, const st
     json_put_uuid(json, "author", &message->author);
     room_write_fields(json, room);
     if (message->thread != 0) json_put_int(json, "thread", (int64_t)message->thread);
-    if (message->in_room) json_put_bool(json, "in_room", true);
+    if (message->in_room && !message->implicitly) json_put_bool(json, "in_room", true);
     if (message->kind != MESSAGE_POSTED && message->kind != MESSAGE_EDIT_NOTICE) return 0;
     json_put_raw(json, "activity", message->body);
     return annotations_write(store, json, message->message, ANNOTATIONS_IN_USE, reader, err);

@@ -100,12 +100,16 @@ int message_find_readable(struct store *store, const struct room_user *user, boo
 
 apply_function apply_message, apply_edit, apply_erase, apply_import, apply_read;
 
+enum in_room { IN_ROOM_NO, IN_ROOM_EXPLICITLY, IN_ROOM_IMPLICITLY }; // the values of the column
+enum in_room reply_in_room(const struct change *change);
+
 struct new_message {
     uint64_t id, clock, thread;
     int64_t room, author; // `author` is the key of the table `usage`.
     const struct uuid *author_uuid;
     int64_t at_ms, elapsed_ms, edited_ms;
-    bool imported, in_room;
+    bool imported;
+    enum in_room in_room;
     const char *origin; // NULL unless the message keeps an older name.
     uint64_t number;
     struct message_key key;

@@ -73,7 +73,7 @@ struct room_event room_event_of_row(const struct stored_message *row) {
     return (struct room_event){.kind = event_kind_of(row->kind),
                                .id = row->message,
                                .thread = row->thread,
-                               .in_room = row->in_room,
+                               .in_room = row->in_room && !row->implicitly,
                                .name = {row->origin, row->number},
                                .author = row->author,
                                .at_ms = (uint64_t)row->at_ms,
