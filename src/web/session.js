@@ -56,6 +56,8 @@ export class SessionClient extends TranslatingClient {
   unsent = 0;
   // Whether the page shows a password link or a sign-up link, which a sign-in in another tab must not interrupt.
   showsLink = false;
+  // Whether every node has followed threads. The page assumes so until it knows the features.
+  hasThreads = true;
   #wasAdmin = false;
   #aboutRequests = 0;
   #aboutApplied = 0;
@@ -159,6 +161,18 @@ export class SessionClient extends TranslatingClient {
     }
   }
 
+  /**
+   * Works like attempt(), for a request that must leave out the replies in threads. An older node refuses the parameter.
+   * @param {string} method @param {string} path @param {unknown} [body] @param {Record<string, string>} [headers]
+   */
+  attemptWithoutReplies(method, path, body, headers) {
+    const send = (suffix = "") => this.attempt(method, path + suffix, body, headers);
+    if (!this.hasThreads) return send();
+    return send(`${path.includes("?") ? "&" : "?"}replies=false`).catch((why) =>
+      why.status === 400 ? send() : Promise.reject(why),
+    );
+  }
+
   async loadAbout() {
     const number = ++this.#aboutRequests,
       about = await this.attempt("GET", "/v1/about");
@@ -258,7 +272,7 @@ export class SessionClient extends TranslatingClient {
 
   // Continues the session of the cookie, if there is one. It throws if the server does not respond.
   async resume() {
-    const rooms = this.attempt("GET", ROOMS, undefined, PARTICIPANTS).catch(() => null),
+    const rooms = this.attemptWithoutReplies("GET", ROOMS, undefined, PARTICIPANTS).catch(() => null),
       owner = await this.#cookieOwner();
     if (!owner) return;
     this.#earlyRooms = rooms;
@@ -269,7 +283,7 @@ export class SessionClient extends TranslatingClient {
   async loadRooms() {
     const early = this.#earlyRooms;
     this.#earlyRooms = null;
-    return (early && (await early)) ?? this.attempt("GET", ROOMS, undefined, PARTICIPANTS);
+    return (early && (await early)) ?? this.attemptWithoutReplies("GET", ROOMS, undefined, PARTICIPANTS);
   }
 
   /** @param {string} login @param {string} password @param {boolean} [keep] @param {string} [code] */

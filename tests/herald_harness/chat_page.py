@@ -81,9 +81,10 @@ class Team(School):
     def query(self, room):
         return "" if room == "public" else self.key(room).replace("room=", "to=")
 
-    def post(self, login, room, *texts, thread=0):
+    def post(self, login, room, *texts, thread=0, in_room=False):
         """Returns the response to the last text."""
         path = f"/v1/activities?{self.query(room)}".rstrip("?") + (f"&thread={thread}" if thread else "")
+        path += "&in_room=true" * in_room
         credentials = {"Authorization": "Basic " + base64.b64encode(":".join(self[login].user).encode()).decode()}
         with Http(self.server) as http:
             for text in texts:

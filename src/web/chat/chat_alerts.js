@@ -2,6 +2,7 @@
 // tab is open. With push, the service worker shows them instead, and the page only steps in for a push that does not arrive.
 import { messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
+import { threadKey } from "./chat_room.js";
 import { countLabel } from "./chat_sidebar.js";
 import { explainImport, fill, icon, inRow, isAppleApp, make, toast } from "../dom.js";
 import { t } from "../language.js";
@@ -79,9 +80,9 @@ export const loadNotificationDialogs = () => import("./chat_notifications.js").c
 export class Notifier {
   /** @type {Map<string, ReturnType<typeof setTimeout>>} The notifications that are about to be shown, by message key. */
   #due = new Map();
-  /** @type {Map<Room, {notification: Notification, message: ChatMessage}>} */
+  /** @type {Map<string, {notification: Notification, room: Room, message: ChatMessage}>} By the key of the room or thread. */
   #shown = new Map();
-  /** @type {Map<string, number>} The newest message that a push has shown, by room key. */
+  /** @type {Map<string, number>} The newest message that a push has shown, by the same key. */
   #pushed = new Map();
   #readMarkers = "";
   /** @type {Me | null | undefined} The session for which push was last brought up to date. */
@@ -122,28 +123,42 @@ export class Notifier {
   }
 
   /** @param {WorkerNews} news */
-  #workerReported({ type, room, id }) {
+  #workerReported({ type, room, thread = 0, id }) {
     if (type === "stopped" && pushWorks(this.#state.herald)) pushChoice(this.#state.herald).set(PUSH_LOST);
     if (type === "stopped") this.#checkPush();
     if (type !== "shown") return;
-    this.#pushed.set(room, Math.max(id, this.#pushed.get(room) ?? 0));
+    const tag = threadKey(room, thread);
+    this.#pushed.set(tag, Math.max(id, this.#pushed.get(tag) ?? 0));
     this.#closeRead();
   }
 
   // Returns whether a stored message has been read, or has been shown by a push.
-  /** @param {Room} room @param {{id: number}} message */
-  #isCovered(room, { id }) {
-    return id > 0 && id <= Math.max(room.read, this.#pushed.get(room.key) ?? 0);
+  /** @param {Room} room @param {ChatMessage} message */
+  #isCovered(room, message) {
+    const thread = this.#threadOf(message);
+    return (
+      message.id > 0 && message.id <= Math.max(this.#marker(room.key, thread), this.#pushed.get(threadKey(room.key, thread)) ?? 0)
+    );
+  }
+
+  /** @param {ChatMessage} message */
+  #threadOf(message) {
+    return this.#state.inTimeline(message) ? 0 : message.thread;
+  }
+
+  /** @param {string} room */
+  #marker(room, thread = 0) {
+    return (thread ? this.#state.threads.find(thread) : this.#state.rooms.get(room))?.read ?? 0;
   }
 
   /**
-   * Notifies the user as the room's level says. Every tab calls this, and only the leading tab shows the notification.
+   * Notifies the user of a message. Every tab calls this, and only the leading tab shows the notification.
    * A tab in which the user sees the message withdraws the notification before it is due.
    * @param {Room} room @param {ChatMessage} message
    */
   notify(room, message) {
     const state = this.#state;
-    if (!state.notifies(room, message) || !state.connection.leads || !isEnabled()) return;
+    if (!state.connection.leads || !isEnabled()) return;
     state.people.authorOf(message); // This looks up an unknown author's name meanwhile.
     this.#due.set(
       message.key,
@@ -167,10 +182,10 @@ export class Notifier {
 
   // Closes the notifications of messages that the user has read on any device.
   #closeRead() {
-    const { rooms } = this.#state,
-      markers = Array.from(rooms.values(), ({ read }) => read).join();
+    const { rooms, threads } = this.#state,
+      markers = [...rooms.values(), ...threads.followed].map(({ read }) => read).join();
     this.#closeIf((room, message) => this.#isCovered(room, message));
-    if (markers !== this.#readMarkers) this.#closePushedIf(({ room, id }) => id > 0 && id <= (rooms.get(room)?.read ?? 0));
+    if (markers !== this.#readMarkers) this.#closePushedIf(({ room, thread, id }) => id > 0 && id <= this.#marker(room, thread));
     this.#readMarkers = markers;
   }
 
@@ -195,18 +210,20 @@ export class Notifier {
 
   /** @param {(room: Room, message: ChatMessage) => boolean} test */
   #closeIf(test) {
-    for (const [room, { notification, message }] of this.#shown) {
+    for (const [tag, { notification, room, message }] of this.#shown) {
       if (!test(room, message)) continue;
       notification.close();
-      this.#shown.delete(room);
+      this.#shown.delete(tag);
     }
   }
 
   /** @param {Room} room @param {ChatMessage} message */
   async #show(room, message) {
     const { people } = this.#state,
-      { id, key } = message;
-    const [isBlocked, registration] = await Promise.all([this.#state.blocks(message.author), this.#pushWorker()]);
+      { id, key } = message,
+      thread = this.#threadOf(message),
+      tag = threadKey(room.key, thread);
+    const [isBlocked, registration] = await Promise.all([this.#state.blocks.has(message.author), this.#pushWorker()]);
     // The notification may have been withdrawn meanwhile.
     if (!this.#due.delete(key) || isBlocked || this.#isCovered(room, message)) return;
     const author = displayName(people.authorOf(message)),
@@ -221,12 +238,12 @@ export class Notifier {
           : t("{author} in {room}", { author, room: room.title });
     const hash = id ? `${room.href}&message=${id}` : room.href,
       options = { body: messageExcerpt(message, people), icon: NOTIFICATION_ICON };
-    // A room has one notification at a time.
-    this.#shown.get(room)?.notification.close();
+    // A room or thread has one notification at a time.
+    this.#shown.get(tag)?.notification.close();
     if (id && registration) {
       // The notification has the tag and the data of a push, so that the worker replaces it silently if the push still arrives.
-      const asPush = { ...options, tag: room.key, data: { hash, room: room.key, id }, renotify: true };
-      await this.#closePushedIf((data) => data.room === room.key);
+      const asPush = { ...options, tag, data: { hash, room: room.key, thread, id }, renotify: true };
+      await this.#closePushedIf((data) => threadKey(data.room, data.thread ?? 0) === tag);
       await registration.showNotification(title, asPush).catch(() => {});
       // The push may be missing because the subscription is lost.
       return this.#checkPush();
@@ -238,7 +255,7 @@ export class Notifier {
         location.hash = hash;
         notification.close();
       };
-      this.#shown.set(room, { notification, message });
+      this.#shown.set(tag, { notification, room, message });
     } catch {
       // Browsers on phones show notifications only from a service worker.
     }

@@ -60,8 +60,8 @@ export class SharedConnection {
   constructor(herald, deliver) {
     this.#herald = herald;
     this.#deliver = deliver;
-    // The tabs of release 0.2.0 need other events, so they have a channel and a leader of their own.
-    this.#channel = new BroadcastChannel(`chat details ${herald.address} ${herald.me?.uuid}`);
+    // The tabs of earlier releases need other events, so they have a channel and a leader of their own.
+    this.#channel = new BroadcastChannel(`chat threads ${herald.address} ${herald.me?.uuid}`);
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const { signal } = this.#closed;
     addEventListener("pagehide", () => this.#resign(), { signal });
@@ -203,6 +203,7 @@ export class SharedConnection {
       updated: (/** @type {MarksEvent} */ marks) => emit({ type: "updated", marks }),
       typing: (/** @type {RoomFields & {author: string}} */ notice) => emit({ type: "typing", notice }),
       read: (/** @type {RoomFields & {read: number}} */ marker) => emit({ type: "read", marker }),
+      thread: (/** @type {ThreadState} */ state) => emit({ type: "thread", state }),
       changed: () => emit({ type: "changed" }),
       details: (/** @type {DetailsEvent} */ details) => emit({ type: "details", details }),
       missedRooms: () => emit({ type: "missedRooms" }),

@@ -1,155 +1,85 @@
-// The messages and the composer of the open room. A thread takes their place while it is open. The room's timeline then stays
-// current outside the document, so that it keeps its position, and knows how far the read marker may move.
+// One timeline and one composer, of a room or of a thread, and the actions on their messages.
+import { UUID } from "./chat_address.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
-import { NO_ROOM, threadKey } from "./chat_room.js";
-import { hasThreads } from "./chat_threads.js";
+import { mentionsEveryone } from "./chat_format.js";
+import { Members } from "./chat_members.js";
+import { NO_ROOM, threadKey, threadOf } from "./chat_room.js";
+import { loadRoomBrowser } from "./chat_room_menu.js";
 import { Timeline } from "./chat_timeline.js";
-import { fill, icon, make } from "../dom.js";
+import { explainImport, make, toast } from "../dom.js";
 import { t } from "../language.js";
 
 /**
  * @typedef {object} ConversationHost
- * @property {HTMLElement} body
- * @property {HTMLElement | null} notice It replaces the messages of a room that is unavailable.
  * @property {AppPage} page
- * @property {Members} members
- * @property {ChatActions} actions
+ * @property {Members} [members] The room's members, if another conversation has them.
  * @property {() => void} changed
+ * @property {(root: number, id: number) => Conversation | undefined} openThread
  */
 
+// Returns the heading and the text that replace the messages of a room that cannot be shown.
+/** @param {Room} room */
+function whyUnavailable({ key, isPublic, isDirect }) {
+  if (key === NO_ROOM)
+    return [
+      t("No conversation is open"),
+      t("Rooms appear in your list of conversations when you join them or are added to them."),
+    ];
+  if (isPublic) return [t("The public stream is off"), t("An admin has turned it off for this site.")];
+  return [
+    t("This conversation is not available"),
+    isDirect && key !== "with=unknown"
+      ? t("The user does not exist, or you cannot write to them.")
+      : t("You are not a member of this room, or it was deleted."),
+  ];
+}
+
+/** @implements {ChatActions} */
 export class Conversation {
-  // The ID of the open thread's root, and of the message that the address names. Either can be 0.
-  thread = 0;
+  // The ID of the message that the address names, or 0.
   linked = 0;
-  /** @type {Composer | null} */
-  composer = null;
-  #isLeaving = false;
-  #back = make("button", { className: "bare thread-back", onclick: () => this.leaveThread() }, icon("down"), t("Back"));
-  /** @type {Set<number>} The threads that the user has opened. */
-  #visited = new Set();
+  /** @type {Composer | undefined} */
+  composer;
+  #closed = new AbortController();
+  #notice;
   #state;
   #host;
 
-  /** @param {ChatState} state @param {Room} room @param {ConversationHost} host */
-  constructor(state, room, host) {
+  /** @param {ChatState} state @param {Room} room @param {number} thread The root's ID, or 0. @param {ConversationHost} host */
+  constructor(state, room, thread, host) {
+    const { page, changed } = host,
+      [heading, reason] = whyUnavailable(room);
     this.#state = state;
     this.#host = host;
     this.room = room;
-    this.available = !host.notice;
-    this.members = host.members;
-    this.roomTimeline = this.#createTimeline();
-    // The timeline on the screen.
-    this.timeline = this.roomTimeline;
-    this.#draw();
-  }
-
-  get key() {
-    return threadKey(this.room.key, this.thread);
-  }
-
-  get timelines() {
-    return new Set([this.roomTimeline, this.timeline]);
-  }
-
-  close() {
-    for (const timeline of this.timelines) timeline.close();
-    this.members.close();
-  }
-
-  /** @returns {Timeline} */
-  #createTimeline() {
-    return new Timeline(this.#state, this.room, this.thread, {
-      ...this.#host,
-      seen: () => this.roomTimeline.advanceMarker(),
-      redirect: (thread, id) => {
-        this.#replaceAddress(thread, id);
-        this.show(thread, id);
-        // A list of search results keeps the focus.
-        if (document.activeElement === document.body) this.focus();
-      },
-    });
-  }
-
-  /** @param {number} thread @param {number} id */
-  #replaceAddress(thread, id) {
-    // The user may have gone to another page while a link was looked up.
-    if (location.hash.startsWith("#stream")) history.replaceState(null, "", this.room.address(thread, id));
-  }
-
-  // Shows a thread or the room, at a message or else at the first unread message. Returns whether it has restored the focus.
-  show(requested = this.thread, id = this.linked) {
-    const { room, roomTimeline } = this,
-      thread = hasThreads(this.#state, room) ? requested || (this.timeline.find(id)?.thread ?? 0) : 0,
-      returns = this.thread > 0 && !thread;
-    [this.linked, this.#isLeaving] = [id, false];
-    if (thread !== requested) this.#replaceAddress(thread, id);
-    if (thread !== this.thread) {
-      if (this.thread) this.timeline.close();
-      else roomTimeline.suspend();
-      this.thread = thread;
-      this.timeline = thread ? this.#createTimeline() : roomTimeline;
-      this.#draw();
-    }
-    const hasPosition = returns && roomTimeline.resume();
-    if (!this.available || room.loading) return false;
-    if (hasPosition && !id) return roomTimeline.element.contains(document.activeElement);
-    this.timeline.open(id, thread && !this.#visited.has(thread) ? roomTimeline.firstNewReply(thread) : undefined);
-    this.#visited.add(thread);
-    if (thread && !roomTimeline.isReady) roomTimeline.open();
-    return false;
-  }
-
-  // Opens a thread with a new entry in the browser's history. The room's entry loses its message, so that Back keeps the position.
-  /** @param {number} thread @param {number} id */
-  enterThread(thread, id) {
-    history.replaceState(null, "", this.room.href);
-    history.pushState({ followsRoom: true }, "", this.room.address(thread, id));
-    this.show(thread, id);
-    this.focus();
-  }
-
-  leaveThread() {
-    if (this.#isLeaving) return;
-    this.#isLeaving = true;
-    if (history.state?.followsRoom) history.back();
-    else location.hash = this.room.href;
-  }
-
-  // The back button keeps the focus if the user cannot post, or if a keyboard would cover the thread.
-  focus() {
-    if (this.thread) this.#back.focus();
-    if (!hasTouchKeyboard()) this.composer?.focus();
-  }
-
-  /** @param {ChatMessage} message @param {boolean} isNews */
-  add(message, isNews) {
-    const isInThread = this.thread > 0 && message.thread === this.thread;
-    if (isNews) this.members.noticeAuthor(message.author);
-    if (isInThread) this.timeline.add(message, isNews);
-    this.roomTimeline.add(message, isNews && !isInThread);
-  }
-
-  #draw() {
-    const { body, notice, page, members, changed } = this.#host,
-      { room, timeline, key } = this,
-      { me } = page.herald;
+    this.thread = thread;
+    this.key = threadKey(room.key, thread);
+    this.available = state.isAvailable(room);
+    if (room.forgetExpired()) state.lookUp(room);
+    this.members = host.members ?? new Members(state, room, changed);
+    /** @type {Timeline} */
+    this.timeline = new Timeline(state, room, thread, { actions: this, changed });
+    this.#notice = make("div", "chat-unavailable delayed", make("h2", {}, heading), make("p", "soft", reason));
     // The timeline shows its refused messages itself, and their notices would cover their buttons.
-    for (const toast of document.querySelectorAll(`#toasts [data-room^="${CSS.escape(key)}"]`)) toast.remove();
-    if (me && room.key !== NO_ROOM)
-      this.composer = new Composer(this.#state, room, {
-        key,
+    for (const notice of document.querySelectorAll(`#toasts [data-room^="${CSS.escape(this.key)}"]`)) notice.remove();
+    if (state.herald.me && room.key !== NO_ROOM)
+      this.composer = new Composer(state, room, {
+        key: this.key,
         maxBytes: page.about.max_message,
-        members,
-        lastOwn: () => timeline.lastOwn,
-        sent: () => timeline.posted(),
+        members: this.members,
+        closed: this.#closed.signal,
+        lastOwn: () => this.timeline.messages.filter((message) => message.id && !message.kind && state.isOwn(message)).at(-1),
+        suggestsInRoom: () => this.#suggestsInRoom,
+        address: (activity) => thread && this.#address(activity),
+        sent: () => this.timeline.posted(),
       });
-    fill(
-      body,
-      this.thread > 0 && make("div", "thread-bar", this.#back, make("h2", {}, t("Thread")), timeline.subject),
-      notice ?? timeline.element,
-      timeline.receipt.element,
+    this.element = make(
+      "div",
+      "chat-body",
+      this.available ? this.timeline.element : this.#notice,
+      this.timeline.receipt.element,
       this.composer?.element,
-      !me &&
+      !state.herald.me &&
         make(
           "div",
           "composer row",
@@ -157,7 +87,138 @@ export class Conversation {
           make("button", { className: "main", onclick: page.signIn }, t("Sign in")),
         ),
     );
+  }
+
+  close() {
+    this.#closed.abort();
+    this.timeline.close();
+    if (!this.#host.members) this.members.close();
+  }
+
+  // Shows a message, or else the first unread message.
+  show(id = this.linked) {
+    this.linked = id;
+    if (this.available && !this.room.loading) this.timeline.open(id);
+  }
+
+  focus() {
+    if (!hasTouchKeyboard()) this.composer?.focus();
+  }
+
+  /** @param {ChatMessage} message @param {boolean} isNews */
+  add(message, isNews) {
+    if (isNews) this.members.noticeAuthor(message.author);
+    if (this.thread ? message.thread === this.thread : this.#state.inTimeline(message)) this.timeline.add(message, isNews);
+  }
+
+  render() {
+    if (!this.available) this.#returnRefused(this.room);
     this.composer?.render();
-    changed();
+    this.timeline.render();
+  }
+
+  // A room that the user is not in may be an open user room. If it is not, the server refuses the request and the notice stays.
+  /** @param {boolean} wasMember */
+  async offerToJoin(wasMember) {
+    const { room } = this,
+      { herald } = this.#state;
+    if (this.available || room.isDirect || !UUID.test(room.uuid)) return;
+    const found = await herald
+      .persist(() => herald.attempt("GET", `/v1/rooms/${room.uuid}`), this.#closed.signal)
+      .catch(() => null);
+    room.knownName = found ? `#${found.name}` : "";
+    this.#host.changed();
+    if (found && !found.joined) (await loadRoomBrowser()).offerToJoin(this.#state, found, this.#notice, wasMember);
+  }
+
+  // An unavailable room shows no messages, so the text of its refused messages returns to the composer.
+  /** @param {Room} room */
+  #returnRefused(room) {
+    const refused = this.timeline.pending.filter(({ state }) => state === "failed");
+    if (refused.length > 0)
+      toast(
+        room.isDirect
+          ? t("Not sent: {reason}", { reason: `${refused[0].error}` })
+          : t("Not sent, because you are no longer in this room. The text is back in the message field."),
+      );
+    for (const pending of refused.reverse()) this.takeBack(pending);
+  }
+
+  // --- replies ---
+
+  get #root() {
+    return this.#state.threads.find(this.thread)?.root;
+  }
+
+  // A reply to an announcement may correct it, and few of its readers follow the thread.
+  get #suggestsInRoom() {
+    const root = this.#root;
+    return Boolean(this.room.info?.speakers || (root && this.#state.isOwn(root) && mentionsEveryone(root)));
+  }
+
+  // Names the root for clients without threads, and tags the bots that the reply answers, because many bots react only to mentions.
+  /** @param {Activity} activity */
+  #address({ object }) {
+    const state = this.#state,
+      previous = this.timeline.messages.filter((message) => !state.isOwn(message)).at(-1);
+    object.inReplyTo ??= `log.rooms/${this.thread}`;
+    for (const message of [this.#root, previous]) {
+      const user = message && state.people.authorOf(message),
+        name = `@${user?.login}`;
+      if (user?.bot && !object.tag?.some((/** @type {{name: string}} */ tag) => tag.name === name))
+        (object.tag ??= []).push({ type: "Mention", name });
+    }
+  }
+
+  // --- actions ---
+
+  /** @param {ChatUser} user @param {MouseEvent} click */
+  showProfile(user, click) {
+    // The user may click again, or change the room, while the dialog loads.
+    const isWanted = () => !this.#closed.signal.aborted && !document.querySelector("dialog[open]");
+    import("./chat_profile.js").catch(explainImport).then(
+      ({ showProfile }) => showProfile(this.#state, this.room, this.members, user, click, isWanted),
+      (why) => toast(why.message),
+    );
+  }
+
+  /** @param {ChatMessage} message */
+  quote(message) {
+    this.composer?.quote(message);
+  }
+
+  /** @param {number} root */
+  openThread(root, id = 0) {
+    return this.#host.openThread(root, id);
+  }
+
+  /** @param {ChatMessage} message */
+  replyInThread({ thread, id }) {
+    this.openThread(thread || id)?.composer?.focus();
+  }
+
+  /** @param {ChatMessage} message */
+  edit(message) {
+    this.composer?.edit(message);
+  }
+
+  /** @param {PendingMessage} pending */
+  takeBack(pending) {
+    const state = this.#state,
+      { room, activity } = pending;
+    // The message may have been delivered since it was drawn.
+    if (!state.outbox.of(room).includes(pending)) return;
+    state.attachments?.uploads.takeBack(pending);
+    state.cancel(activity.id);
+    const isElsewhere = this.available && room !== this.key && state.herald.hasThreads;
+    (isElsewhere ? this.openThread(threadOf(room)) : this)?.composer?.restore(pending);
+  }
+
+  /** @param {ChatMessage} message */
+  remove(message) {
+    import("./chat_delete.js").catch(explainImport).then(
+      ({ confirmDeletion }) => document.querySelector("dialog[open]") || confirmDeletion(this.#state, message),
+      (why) => toast(why.message),
+    );
   }
 }

@@ -17,7 +17,7 @@ export function confirmDeletion({ herald, people, replies }, message) {
       name(messageExcerpt(message, people)),
     ),
     make("p", "soft", t("The message is deleted for everyone. This cannot be undone.")),
-    replies.of(message.id) > 0 && make("p", "soft", t("Its replies remain, and appear in the conversation.")),
+    replies.of(message.id) > 0 && make("p", "soft", t("Its replies remain.")),
     destructive(
       form(
         [],

@@ -87,7 +87,7 @@ export class Finder {
       .map((room) => ({
         exact: fold(room.name) === text,
         content: [
-          userRoomSymbol(),
+          userRoomSymbol(room),
           make("b", "cut-short", ...roomName(room.to, { user_room: true })),
           statusSymbol(room),
           make("span", "soft cut-short", t("Not joined")),

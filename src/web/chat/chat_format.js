@@ -238,6 +238,9 @@ export function mentionedLogins(text, exists) {
   return logins;
 }
 
+/** @param {ChatMessage} message */
+export const mentionsEveryone = ({ text, mentioning }) => [...mentionedLogins(mentioning ?? text, isEveryone)].some(isEveryone);
+
 // Returns whether a message mentions a user: by name, with @all in a room, or with a Mention tag, which a reply has.
 /** @param {ChatMessage} message @param {string} login @param {People} people */
 export function mentions({ text, mentioning, author, activity }, login, people) {

@@ -71,11 +71,11 @@ export class RoomHeader {
   #buttons = make("div", "chat-tools");
   notice = make("p", { className: "chat-notice names", hidden: true });
 
-  /** @param {ChatState} state @param {Node} first Stands before the name. @param {Node[]} tools Stand at the end of the bar. */
-  constructor(state, first, ...tools) {
+  /** @param {ChatState} state @param {Node[]} tools Stand at the end of the bar. */
+  constructor(state, ...tools) {
     this.#state = state;
     const title = make("div", "chat-title", this.#symbol, this.#heading, this.#menu.element, this.#details);
-    this.element = make("header", "chat-header", first, title, this.#buttons, ...tools);
+    this.element = make("header", "chat-header", title, this.#buttons, ...tools);
   }
 
   // Appends items to the menu.

@@ -3,8 +3,8 @@ import { box, closer, form, make, name } from "../dom.js";
 import { t } from "../language.js";
 
 const LEVELS = [
-  ["all", t("All messages"), t("Every new message notifies you.")],
-  ["mentions", t("Mentions"), t("Only your name, @all and replies to you notify you.")],
+  ["all", t("All messages"), t("Every message in the room, and the threads that you follow, notify you.")],
+  ["mentions", t("Mentions"), t("Only your name, @all, quotes and the threads that you follow notify you.")],
   ["none", t("Nothing"), t("Unread messages are counted only in the list of conversations.")],
 ];
 

@@ -53,7 +53,7 @@ export class Members {
     if (room.isOutdated) state.lookUp(room);
     this.#timer = setInterval(() => {
       if (room.isOutdated && !document.hidden) state.lookUp(room);
-      if (!this.hasDetails && isAttended()) state.loadFeatures();
+      if (!state.features.has("following") && isAttended()) state.loadFeatures();
       this.#pollIsDue = true;
       changed();
     }, POLL_MS);

@@ -13,7 +13,11 @@ const COLLAPSED_LINES = 14;
 const COLLAPSED_LENGTH = 1200;
 // This much text fills a collapsed message. Thousands of hidden elements would stall the page.
 const DRAWN_LENGTH = 2000;
+const DAY_MS = 86_400_000;
 
+const weekdayFormat = new Intl.DateTimeFormat(locale, { weekday: "long" });
+const monthFormat = new Intl.DateTimeFormat(locale, { month: "short", day: "numeric" });
+const dateFormat = new Intl.DateTimeFormat(locale, { dateStyle: "medium" });
 const yearFormat = new Intl.DateTimeFormat(locale, { dateStyle: "full" });
 const fullFormat = new Intl.DateTimeFormat(locale, { dateStyle: "full", timeStyle: "medium" });
 
@@ -28,17 +32,30 @@ export function dayLabel(ms) {
   return date.getFullYear() === today.getFullYear() ? day(ms) : yearFormat.format(ms);
 }
 
+// Returns the time for today, and otherwise the day in its shortest form.
+/** @param {number} ms */
+export function shortTime(ms, withHour = false) {
+  const days = Math.round((new Date().setHours(12) - new Date(ms).setHours(12)) / DAY_MS);
+  if (days <= 0) return hour(ms);
+  const label = days === 1 ? t("Yesterday") : (days < 7 ? weekdayFormat : days < 300 ? monthFormat : dateFormat).format(ms);
+  return withHour ? `${label}, ${hour(ms)}` : label;
+}
+
 // Returns the address of a stored message. In a direct conversation it names both users, so that it works for either of them.
 /** @param {ChatMessage} message @param {MessageContext} context */
 const addressOf = ({ id }, { state, room }) =>
   new URL(`${room.href}${room.isDirect ? `&with=${state.herald.me?.uuid}` : ""}&message=${id}`, location.href).href;
 
 /** @param {ChatMessage} message @param {MessageContext} context */
-const time = (message, context) =>
+const time = (message, context, withDay = false) =>
   make(
     "a",
     { className: "message-time", ...(message.id && { href: addressOf(message, context), tabIndex: -1 }) },
-    make("time", { dateTime: new Date(message.at).toISOString(), title: fullFormat.format(message.at) }, hour(message.at)),
+    make(
+      "time",
+      { dateTime: new Date(message.at).toISOString(), title: fullFormat.format(message.at) },
+      withDay ? shortTime(message.at, true) : hour(message.at),
+    ),
   );
 
 /** @param {string} symbol @param {string} label @param {(click: MouseEvent) => void} onclick @param {Record<string, any>} [props] */
@@ -46,10 +63,10 @@ export const iconButton = (symbol, label, onclick, props = {}) =>
   make("button", { className: "icon-button", title: label, "aria-label": label, onclick, ...props }, icon(symbol));
 
 // Returns the ID of the stored message that a message quotes, or 0. A reply names its root only for clients without threads.
-/** @param {ChatMessage} message */
-export function quotedId({ activity, thread }) {
+/** @param {ChatMessage} message @param {ChatState} state */
+export function quotedId({ activity, thread }, { herald }) {
   const id = storedId(activity.object?.inReplyTo);
-  return id === thread ? 0 : id;
+  return id === thread && herald.hasThreads ? 0 : id;
 }
 
 /** @param {{state: ChatState, room: Room, thread: number}} context */
@@ -228,26 +245,37 @@ export function messageRow(message, context, { first, original, earlier }) {
           user,
           context,
           message.actor && make("span", {}, ...withNodes(t("as {name}"), { name: name(message.actor) })),
-          time(message, context),
+          time(message, context, context.thread > 0),
         )
       : [time(message, context), make("span", "unseen", name(displayName(user)))]),
     make(
       "div",
       "message-body",
       state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), t("Pinned")),
-      quotedId(message) > 0 && quote(original, context),
+      quotedId(message, state) > 0 && quote(original, context),
       ...body(message, context),
       files(message, context),
+      context.thread > 0 &&
+        message.inRoom &&
+        make("p", "soft small", context.room.isDirect ? t("Also sent to the conversation") : t("Also sent to the room")),
       earlier.length > 0 && more,
       make("div", "reactions"),
     ),
     toolbar(message, context),
   );
   row.classList.toggle("first", first);
-  // Every reply tags the thread's participants, so only a mention in the text stands out there.
-  row.classList.toggle("mentioned", state.mentionsMe(context.thread ? { ...message, activity: {} } : message));
+  row.classList.toggle("mentioned", state.mentionsMe(message));
   return row;
 }
+
+/** @param {ChatMessage} placeholder */
+export const deletedRow = ({ key, text }) =>
+  make(
+    "li",
+    { className: "message first deleted", tabIndex: -1, "data-key": key },
+    make("span", "message-avatar", icon("bin")),
+    make("div", "message-body", make("div", "message-text soft", text)),
+  );
 
 /** @param {PendingMessage} pending @param {MessageContext} context @param {boolean} first */
 export function pendingRow(pending, context, first) {

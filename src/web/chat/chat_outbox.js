@@ -31,7 +31,7 @@ export const isUploading = ({ files }) => files?.length === 0;
  * @property {() => void} changed
  * @property {(room: string) => number} lastId Returns the ID of the newest message that a room is known to have.
  * @property {(room: string) => boolean} hasHistory
- * @property {(pending: PendingMessage) => Promise<void>} addressReply
+ * @property {(thread: string) => number} via Returns the ID of a message of the thread that the user can read.
  * @property {(pending: PendingMessage) => void} refused The server has refused to post the message, or to delete it if it is cancelled.
  * @property {() => void} overdue An accepted message has not been delivered.
  */
@@ -99,8 +99,8 @@ export class Outbox {
   }
 
   /** @param {string} room @param {Activity} activity @param {PendingMessage["files"]} [files] */
-  send(room, activity, files) {
-    this.#pending.push({ room, activity, files, state: "queued", liveOnly: !this.#host.hasHistory(room) });
+  send(room, activity, files, inRoom = false) {
+    this.#pending.push({ room, activity, files, inRoom, state: "queued", liveOnly: !this.#host.hasHistory(room) });
     this.#save();
     this.#sendQueue(room);
   }
@@ -108,7 +108,7 @@ export class Outbox {
   /** @param {PendingMessage} pending */
   retry(pending) {
     this.remove(pending.activity.id);
-    this.send(pending.room, pending.activity, pending.files);
+    this.send(pending.room, pending.activity, pending.files, pending.inRoom);
   }
 
   /** @param {unknown} id The activity's ID. */
@@ -191,10 +191,10 @@ export class Outbox {
 
   /** @param {PendingMessage} pending */
   async #post(pending) {
-    if (threadOf(pending.room) && !pending.via) await this.#host.addressReply(pending);
+    if (threadOf(pending.room)) pending.via ??= this.#host.via(pending.room);
     const { room, activity, files } = pending,
       { clock } = this.#herald,
-      target = roomQuery(room).replace(/thread=\d+/, `thread=${pending.via}`),
+      target = roomQuery(room).replace(/thread=\d+/, `thread=${pending.via}${pending.inRoom ? "&in_room=true" : ""}`),
       query = target + (files ? `&files=${files.flatMap(({ ids }) => ids)}` : "");
     if (!this.of(room).includes(pending)) return;
     pending.after ??= this.#host.lastId(room);

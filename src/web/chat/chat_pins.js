@@ -41,7 +41,7 @@ export class PinList {
     this.#loading = true;
     this.#version = this.#state.marks.pinVersion;
     try {
-      const { messages } = await this.#state.request(`${this.#room.query}&pinned=true&limit=${PINS_MAX}`);
+      const { messages } = await this.#state.pages.request(`${this.#room.query}&pinned=true&limit=${PINS_MAX}`);
       // An event may have unpinned a message since the server listed it.
       this.#show(messages.map(({ message }) => message).filter(({ id }) => this.#state.marks.isPinned(id)));
     } catch (why) {

@@ -8,13 +8,14 @@ export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 export const PUBLIC = "room=public";
 // Stands in for a room while the user has none.
 export const NO_ROOM = "room=none";
+export const THREADS_HREF = "#stream?threads";
 // The server stops counting unread messages here.
 export const UNREAD_MAX = 100;
 // The server sends presence events only for rooms with at most this many members.
 export const SMALL_ROOM_MAX = 200;
 // A conversation of several users has at most this many members besides the user.
 export const PARTICIPANTS_MAX = 20;
-// The number of live messages that a room keeps. For the public stream and live-only rooms, they are the only history.
+// The number of live messages that a room keeps, and of live replies. A room without history has only these.
 const RECENT_MAX = 400;
 /** @type {Record<string, number>} The units of an age limit. */
 const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -41,19 +42,46 @@ export const storedId = (key) => Number(/^log\.rooms\/(\d{1,16})$/.exec(String(k
 export const roomQuery = (key) => (key === PUBLIC ? "" : key.replace(/^room/, "to"));
 
 /** @param {WireMessage} wire @returns {ChatMessage} */
-export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0, files, thread = 0 }) {
+export function toMessage(wire) {
+  const { activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0, files, thread = 0 } = wire;
+  if (wire.deleted) return deletedRoot({ id, at });
   const login = String(activity.authenticated_user ?? "");
   // A room shows only the server's time. The claimed time would be appended to the text if the sender's clock is wrong.
   const { kind, text, as: actor } = read(author ? { ...activity, published: undefined } : activity, login, at);
   const mentioning = mentioningPart(activity);
   const key = name.join("/"),
     order = id || at * 1000;
-  const message = { key, id, thread, order, at, editedAt, author, login, activity, text, caption: text, kind, actor, mentioning };
+  const message = {
+    key,
+    id,
+    thread,
+    inRoom: Boolean(wire.in_room),
+    order,
+    at,
+    editedAt,
+    author,
+    login,
+    activity,
+    text,
+    caption: text,
+    kind,
+    actor,
+    mentioning,
+  };
   // The description of the files outlasts the files.
   const described = activity.object?.attachment?.[0]?.url?.startsWith?.("/v1/files/");
   if (!(files || described) || !isWordless(activity)) return message;
   return { ...message, text: described ? text : (files ?? []).map((file) => file.name).join(", "), caption: "", kind: "" };
 }
+
+// Returns the placeholder for a deleted message that has replies. It counts as the message's last edit.
+/** @param {{id: number, at: number}} message @returns {ChatMessage} */
+export const deletedRoot = ({ id, at }) => ({
+  ...toMessage({ id, at, name: ["log.rooms", id], activity: {} }),
+  text: t("This message was deleted."),
+  editedAt: Infinity,
+  isDeleted: true,
+});
 
 // Merges lists of messages into one sorted list. Of two messages with the same key, the one with the later edit wins.
 /** @param {ChatMessage[][]} lists */
@@ -69,8 +97,10 @@ export function merge(...lists) {
 export class Room {
   /** @type {RoomInfo | null} The server's latest description. It is null for the public stream and for a room that is not the user's. */
   info = null;
-  /** @type {ChatMessage[]} The messages that arrived live, oldest first. */
+  /** @type {ChatMessage[]} The timeline's messages that arrived live, oldest first. */
   recent = [];
+  /** @type {ChatMessage[]} The same for the replies of all threads. */
+  recentReplies = [];
   // The read marker, which can be ahead of the server's.
   read = 0;
   // Whether the room is new in the list, or has unread messages that are not stored. Devices could not agree on their count.
@@ -121,6 +151,12 @@ export class Room {
     for (const [field, { value, at }] of this.#patches) if (at >= requestedAt) Object.assign(info, { [field]: value });
   }
 
+  // A user who joins again may not be allowed to read the earlier messages.
+  leave() {
+    if (this.info) this.forgetStored();
+    this.info = null;
+  }
+
   /** @param {"topic" | "members"} field @param {unknown} value Undefined changes nothing. */
   patch(field, value) {
     if (value === undefined) return;
@@ -148,7 +184,7 @@ export class Room {
     if (this.info?.participants) return (this.#names ??= listNames(this.info.participants));
     if (this.isGeneral && this.info) return t("General");
     // The mark keeps a user room from passing for General or a group's room.
-    if (this.info?.user_room) return `@${this.info.name}`;
+    if (this.info?.user_room) return `#${this.info.name}`;
     return this.info ? this.info.name || t("Deleted user") : this.knownName || t("Unavailable room");
   }
 
@@ -177,7 +213,7 @@ export class Room {
     return this.info?.notify_default ?? (this.isDirect ? "all" : "mentions");
   }
 
-  // The ID of the newest stored message.
+  // The ID of the timeline's newest stored message.
   get last() {
     return this.recent.reduce((last, { id }) => Math.max(last, id), this.info?.last ?? 0);
   }
@@ -191,10 +227,43 @@ export class Room {
     return Math.min(UNREAD_MAX, (this.read < last ? unread : 0) + later.length);
   }
 
+  // Moves the read marker forwards, and returns whether the server must be told.
+  /** @param {number} id */
+  advance(id) {
+    if (id <= this.read || !this.info) return false;
+    this.read = id;
+    return true;
+  }
+
+  // The messages up to this ID are read, or do not count as unread.
+  get settled() {
+    return Math.max(this.read, this.info?.unread === 0 ? this.info.last : 0);
+  }
+
+  // The ID of the newest reply that arrived live.
+  get lastReply() {
+    return this.recentReplies.at(-1)?.id ?? 0;
+  }
+
+  // Returns the live messages of a thread, or of the timeline for 0.
+  /** @param {number} thread */
+  live(thread) {
+    return thread
+      ? [...this.recent.filter(({ id }) => id === thread), ...this.recentReplies.filter((reply) => reply.thread === thread)]
+      : this.recent;
+  }
+
   // Returns whether the live messages follow a position without a hole. In a flood, the oldest of them have been dropped.
-  /** @param {number} order */
-  continues(order) {
-    return this.recent.length < RECENT_MAX || this.recent[0].id <= order;
+  /** @param {number} order @param {number} thread */
+  continues(order, thread) {
+    const list = thread ? this.recentReplies : this.recent;
+    return list.length < RECENT_MAX || list[0].id <= order;
+  }
+
+  // Replaces each live message, or drops it if `change` returns null.
+  /** @param {(message: ChatMessage) => ChatMessage | null} change */
+  revise(change) {
+    [this.recent, this.recentReplies] = [this.recent, this.recentReplies].map((list) => list.flatMap((one) => change(one) ?? []));
   }
 
   // A mention that has been on the screen is read, even if earlier messages hold the read marker back.
@@ -206,7 +275,7 @@ export class Room {
   // Drops the live copies of stored messages, which the server may no longer have. They count until the next description.
   forgetStored(before = Infinity) {
     this.info &&= { ...this.info, unread: this.unread, last: this.last };
-    this.recent = this.recent.filter(({ id, at }) => !id || at >= before);
+    this.revise((message) => (!message.id || message.at >= before ? message : null));
   }
 
   // No event reports that a message has reached the age limit. Returns whether a live message may have. The page does not know
@@ -214,7 +283,7 @@ export class Room {
   forgetExpired() {
     const age = this.info?.max_age ?? "1d",
       before = Date.now() - parseInt(age) * UNIT_MS[age.replace(/\d+/, "")],
-      expired = this.recent.filter(({ id, at }) => id && at < before);
+      expired = [...this.recent, ...this.recentReplies].filter(({ id, at }) => id && at < before);
     if (this.info?.max_age) for (const { id } of expired) this.mentions.delete(id);
     if (expired.length > 0) this.forgetStored(before);
     return expired.length > 0;
@@ -224,11 +293,11 @@ export class Room {
     return [...this.mentions].filter((id) => this.isMentionUnread(id)).length;
   }
 
-  /** @param {ChatMessage} message */
-  add(message) {
+  /** @param {ChatMessage} message @param {boolean} inTimeline */
+  add(message, inTimeline) {
     // Messages that are not stored keep their order of arrival, whatever the clocks of their servers say.
     if (!message.id) message.order = Math.max(message.order, (this.recent.at(-1)?.order ?? 0) + 1);
-    this.recent.push(message);
-    if (this.recent.length > RECENT_MAX) this.recent.shift();
+    if (inTimeline && this.recent.push(message) > RECENT_MAX) this.recent.shift();
+    if (message.thread && this.recentReplies.push(message) > RECENT_MAX) this.recentReplies.shift();
   }
 }

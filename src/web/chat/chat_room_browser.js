@@ -1,5 +1,5 @@
 // Finding, creating, joining and leaving user rooms.
-import { draftOf } from "./chat_composer.js";
+import { draftOf } from "./chat_drafts.js";
 import { formatTopic, memberCount } from "./chat_header.js";
 import { listNames } from "./chat_people.js";
 import { PARTICIPANTS_MAX } from "./chat_room.js";
@@ -142,7 +142,7 @@ export function browse(state) {
     make(
       "li",
       {},
-      userRoomSymbol(),
+      userRoomSymbol(room),
       make(
         "div",
         "grow",
@@ -178,7 +178,8 @@ export function browse(state) {
  */
 export function offerToJoin(state, room, place, wasMember) {
   /** @param {Content} content */
-  const show = (...content) => fill(place, make("h2", {}, name(room.to)), make("p", "soft", ...summary(room)), ...content);
+  const show = (...content) =>
+    fill(place, make("h2", {}, name(`#${room.name}`)), make("p", "soft", ...summary(room)), ...content);
   const send = () =>
     join(state, room.uuid).catch((why) => {
       if (why.status !== 403) throw why;

@@ -117,7 +117,7 @@ export function showDetails(_, room) {
   ];
   const rows = facts.flatMap(([term, value]) => (value ? [make("dt", {}, term), make("dd", {}, value)] : []));
   box(
-    room.title ?? (room.user_room ? `@${room.name}` : room.uuid === GENERAL ? t("General") : room.name),
+    room.title ?? (room.user_room ? `#${room.name}` : room.uuid === GENERAL ? t("General") : room.name),
     make("dl", "room-facts", ...rows),
     room.webhooks?.length &&
       make("p", "soft small", t("A webhook lets another service post here, or sends it this room’s messages.")),

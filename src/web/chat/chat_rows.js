@@ -1,28 +1,16 @@
-// The rows of a timeline: messages, separators, lines for new replies, and unsent messages. Unchanged rows are reused.
-//
-// A room shows a reply in one of three ways:
-//
-//   in full     if its root is unavailable, or if it is above `fold` and addresses the user: it is a direct message, mentions the
-//               user, or closely follows such a mention
-//   in a line   if it is above `fold`, together with its thread's nearby replies since the last full message
-//   not at all  otherwise. The button below its root leads to it.
-import { dayLabel, messageRow, offersThreads, pendingRow, quotedId, separator } from "./chat_message.js";
+// The rows of a timeline: messages, separators and unsent messages. Unchanged rows are reused.
+import { draftsIn } from "./chat_drafts.js";
+import { dayLabel, deletedRow, messageRow, offersThreads, pendingRow, quotedId, separator, shortTime } from "./chat_message.js";
 import { Originals } from "./chat_originals.js";
 import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
-import { REPLIES_MAX } from "./chat_reply_counts.js";
 import { threadKey, threadOf } from "./chat_room.js";
-import { draftLine, draftsIn, hasThreads, repliesButton, repliesLabel, summary, threadLine, threadLink } from "./chat_threads.js";
-import { fill, make } from "../dom.js";
+import { draftLine, hasThreads, repliesButton, repliesLabel, threadLink } from "./chat_threads.js";
+import { make } from "../dom.js";
 import { t } from "../language.js";
 
 // Consecutive messages from one user within this time share a heading.
 const RUN_MS = 5 * 60_000;
-// A reply can join one of this many latest lines, so that simultaneous discussions do not get a line for each reply. An earlier
-// line may have left the screen, where the reply would stay unread.
-const OPEN_LINES = 4;
-// This many replies after a mention appear in full too, because they may correct it.
-const REPLIES_AFTER_MENTION = 10;
 // The quick reactions are no tab stops, because the picker starts with the same emoji. "Copy link" stands in for the time.
 const CONTROLS = "a:not(.message-time), button:not(.quick), video, audio";
 
@@ -32,38 +20,20 @@ const sameSender = (a, b) => a.login === b.login && a.actor === b.actor;
 /** @param {ChatMessage} message */
 const dateOf = ({ at }) => new Date(at).toDateString();
 
-/** @typedef {{members: ChatMessage[], isLine: boolean}} Group The messages of one row. */
-
-// Returns the replies of the line that a further reply joins, if there is one.
-/** @param {ChatMessage} reply @param {Group[]} groups */
-function lineFor(reply, groups) {
-  const line = groups
-    .slice(-OPEN_LINES)
-    .reverse()
-    .find(({ members, isLine }) => !isLine || members[0].thread === reply.thread);
-  return line?.isLine && line.members.length < REPLIES_MAX && dateOf(line.members[0]) === dateOf(reply) ? line.members : null;
-}
-
 /** @typedef {Map<string, {element: HTMLElement, inputs: unknown[]}>} Drawn Each row, with the values that it was rendered from. */
 
 export class Rows {
-  /** @type {number | undefined} The read marker at which the room was opened. */
-  fold;
   // Only the messages that contain this text are shown.
   filter = "";
   /** @type {Drawn} */
   #rows = new Map();
   /** @type {Drawn} */
   #previous = new Map();
-  /** @type {Map<string, HTMLElement>} The line of each reply that has one, by the reply's key. */
-  #lines = new Map();
   /** @type {Map<number, ChatMessage>} The timeline's messages by ID. */
   #window = new Map();
   #context;
   #changed;
   element = make("ol");
-  // The start of a thread's root, which stays visible above a long thread.
-  subject = make("span", "soft small cut-short");
 
   /** @param {import("./chat_message.js").MessageContext} context @param {() => void} changed */
   constructor(context, changed) {
@@ -74,49 +44,32 @@ export class Rows {
 
   // Returns the element that shows a message, or the "New messages" line for the key "new".
   get(key = "") {
-    return this.#lines.get(key) ?? this.#rows.get(key)?.element;
+    return this.#rows.get(key)?.element;
   }
 
-  // Returns whether seeing a message's row reads the message. If a line's root turns out to be deleted, the line becomes full
-  // messages. Until the root is known, the line therefore reads only the reply that it quotes.
-  /** @param {ChatMessage} message */
-  isReadWithRow({ key, id, thread }) {
-    const ids = this.#lines.get(key)?.dataset.ids;
-    return !ids || Boolean(this.#root(thread)) || ids.endsWith(`${id}`);
-  }
-
-  // The unsent messages that belong to this timeline.
+  // The unsent messages that belong to this timeline. A room also shows those of its closed threads, which could else go unnoticed.
   get pending() {
     const { state, room, thread } = this.#context;
-    return state.outbox.within(threadKey(room.key, thread));
+    return state.outbox
+      .within(threadKey(room.key, thread))
+      .filter((one) => thread || threadOf(one.room) !== state.threads.open?.id);
   }
 
-  get #foldsReplies() {
-    const { state, room, thread } = this.#context;
-    return !thread && hasThreads(state, room);
-  }
-
-  // Resolves once the messages can be drawn. Until its root is known, a reply might be read as a line instead of in full.
-  /** @param {ChatMessage[]} messages */
-  async prepare(messages) {
-    const ids = new Set(messages.map(({ id }) => id)),
-      waits = [this.#context.state.waitForAttachments(messages)];
-    for (const { thread } of this.#foldsReplies ? messages : [])
-      if (thread && !ids.has(thread)) waits.push(this.originals.load(thread));
-    await Promise.all(waits);
-  }
-
-  // Returns a reply's root. If prepare() has not requested it, the reply has arrived live, and so on every page at once.
+  // Returns a reply's root. The request is delayed, because a live reply arrives on every page at once.
   /** @param {number} id */
   #root(id) {
-    return this.#window.get(id) ?? this.originals.getLater(id, (load) => this.#context.state.soon(`root ${id}`, load));
+    return this.#window.has(id)
+      ? this.#original(id)
+      : this.originals.getLater(id, (load) => this.#context.state.delays.soon(`root ${id}`, load));
   }
 
   // Returns a quoted message or a root. The window's messages are not remembered, because a reload drops the purged ones.
   /** @param {number} id */
   #original(id) {
     if (!id) return undefined;
-    return this.#context.room.isPublic ? null : (this.#window.get(id) ?? this.originals.get(id));
+    return this.#context.room.isPublic || this.#window.get(id)?.isDeleted
+      ? null
+      : (this.#window.get(id) ?? this.originals.get(id));
   }
 
   // Returns the messages of each row. Consecutive activities of one type from one sender, such as the readings of a sensor, share
@@ -124,34 +77,19 @@ export class Rows {
   /** @param {ChatMessage[]} messages */
   #groups(messages) {
     const { state, room } = this.#context;
-    /** @type {Group[]} */
+    /** @type {ChatMessage[][]} */
     const groups = [];
-    /** @type {Map<number, number>} For each thread, the number of replies since the latest mention of the user. */
-    const sinceMention = new Map();
-    this.#window = new Map(messages.map((message) => [message.id, message]));
     for (const message of messages) {
-      const { id, thread, login, actor, kind, text } = message,
-        isFolded = thread > 0 && this.#foldsReplies && this.#root(thread) !== null;
-      if (isFolded && id <= (this.fold ?? 0)) continue;
+      const { id, login, actor, kind, text } = message;
+      if (message.isDeleted && state.replies.of(id) === 0) continue;
       if (this.filter && !fold(`${login} ${state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.filter))
         continue;
-      const distance = isFolded && state.mentionsMe(message) ? 0 : (sinceMention.get(thread) ?? Infinity) + 1;
-      sinceMention.set(thread, distance);
-      const isLine = isFolded && !room.isDirect && distance > REPLIES_AFTER_MENTION,
-        members = groups.at(-1)?.members ?? [],
-        line = isLine && lineFor(message, groups),
+      const members = groups.at(-1) ?? [],
         [head] = members;
-      if (line) line.push(message);
-      else if (kind && room.isPublic && head?.kind === kind && sameSender(head, message)) members.unshift(message);
-      else groups.push({ members: [message], isLine });
+      if (kind && room.isPublic && head?.kind === kind && sameSender(head, message)) members.unshift(message);
+      else groups.push([message]);
     }
     return groups;
-  }
-
-  // Returns how many of the messages count towards the size of a window. A window of replies might otherwise not fill the screen.
-  /** @param {ChatMessage[]} messages */
-  weigh(messages) {
-    return messages.some(({ thread }) => thread) ? this.#groups(messages).length : messages.length;
   }
 
   /** @param {string} key @param {unknown[]} inputs @param {() => HTMLElement} create */
@@ -171,21 +109,26 @@ export class Rows {
       { people } = state,
       put = this.#put,
       drafts = draftsIn(state, room);
-    [this.#previous, this.#rows, this.#lines] = [this.#rows, new Map(), new Map()];
+    [this.#previous, this.#rows] = [this.#rows, new Map()];
+    this.#window = new Map(messages.map((message) => [message.id, message]));
     /** @type {ChatMessage | undefined} The previous message, if the next one can continue its run. */
     let before;
     let date = "";
     const putJoins = joins?.start(hasOlder ? messages[0]?.at : 0, put);
-    for (const { members, isLine } of this.#groups(messages)) {
-      const [message, ...earlier] = members,
-        newDay = date !== dateOf(message),
-        firstNew = members.find((one) => one.id > newAfter && !state.isOwn(one)),
-        isFirstNew = firstNew && !this.#rows.has("new");
+    for (const [message, ...earlier] of this.#groups(messages)) {
+      const newDay = date !== dateOf(message),
+        isFirstNew = message.id > newAfter && !state.isOwn(message) && !message.isDeleted && !this.#rows.has("new"),
+        day = newDay && !thread && dayLabel(message.at),
+        dayKey = `day ${message.key}`;
       date = dateOf(message);
       putJoins?.(Date.parse(date));
-      if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
+      if (day) put(dayKey, [day], () => separator(day, "day"));
       const followsJoin = putJoins?.(message.at);
-      if (isFirstNew) put("new", [message.key], () => separator(t("New messages"), "new"));
+      if (isFirstNew) {
+        // Two adjacent separators become one.
+        const label = (!followsJoin && this.#rows.delete(dayKey) ? `${day} · ` : "") + t("New messages");
+        put("new", [message.key, label], () => separator(label, "new"));
+      }
       const first =
         followsJoin ||
         !before ||
@@ -195,20 +138,23 @@ export class Rows {
         !sameSender(before, message) ||
         people.authorOf(before).uuid !== people.authorOf(message).uuid ||
         message.at - before.at > RUN_MS ||
-        quotedId(message) > 0;
-      if (isLine) this.#putLine(members, firstNew ?? message);
-      else this.#putMessage(message, first, earlier, message.id > 0 && drafts.includes(message.id));
-      before = isLine ? undefined : message;
+        quotedId(message, state) > 0;
+      this.#putMessage(
+        message,
+        first,
+        earlier,
+        message.id > 0 && message.id !== state.threads.open?.id && drafts.includes(message.id),
+      );
+      before = message;
     }
     if (this.filter && !date) put("none", [], () => separator(t("No recent message matches your search."), "day"));
     if (!hasNewer)
       this.#putPending(
         !putJoins?.(Infinity) && before?.thread === thread && state.isOwn(before) && Date.now() - before.at < RUN_MS,
       );
-    for (const id of hasNewer || thread ? [] : drafts)
-      if (id && !this.#window.has(id)) put(`draft ${id}`, [], () => draftLine(id, this.#context));
-    const root = thread ? (hasOlder ? this.#original(thread) : this.#window.get(thread)) : null;
-    fill(this.subject, ...(root ? summary(root, people) : []));
+    for (const id of hasNewer || !offersThreads(this.#context) ? [] : drafts)
+      if (id && id !== state.threads.open?.id && !this.get(`log.rooms/${id}`))
+        put(`draft ${id}`, [], () => draftLine(id, this.#context));
     this.#previous.clear();
     arrange(
       this.element,
@@ -216,14 +162,22 @@ export class Rows {
     );
   }
 
-  /** @param {ChatMessage[]} replies @param {ChatMessage} target */
-  #putLine(replies, target) {
-    const { people } = this.#context.state,
-      root = this.#root(target.thread),
-      authors = JSON.stringify(replies.concat(root ?? []).map((message) => people.authorOf(message))),
-      inputs = [replies.length, replies.at(-1), target, root, authors, /[@＠]/.test(root?.text ?? "") && people.version],
-      row = this.#put(`line ${replies[0].key}`, inputs, () => threadLine(replies, target, root, this.#context));
-    for (const { key } of replies) this.#lines.set(key, /** @type {HTMLElement} */ (row.firstChild));
+  // Returns what the button below a root shows.
+  /** @param {number} id @param {number} count @param {boolean} hasDraft */
+  #describeReplies(id, count, hasDraft) {
+    const { replies, people, threads } = this.#context.state;
+    return {
+      count,
+      hasDraft,
+      unread: threads.find(id)?.unread ?? 0,
+      users: count
+        ? replies
+            .authors(id)
+            .map((reply) => people.authorOf(reply))
+            .filter(({ login }) => login)
+        : [],
+      latest: count ? shortTime(replies.latestAt(id)) : "",
+    };
   }
 
   /** @param {ChatMessage} message @param {boolean} first @param {ChatMessage[]} earlier @param {boolean} hasDraft */
@@ -232,22 +186,21 @@ export class Rows {
       { state, room, thread } = context,
       { people, marks } = state,
       { id, key } = message,
-      folds = this.#foldsReplies;
+      linksThreads = !thread && hasThreads(state, room);
     const user = people.authorOf(message),
-      original = this.#original(quotedId(message)),
-      root = folds && message.thread ? this.#root(message.thread) : undefined,
+      original = this.#original(quotedId(message, state)),
+      root = linksThreads && message.thread ? this.#root(message.thread) : undefined,
       fileCount = marks.files(id).length,
-      recount = () => state.persist(() => state.pages.find(room, id)).then(this.#changed),
-      count = state.replies.of(id, () => state.soon(`replies ${id}`, recount)),
-      day = folds && count ? dayLabel(state.replies.latestAt(id)) : "";
+      recount = () => state.persist(() => state.pages.recount(room, id)).then(this.#changed),
+      count = state.replies.of(id, () => state.delays.soon(`replies ${id}`, recount)),
+      replies = linksThreads && (count || hasDraft) && this.#describeReplies(id, count, hasDraft);
     const inputs = [
       message,
       first,
       original,
       root,
-      folds && count,
-      day,
-      folds && hasDraft,
+      replies && JSON.stringify(replies),
+      thread && new Date().getDate(),
       offersThreads(context),
       earlier.length,
       user.login,
@@ -264,16 +217,17 @@ export class Rows {
       fileCount && state.attachments,
     ];
     const element = this.#put(key, inputs, () => {
-      const row = messageRow(message, context, { first, original, earlier }),
+      const row = message.isDeleted ? deletedRow(message) : messageRow(message, context, { first, original, earlier }),
         body = row.querySelector(".message-body"),
         old = this.#previous.get(key)?.element;
-      if (folds && message.thread && first) body?.prepend(threadLink(message, root, context));
-      if (folds && (count || hasDraft)) body?.append(repliesButton(message, count, day, hasDraft, context));
+      if (linksThreads && message.thread && first) body?.prepend(threadLink(message, root, context));
+      if (replies) body?.append(repliesButton(message, replies, context));
       for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
       if (old?.classList.contains("highlighted")) row.classList.add("highlighted");
       return state.attachments?.keepPlayers(row, old) ?? row;
     });
-    drawReactions(element, message, context);
+    element.classList.toggle("selected", !thread && id === state.threads.open?.id);
+    if (!message.isDeleted) drawReactions(element, message, context);
     if (thread && id === thread)
       this.#put("replies", [count], () => separator(count ? repliesLabel(count) : t("No replies yet"), "thread-start"));
   }

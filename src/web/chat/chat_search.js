@@ -1,5 +1,5 @@
 // Searches the stored history, and lists the results as links to the messages in context. A search without a text lists
-// the user's mentions and replies.
+// the user's mentions.
 import { dayLabel } from "./chat_message.js";
 import { displayName, fold } from "./chat_people.js";
 import { isEveryone, mentionedLogins, messageExcerpt } from "./chat_format.js";
@@ -16,7 +16,7 @@ const SNIPPET_LEAD = 50;
 const NO_RESULTS = t(
   "No messages match. Try fewer or shorter words, or from:name for the messages of one user. Search covers only your own rooms and direct messages.",
 );
-const NO_MENTIONS = t("Messages that mention you or reply to you appear here.");
+const NO_MENTIONS = t("Messages that mention or quote you appear here.");
 const NO_AUTHOR = t("No user has the name after “from:”. Check its spelling.");
 const SEVERAL_AUTHORS = t("Several users have this name. Choose one, or type more of the name.");
 
@@ -92,7 +92,7 @@ export class Search {
     return this.#text === "";
   }
 
-  /** @param {string} text @param {Room} room */
+  /** @param {string} text @param {Room} [room] */
   start(text, room) {
     [this.#text, this.#room] = [text, room];
     fill(
@@ -101,10 +101,10 @@ export class Search {
       make(
         "span",
         "cut-short",
-        ...withNodes(room.isDirect ? t("Only with {name}") : t("Only in {name}"), { name: name(room.title) }),
+        ...withNodes(room?.isDirect ? t("Only with {name}") : t("Only in {name}"), { name: name(room?.title ?? "") }),
       ),
     );
-    this.#scope.hidden = !room.info || this.showsMentions;
+    this.#scope.hidden = !room?.info || this.showsMentions;
     this.#restart();
   }
 
@@ -133,6 +133,11 @@ export class Search {
     if (!this.#opened) this.stop();
   }
 
+  // Whether the address is that of the opened result.
+  get isAtResult() {
+    return this.#opened?.getAttribute("href") === location.hash;
+  }
+
   // Whether the user has just gone back from the opened result.
   get hasReturned() {
     return history.state?.search === this.#run && this.#opened !== null;
@@ -149,7 +154,7 @@ export class Search {
   /** @param {HTMLElement} link */
   #remember(link) {
     this.#opened = link;
-    history.replaceState({ search: this.#run }, "", location.href.replace(/&message=\d+/, ""));
+    history.replaceState({ ...history.state, search: this.#run }, "", location.href.replace(/&message=\d+/, ""));
   }
 
   // Removes the result for a deleted message.
@@ -181,7 +186,7 @@ export class Search {
     const state = this.#state,
       isWanted = () => this.showsMentions && this.#isNewest && !this.#listed.has(message.key);
     if (!isWanted() || !room.info?.history || !state.mentionsMe(message)) return;
-    if ((await state.blocks(message.author)) || !isWanted()) return;
+    if ((await state.blocks.has(message.author)) || !isWanted()) return;
     if (this.#listed.size >= 2 * RESULTS_MAX) return this.#restart();
     this.#list.prepend(this.#result(room, message));
     if (this.#status.textContent === NO_MENTIONS) fill(this.#status);
@@ -192,7 +197,9 @@ export class Search {
   render() {
     const { version } = this.#state.people;
     for (const result of this.#listed.values()) {
-      result.badge.hidden = !this.showsMentions || !result.room.isMentionUnread(result.message.id);
+      const { room, message } = result,
+        isUnread = this.#state.inTimeline(message) ? room.isMentionUnread(message.id) : this.#state.threads.isUnread(message);
+      result.badge.hidden = !this.showsMentions || !isUnread;
       if (version !== this.#namesVersion) this.#redraw(result);
     }
     this.#namesVersion = version;
@@ -249,9 +256,12 @@ export class Search {
     try {
       do {
         const limit = Math.max(1, Math.min(PAGE, RESULTS_MAX - list.children.length));
-        const { messages, next } = await this.#state.request(`${query}&limit=${limit}${before ? `&before=${before}` : ""}`);
+        const { messages, next } = await this.#state.pages.request(`${query}&limit=${limit}${before ? `&before=${before}` : ""}`);
         if (run !== this.#run) return;
-        for (const { room, message } of messages) if (!this.#listed.has(message.key)) list.append(this.#result(room, message));
+        for (const { room, message } of messages) {
+          const onlyTags = this.showsMentions && message.thread && !this.#state.mentionsMe(message);
+          if (!onlyTags && !this.#listed.has(message.key)) list.append(this.#result(room, message));
+        }
         this.render();
         before = next;
       } while (before && list.children.length < Math.min(RESULTS_MAX, shown + PAGE));
@@ -291,7 +301,7 @@ export class Search {
       make(
         "a",
         {
-          href: `${room.href}&message=${message.id}`,
+          href: room.address(this.#state.inTimeline(message) ? 0 : message.thread, message.id),
           onclick: (/** @type {Event} */ event) => this.#remember(/** @type {HTMLElement} */ (event.currentTarget)),
         },
         make(

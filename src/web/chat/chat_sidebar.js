@@ -1,13 +1,13 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
 import { avatarOf } from "../avatar.js";
+import { draftsIn } from "./chat_drafts.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { fold, matchesUser } from "./chat_people.js";
-import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
+import { NO_ROOM, PUBLIC, THREADS_HREF, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
 import { Suggestions, userChoice } from "./chat_suggestions.js";
-import { draftsIn } from "./chat_threads.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 import { locale, t, tn } from "../language.js";
 
@@ -34,21 +34,24 @@ export const unreadCount = (count) => {
 const labelledIcon = (symbol, label) =>
   make("span", { className: "room-status", role: "img", "aria-label": label }, icon(symbol));
 
-export const userRoomSymbol = () => labelledIcon("at", t("User room"));
+/** @param {{private?: boolean}} room */
+export const userRoomSymbol = (room) =>
+  room.private ? labelledIcon("lock", t("Private")) : labelledIcon("hash", t("User room"));
 
-// Returns a title that follows the room's symbol. That symbol replaces the @ of a user room, except for screen readers,
+// Returns a title that follows the room's symbol. That symbol replaces the # of a user room, except for screen readers,
 // which also read a heading on its own.
 /** @param {string} title @param {{user_room?: boolean, participants?: unknown} | null} info */
 export const roomName = (title, info) =>
-  info?.user_room && !info.participants ? [make("span", "unseen", "@"), name(title.slice(1))] : [name(title)];
+  info?.user_room && !info.participants ? [make("span", "unseen", "#"), name(title.slice(1))] : [name(title)];
 
-// This follows the name. In place of the @, it would let a private user room pass for a group's room.
-/** @param {{private?: boolean, archived?: boolean, participants?: unknown} | null} room */
-export function statusSymbol(room) {
-  const [symbol, label] = room?.archived
-    ? ["archive", t("Archived")]
-    : ["lock", room?.private && !room.participants && t("Private")];
-  return label ? labelledIcon(symbol, label) : null;
+/** @param {{archived?: boolean} | null} room */
+export const statusSymbol = (room) => (room?.archived ? labelledIcon("archive", t("Archived")) : null);
+
+/** @param {HTMLElement} badge @param {number} count */
+function drawBadge(badge, count) {
+  badge.className = count ? "badge urgent" : "";
+  badge.parentElement?.classList.toggle("unread", count > 0);
+  fill(badge, ...(count ? unreadCount(count) : []));
 }
 
 /** @param {Room} room */
@@ -58,7 +61,7 @@ export function roomSymbol({ isPublic, isDirect, info }) {
     const label = tn("{count} member", "{count} members", info.members ?? 0);
     return make("span", { className: "room-status head-count", role: "img", "aria-label": label }, `${info.members}`);
   }
-  if (!isDirect) return info?.user_room ? userRoomSymbol() : icon(isPublic ? "globe" : info ? "hash" : "stream");
+  if (!isDirect) return info?.user_room ? userRoomSymbol(info) : icon(isPublic ? "globe" : info ? "people" : "stream");
   return avatarOf({ ...info, uuid: info?.peer ?? "", login: info?.name ? (info.with ?? "") : "anonymous" });
 }
 
@@ -87,9 +90,19 @@ export class Sidebar {
   #roomItems = [];
   #groupSection;
   #directSection;
+  #threadsCount = make("span");
+  #threads = make(
+    "a",
+    { className: "sidebar-threads", href: THREADS_HREF, hidden: true },
+    icon("stream"),
+    t("Threads"),
+    this.#threadsCount,
+  );
+  #mentionsCount = make("span");
+  mentions = make("button", { className: "bare sidebar-mentions", hidden: true }, icon("at"), t("Mentions"), this.#mentionsCount);
 
-  /** @param {ChatState} state @param {Node} mentions @param {Node} footer */
-  constructor(state, mentions, footer) {
+  /** @param {ChatState} state @param {Node} footer */
+  constructor(state, footer) {
     const { me } = state.herald;
     this.#state = state;
     this.#groupSection = make(
@@ -120,7 +133,8 @@ export class Sidebar {
           make("span", "grow", t("Go to…")),
           make("kbd", { "aria-hidden": "true" }, t("Ctrl K")),
         ),
-      mentions,
+      this.#threads,
+      this.mentions,
       make("div", "sidebar-lists", this.#groupSection, this.#directSection, this.#publicSection),
       footer,
     );
@@ -146,8 +160,24 @@ export class Sidebar {
     return menu.element;
   }
 
+  // These entries do not wait for the features, because they would push the rooms down.
+  /** @param {boolean} showsThreads */
+  #renderLists(showsThreads) {
+    const { rooms, herald, features, threads } = this.#state;
+    this.#threads.hidden = !herald.me || !herald.hasThreads;
+    this.#threads.ariaCurrent = showsThreads ? "page" : null;
+    drawBadge(this.#threadsCount, threads.badge);
+    this.mentions.hidden = !herald.me || (features.size > 0 && !features.has("mentions"));
+    // Direct conversations are left out, because the page does not search them for earlier mentions.
+    drawBadge(
+      this.#mentionsCount,
+      [...rooms.values()].reduce((sum, room) => sum + (room.info && !room.isDirect ? room.unreadMentions : 0), 0),
+    );
+  }
+
   /** @param {Room | undefined} current */
-  render(current) {
+  render(current, showsThreads = false) {
+    this.#renderLists(showsThreads);
     const { rooms, herald, outbox, features, direct: policy } = this.#state;
     /** @param {Room} room */
     const hasUnsent = (room) =>
@@ -167,7 +197,9 @@ export class Sidebar {
       .filter((room) => room.isPersonal)
       .sort((a, b) => recency(b) - recency(a))
       .filter((room, index) => index < DIRECT_LISTED_MAX || room.unread > 0 || room === current);
-    const stream = [this.#state.room(PUBLIC)].filter((room) => this.#state.publicStream || hasUnsent(room));
+    /** @param {Room} room */
+    const isInUse = (room) => !herald.about.private || room === current || room.recent.length > 0 || herald.hasPublicMessages;
+    const stream = [this.#state.room(PUBLIC)].filter((room) => (this.#state.publicStream && isInUse(room)) || hasUnsent(room));
     for (const [list, members] of /** @type {const} */ ([
       [this.#groups, groups],
       [this.#direct, direct],
@@ -271,7 +303,7 @@ export function findConversation(state, usersOnly) {
       .sort((a, b) => b.unread - a.unread)
       .map((room) => ({
         // A group precedes a user room with the same name.
-        exact: !room.isPersonal && [`@${fold(text)}`, fold(text)].indexOf(titleOf(room)) + 1,
+        exact: !room.isPersonal && [`#${fold(text)}`, fold(text)].indexOf(titleOf(room)) + 1,
         content: [roomSymbol(room), make("b", "cut-short", ...roomName(room.title, room.info)), statusSymbol(room.info)],
         choose: go(room.href),
         followsUsers: room.hasSuggestedName,

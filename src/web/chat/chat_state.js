@@ -1,47 +1,42 @@
 // The model of the chat view: the user's rooms, their unread counts and their history. It applies the events of the shared
 // subscription, and reports changes to the view.
+import { Blocks } from "./chat_blocks.js";
 import { SharedConnection } from "./chat_connection.js";
-import { mentions } from "./chat_format.js";
+import { Delays } from "./chat_delays.js";
+import { draftKeys } from "./chat_drafts.js";
+import { FollowedThreads } from "./chat_followed_threads.js";
+import { mentions, mentionsEveryone } from "./chat_format.js";
+import { ReadMarkers } from "./chat_markers.js";
 import { Marks } from "./chat_marks.js";
+import { UnreadMentions } from "./chat_mentions.js";
 import { Outbox } from "./chat_outbox.js";
 import { Pages } from "./chat_pages.js";
 import { People } from "./chat_people.js";
+import { RecentKeys } from "./chat_recent_keys.js";
 import { ReplyCounts } from "./chat_reply_counts.js";
-import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, roomQuery, storedId, toMessage, UNREAD_MAX } from "./chat_room.js";
-import { addressReply } from "./chat_threads.js";
+import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, storedId, threadOf, toMessage } from "./chat_room.js";
+import { RoomList } from "./chat_room_list.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
 import { t, tn } from "../language.js";
-import { keptStorage, PARTICIPANTS, tabStorage } from "../session.js";
+import { tabStorage } from "../session.js";
 
-// The number of message keys that are remembered to drop duplicates and deleted messages.
-const KEYS_MAX = 5000;
-// The number of seen mentions that survive a reload.
-const SEEN_MENTIONS_MAX = 500;
-// The least interval between two reloads of the room list.
-const REFRESH_MS = 300;
 // The timeline waits this long for the code that shows files.
 const ATTACHMENTS_MS = 5000;
 // The subscription waits this long for the room list, whose newest message tells it where to start.
 const START_MS = 2000;
-// All pages may need a reload at the same moment, so each waits for a random part of a period that grows with the number of users.
-const SPREAD_MS_PER_USER = 1.5;
-const SPREAD_MAX_MS = 30_000;
-// The part of that period for a change that the user may be waiting for.
-const SOON = 0.3;
 // The server reports a large purge with many events, up to a second apart. The page reloads after a period of this length
 // without one, or after the last of these periods.
 const LOSS_PERIOD_MS = 1500;
 const LOSS_PERIODS_MAX = 6;
-// This number of users is assumed if the directory is private.
-const ASSUMED_USERS = 5000;
 
 /**
  * @typedef {object} Observer
  * @property {() => void} changed Something that the view shows has changed. The calls are frequent.
  * @property {(room: Room, message: ChatMessage, isNews: boolean) => void} added `isNews` is false for own and replayed messages.
+ * @property {(room: Room, message: ChatMessage) => void} notify
  * @property {(message: ChatMessage) => void} edited
- * @property {(key: string, isReply: boolean) => void} deleted
+ * @property {(key: string) => void} deleted
  * @property {(key: string) => void} seen A tab has shown this message to the user.
  * @property {(gap: boolean) => void} recover Loads again what has failed, and after a gap also the loaded history.
  * @property {() => void} purged Any number of stored messages may be gone.
@@ -49,15 +44,6 @@ const ASSUMED_USERS = 5000;
  * @property {(details: DetailsEvent) => void} details
  * @property {(pending: PendingMessage) => void} refused
  */
-
-// Adds a key to a set, and drops the oldest key if the set is full. Returns whether the key is new.
-/** @param {Set<unknown>} keys @param {unknown} key */
-function remember(keys, key) {
-  if (keys.has(key)) return false;
-  keys.add(key);
-  if (keys.size > KEYS_MAX) keys.delete(keys.values().next().value ?? "");
-  return true;
-}
 
 export class ChatState {
   /** @type {Map<string, Room>} */
@@ -75,6 +61,8 @@ export class ChatState {
   publicGap = "";
   /** @type {Pages} */
   pages = new Pages(this);
+  /** @type {Blocks} */
+  blocks = new Blocks(this);
   replies = new ReplyCounts();
   /** @type {Attachments | undefined} The code for files, once loadAttachments() has loaded it. */
   attachments;
@@ -82,50 +70,34 @@ export class ChatState {
   #attachmentsLoaded;
   /** @type {Promise<unknown> | null | undefined} It is null once the wait is over. */
   #attachmentsWait;
-  /** @type {Set<string>} */
-  #received = new Set();
-  /** @type {Set<string>} */
-  #deleted = new Set();
-  /** @type {Set<string>} The messages that have been on the screen in this tab. */
-  #seen = new Set();
-  /** @type {Set<number>} The IDs of the mentions that have been on the screen in any tab. */
-  #seenMentions;
-  /** @type {Set<Room>} The rooms whose read marker the server does not have yet. */
-  #unsavedMarkers = new Set();
-  /** @type {Set<Room>} The rooms whose history has been searched for mentions. Later mentions arrive with the subscription. */
-  #searched = new Set();
-  // The user's groups and permissions in the last room list, for comparison with the next list.
-  #memberships = "";
+  #received = new RecentKeys();
+  deleted = new RecentKeys();
   /** @type {ChatEvent[]} The events that arrived before the room list. */
   #early = [];
-  /** @type {Set<Map<string, ChatMessage>>} For each running request for history, the edits that its response may lack. */
-  #requests = new Set();
   // Stored messages up to this ID existed when the page was loaded.
   #lastAtStart = 0;
   #startedAt = Date.now();
-  /** @type {Promise<string[]>} The UUIDs of the users whom the user blocks. */
-  #blocked = Promise.resolve([]);
-  #blockedIsCurrent = false;
-  // Whether no event has outdated the list. That is enough for a badge, so a mention of all users rarely causes requests.
-  #blockedIsKnown = false;
-  #refreshing = false;
-  #refreshAgain = false;
-  #savingMarkers = false;
   #wasOffline = false;
   // The number of `missedRooms` events that wait for their reload.
   #losses = 0;
-  // Whether a room list may count messages that the subscription will not deliver, such as imported ones.
-  #expectsUndelivered = false;
-  /** @type {Set<unknown>} The kinds of tasks that wait for their random delay. */
-  #delayed = new Set();
   #closed = new AbortController();
   #observer;
+  /** @type {RoomList} */
+  #list;
 
   /** @param {SessionClient} herald @param {Observer} observer */
   constructor(herald, observer) {
     this.herald = herald;
     this.#observer = observer;
-    this.#seenMentions = new Set([keptStorage, tabStorage].flatMap((storage) => storage(herald, "seen mentions").get() ?? []));
+    this.#list = new RoomList(this, this.#listed.bind(this), observer.changed);
+    /** @type {UnreadMentions} */
+    this.mentions = new UnreadMentions(this, observer.changed);
+    /** @type {ReadMarkers} */
+    this.markers = new ReadMarkers(this, observer.changed);
+    /** @type {FollowedThreads} */
+    this.threads = new FollowedThreads(this, observer);
+    /** @type {Delays} */
+    this.delays = new Delays(() => this.directory?.info?.members, this.#closed.signal);
     this.people = new People(herald, observer.changed);
     this.marks = new Marks(herald.me?.uuid ?? "", observer.changed);
     this.typing = new Typing(this, observer.changed);
@@ -135,9 +107,9 @@ export class ChatState {
       herald,
       {
         changed: observer.changed,
-        lastId: (key) => this.room(key).last,
+        lastId: (key) => Math.max(this.room(key).last, this.room(key).lastReply),
         hasHistory: (key) => Boolean(this.room(key).info?.history),
-        addressReply: (pending) => addressReply(this, pending),
+        via: (key) => this.threads.get(this.room(key), threadOf(key)).via,
         refused: (pending) => {
           this.refresh();
           observer.refused(pending);
@@ -148,7 +120,7 @@ export class ChatState {
     );
     herald.on("change", observer.changed, signal);
     herald.on("wake", () => this.connection.renew(), signal);
-    herald.on("wake", () => this.features.has("details") || this.loadFeatures(), signal);
+    herald.on("wake", () => this.features.has("following") || this.loadFeatures(), signal);
     herald.on("recover", (gap) => this.#recover(gap), signal);
     this.room(PUBLIC);
     this.loaded = !herald.me;
@@ -158,10 +130,7 @@ export class ChatState {
     setTimeout(() => this.connection.start(), START_MS);
     if (tabStorage(herald, "uploads").get()) this.loadAttachments();
     // The room list omits a direct conversation that has only a draft.
-    for (const key of Object.keys(sessionStorage)) {
-      const [owner, peer] = key.split(" draft with=");
-      if (peer && owner === herald.me?.uuid) this.lookUp(this.room(`with=${peer}`));
-    }
+    for (const key of draftKeys(herald)) if (this.room(key).isDirect) this.lookUp(this.room(key));
   }
 
   // Loads the code that uploads and shows files, which a visit without files does not need. A failure is reported once.
@@ -202,7 +171,7 @@ export class ChatState {
   /** @param {string} place The key of the room, or of one of its threads. */
   room(place) {
     const [key] = place.split("&");
-    const room = this.rooms.get(key) ?? new Room(key, this.herald.me, this.#seenMentions);
+    const room = this.rooms.get(key) ?? new Room(key, this.herald.me, this.mentions.seen);
     this.rooms.set(key, room);
     return room;
   }
@@ -235,31 +204,28 @@ export class ChatState {
     return me !== null && (author ? author === me.uuid : login === me.login);
   }
 
+  // Until every node has followed threads, replies are ordinary messages.
+  /** @param {ChatMessage} message */
+  inTimeline({ thread, inRoom }) {
+    return !thread || inRoom || !this.herald.hasThreads;
+  }
+
+  // Some clients tag all participants in each reply, so only the text counts in a thread.
   /** @param {ChatMessage} message */
   mentionsMe(message) {
     const { me } = this.herald;
-    return me !== null && !this.isOwn(message) && mentions(message, me.login, this.people);
+    return (
+      me !== null &&
+      !this.isOwn(message) &&
+      mentions(this.inTimeline(message) ? message : { ...message, activity: {} }, me.login, this.people)
+    );
   }
 
-  // Returns whether the room's notification level asks for a notification of a message.
+  // Returns whether the room's notification level asks for a notification, whichever threads the user follows.
   /** @param {Room} room @param {ChatMessage} message */
   notifies({ level }, message) {
+    if (!this.inTimeline(message)) return level !== "none" && mentionsEveryone(message) && message.at >= this.#startedAt;
     return level === "all" || (level === "mentions" && this.mentionsMe(message));
-  }
-
-  // Resolves to whether the user blocks another user. The list is loaded on demand, and the calls resolve in their order.
-  /** @param {string} uuid */
-  async blocks(uuid, isLoaded = this.#blockedIsCurrent) {
-    if (!isLoaded && this.features.has("rooms")) {
-      this.#blockedIsKnown = this.#blockedIsCurrent = true;
-      this.#blocked = this.#blocked.then(async (known) => {
-        /** @type {{blocks: {uuid: string}[]} | null} */
-        const list = await this.herald.attempt("GET", "/v1/blocks").catch(() => null);
-        if (!list) this.#blockedIsKnown = this.#blockedIsCurrent = false;
-        return list?.blocks.map((user) => user.uuid) ?? known;
-      });
-    }
-    return (await this.#blocked).includes(uuid);
   }
 
   // The other tabs get the list too, because it grows during a rolling upgrade.
@@ -270,13 +236,14 @@ export class ChatState {
 
   /** @param {string[]} features */
   #setFeatures(features) {
-    const hasGrown = this.features.size > 0 && features.length > this.features.size;
+    const hasGrown = this.features.size > 0 && features.length > this.features.size,
+      hadThreads = this.herald.hasThreads;
     this.features = new Set(features);
+    this.herald.hasThreads = this.features.has("following");
     this.#subscribeIfReady();
-    if (!hasGrown) return;
     // The subscription has not asked for the events of the new features.
-    if (this.connection.leads) this.connection.renew();
-    this.herald.recover(true);
+    if (hasGrown && this.connection.leads) this.connection.renew();
+    if (hasGrown || hadThreads !== this.herald.hasThreads) this.herald.recover(true);
   }
 
   // Without the feature, a subscription that starts after a message ID would lack the recent public messages.
@@ -287,58 +254,25 @@ export class ChatState {
 
   // --- the room list ---
 
-  /** Reloads the room list. Calls during a reload are merged into one further reload. */
-  async refresh() {
-    this.#refreshAgain = true;
-    this.#blockedIsCurrent = false;
-    if (this.#refreshing || !this.herald.me) return;
-    this.#refreshing = true;
-    while (this.#refreshAgain) {
-      await this.persist(() => this.#loadRooms());
-      await pause(REFRESH_MS);
-    }
-    this.#refreshing = false;
+  refresh() {
+    return this.#list.refresh();
   }
 
-  async #loadRooms() {
-    this.#refreshAgain = false;
-    // The reconnect will load the list.
-    if (this.loaded && this.herald.offline) return;
-    const searched = this.#searched; // If a gap replaces the set meanwhile, this list is too old to count for the new set.
-    for (const room of this.rooms.values()) room.isOutdated = false;
-    const requestedAt = performance.now(),
-      { hasSubscribed } = this.herald;
-    /** @type {{rooms: RoomInfo[], general: boolean, direct: string, public_stream?: boolean}} */
-    const { rooms, general, direct, public_stream: publicStream = true } = await this.herald.loadRooms();
-    const listed = new Set(rooms.map((info) => this.#describe(info, requestedAt)));
-    if (this.#losses === 0 && !this.#refreshAgain) this.#expectsUndelivered = false;
-    // The list omits direct conversations without messages, such as one that the user has just opened. A block can change those too.
-    for (const room of this.rooms.values()) {
-      if (listed.has(room)) continue;
-      if (!room.isDirect || direct === "off") room.info = null;
-      else if (room.info) this.lookUp(room);
-    }
-    [this.general, this.direct, this.publicStream] = [general, direct, publicStream];
+  /** @param {Room} room */
+  lookUp(room) {
+    return this.#list.lookUp(room);
+  }
+
+  /** @param {RoomInfo[]} rooms @param {boolean} hasOtherMemberships */
+  #listed(rooms, hasOtherMemberships) {
     if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
-    const memberships = JSON.stringify(
-      rooms
-        .filter(({ group }) => group)
-        .map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0, topic: undefined, participants: undefined })),
-    );
-    if (this.loaded && memberships !== this.#memberships) this.#accountChanged();
-    this.#memberships = memberships;
+    else if (hasOtherMemberships) {
+      this.#accountChanged();
+      this.threads.reloadSoon();
+    }
     this.loaded = true;
     this.#subscribeIfReady();
     for (const event of this.#early.splice(0)) this.#apply(event);
-    this.#observer.changed();
-    for (const room of searched) if (!listed.has(room)) searched.delete(room);
-    for (const room of listed) {
-      // A list from before the subscription does not prove that a room has no unread mentions.
-      if (searched.has(room) || (!hasSubscribed && !room.unread)) continue;
-      await this.#findMentions(room);
-      searched.add(room);
-    }
-    for (const pending of this.outbox.doubtful) await this.#findCancelled(pending);
   }
 
   #accountChanged() {
@@ -346,152 +280,11 @@ export class ChatState {
     this.#observer.membershipsChanged();
   }
 
-  // Searches the history for a cancelled message, which the subscription may have missed.
-  /** @param {PendingMessage} pending */
-  async #findCancelled(pending) {
-    const { info } = this.room(pending.room),
-      query = roomQuery(pending.room);
-    const position = pending.after ? `&after=${pending.after}` : "";
-    const { messages } = info?.history ? await this.request(`${query}${position}&limit=${UNREAD_MAX}`) : { messages: [] };
-    for (const { message } of messages)
-      if (this.isOwn(message) && message.activity.id === pending.activity.id) this.outbox.delivered(message);
-    this.outbox.searched(pending);
-  }
-
   // Cancels an unsent message in all tabs.
   /** @param {string} id The activity's ID. */
   cancel(id) {
     this.outbox.cancel(id);
     this.connection.share({ type: "cancelled", id });
-  }
-
-  // Loads the description of a room that is not listed, such as a new direct conversation.
-  /** @param {Room} room */
-  lookUp(room) {
-    room.isOutdated = false;
-    return this.persist(async () => {
-      const requestedAt = performance.now();
-      const { rooms } = await this.herald.attempt("GET", `/v1/read?${room.query}`, undefined, PARTICIPANTS);
-      for (const info of rooms) this.#describe(info, requestedAt);
-      this.#observer.changed();
-    });
-  }
-
-  /** @param {RoomInfo} info @param {number} requestedAt */
-  #describe(info, requestedAt) {
-    const room = this.room(roomKey(info));
-    if (this.loaded && !room.info && info.group) room.hasActivity = true;
-    if (this.#expectsUndelivered && (info.last > room.last || info.unread > room.unread)) this.#searched.delete(room);
-    room.describe(info, requestedAt);
-    for (const user of info.participants ?? []) this.people.learn(user);
-    if (info.peer && info.with && info.name)
-      this.people.learn({
-        uuid: info.peer,
-        login: info.with,
-        name: info.name === info.with ? "" : info.name,
-        avatar: info.avatar,
-      });
-    return room;
-  }
-
-  // Searches the unread part of a room for mentions that arrived while the page was closed.
-  /** @param {Room} room */
-  async #findMentions(room) {
-    if (room.isDirect || !room.info?.unread || room.read >= room.info.last) return;
-    const unread = `${room.query}&after=${room.read}&limit=${UNREAD_MAX}`;
-    try {
-      for (const { message } of (await this.request(`${unread}&mentions=true`)).messages) room.mentions.add(message.id);
-      this.#observer.changed();
-    } catch (why) {
-      // An older node refuses the parameter.
-      if (/** @type {Refused} */ (why).status !== 400) throw why;
-      for (const { message } of (await this.request(`${unread}&q=@`)).messages) this.#noteMention(room, message);
-    }
-  }
-
-  /** @param {Room} room @param {ChatMessage} message */
-  async #noteMention(room, message) {
-    if (message.id <= room.read || !this.mentionsMe(message)) return;
-    if ((await this.blocks(message.author, this.#blockedIsKnown)) || this.#deleted.has(message.key)) return;
-    room.mentions.add(message.id);
-    this.#observer.changed();
-  }
-
-  // --- history ---
-
-  /**
-   * Reads a page of GET /v1/messages.
-   * @param {string} query @returns {Promise<{messages: {room: Room, message: ChatMessage}[], next: number | null}>}
-   */
-  async request(query) {
-    const edits = new Map(),
-      { version } = this.replies,
-      now = Date.now();
-    this.#requests.add(edits);
-    /** @type {{messages: WireMessage[], authors: Record<string, Omit<ChatUser, "uuid">>, next: number | null}} */
-    const { messages, authors, next } = await this.herald
-      .attempt("GET", `/v1/messages?${query}`)
-      .finally(() => this.#requests.delete(edits));
-    for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
-    for (const wire of messages) {
-      this.marks.learn(wire, now);
-      this.replies.learn(wire, version);
-    }
-    const found = messages.map((wire) => ({ room: this.room(roomKey(wire)), message: toMessage(wire) }));
-    for (const { message } of found)
-      if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, edits.get(message.key), { at: message.at });
-    return { messages: found.filter(({ message }) => !this.#deleted.has(message.key)), next };
-  }
-
-  // --- read markers ---
-
-  // Notes that a message is on the screen. It then needs no notification and no badge.
-  /** @param {Room} room @param {ChatMessage} message */
-  see(room, message) {
-    const { id } = message;
-    if (room.isMentionUnread(id) && (room.mentions.has(id) || this.mentionsMe(message)))
-      this.connection.emit({ type: "seenMention", id });
-    if (!remember(this.#seen, message.key) || !this.notifies(room, message)) return;
-    this.#observer.seen(message.key);
-    this.connection.share({ type: "seen", key: message.key });
-  }
-
-  /** @param {ChatMessage} message */
-  hasSeen({ key }) {
-    return this.#seen.has(key);
-  }
-
-  /** @param {number} id */
-  #keepSeenMention(id) {
-    const storage = this.herald.kept ? keptStorage : tabStorage;
-    storage(this.herald, "seen mentions").set([...this.#seenMentions.add(id)].slice(-SEEN_MENTIONS_MAX));
-  }
-
-  // Works like markRead(), unless the room may have a mention that the user has not seen.
-  /** @param {Room} room @param {number} id */
-  skipTo(room, id) {
-    if (this.#searched.has(room) && room.unreadMentions === 0) this.markRead(room, id);
-  }
-
-  // Marks a room as read up to a stored message, on all devices.
-  /** @param {Room} room @param {number} id */
-  markRead(room, id) {
-    if (id <= room.read || !room.info) return;
-    room.read = id;
-    this.#unsavedMarkers.add(room);
-    this.#saveMarkers();
-    this.#observer.changed();
-  }
-
-  // The server holds each request for up to a second, so only one is sent at a time.
-  async #saveMarkers() {
-    if (this.#savingMarkers) return;
-    this.#savingMarkers = true;
-    for (const room of this.#unsavedMarkers) {
-      this.#unsavedMarkers.delete(room);
-      await this.persist(() => this.herald.attempt("PUT", `/v1/read?${room.query}`, { id: room.read }));
-    }
-    this.#savingMarkers = false;
   }
 
   // --- events ---
@@ -535,11 +328,14 @@ export class ChatState {
       case "read":
         this.#moveMarker(this.room(roomKey(event.marker)), event.marker.read);
         break;
-      case "seen":
-        this.#observer.seen(event.key);
+      case "thread":
+        this.threads.apply(event.state);
         break;
+      case "seen":
+        this.threads.withdraw(event.key);
+        return this.#observer.seen(event.key);
       case "seenMention":
-        this.#keepSeenMention(event.id);
+        this.mentions.keepSeen(event.id);
         break;
       case "missedRooms":
         this.#noteLoss();
@@ -560,8 +356,8 @@ export class ChatState {
       case "details":
         return event.details.missed ? this.#catchUp(event.details.missed, true) : this.#applyDetails(event.details);
       case "changed":
-        this.#blockedIsKnown = false;
-        this.soon("changed", () => this.#reloadSettings());
+        this.blocks.outdate();
+        this.delays.soon("changed", () => this.#reloadSettings());
     }
     this.#observer.changed();
   }
@@ -575,16 +371,16 @@ export class ChatState {
   // the messages that it shows. Members and names have an event of their own for a loss.
   async #noteLoss() {
     this.#forgetStored();
-    this.#expectsUndelivered = true;
+    this.#list.expectsUndelivered = true;
     if (this.#losses++ > 0) return;
     for (let periods = 0, known = 0; known < this.#losses && periods < LOSS_PERIODS_MAX; periods++) {
       known = this.#losses;
       await pause(LOSS_PERIOD_MS);
     }
-    this.soon("loss", () => {
+    this.delays.soon("loss", () => {
       this.#losses = 0;
       // A room without an unread mention cannot have lost one.
-      this.#searched = new Set([...this.#searched].filter((room) => room.unreadMentions === 0));
+      this.mentions.searched = new Set([...this.mentions.searched].filter((room) => room.unreadMentions === 0));
       this.#reloadCountsAndMarks();
       this.#observer.recover(true);
       this.#observer.purged();
@@ -601,11 +397,14 @@ export class ChatState {
     for (const room of this.rooms.values()) room.mentions.clear();
     this.marks.distrust();
     this.replies.distrust();
+    this.threads.reload();
     this.outbox.forgetSent();
     this.refresh();
   }
 
   #reloadSettings() {
+    // A block changes which replies count.
+    if (this.threads.followed.length > 0) this.threads.reload();
     this.refresh();
     // The chat says who can read a room, which changes when the server becomes private or open.
     this.herald.loadAbout().catch(() => {});
@@ -648,26 +447,10 @@ export class ChatState {
   // Reloads the members and names on the screen after a random delay.
   /** @param {"presence" | "all"} missed @param {boolean} withRooms Whether "all" includes the room list. */
   #catchUp(missed, withRooms) {
-    this.#spread(`${missed} ${withRooms}`, 1, () => {
+    this.delays.spread(`${missed} ${withRooms}`, 1, () => {
       if (missed === "all" && withRooms) this.refresh();
       this.#applyDetails({ missed });
     });
-  }
-
-  // Runs a request that an event has made necessary on many pages at once.
-  /** @param {unknown} kind @param {() => void} task */
-  soon(kind, task) {
-    this.#spread(kind, SOON, task);
-  }
-
-  // Runs a task after a random delay, unless a task of the same kind is waiting.
-  /** @param {unknown} kind @param {number} share The part of the usual period. @param {() => void} task */
-  async #spread(kind, share, task) {
-    const users = this.directory?.info?.members ?? ASSUMED_USERS;
-    if (!remember(this.#delayed, kind)) return;
-    await pause(Math.random() * share * Math.min(SPREAD_MAX_MS, users * SPREAD_MS_PER_USER));
-    this.#delayed.delete(kind);
-    if (!this.#closed.signal.aborted) task();
   }
 
   // The room list has the changes that a subscription does not replay: read markers, memberships and topics. All browsers resume at
@@ -679,6 +462,7 @@ export class ChatState {
       gap = !resumed && !(isFirst && since <= this.#lastAtStart);
     herald.hasSubscribed = true;
     if (!gap) this.refresh();
+    if (!gap && !isFirst) this.threads.reconnected();
     herald.recover(gap);
     if (!isFirst || this.#wasOffline) this.#catchUp("all", false);
     if (gap || (session && (session.login !== herald.me?.login || session.admin !== herald.me?.admin))) this.#accountChanged();
@@ -689,7 +473,7 @@ export class ChatState {
     this.connection.start(); // A request has failed, so the room list may be much newer than the history.
     if (gap) {
       this.#forgetStored();
-      this.#searched = new Set();
+      this.mentions.searched = new Set();
       this.#reloadCountsAndMarks();
     }
     this.people.retry();
@@ -700,23 +484,29 @@ export class ChatState {
   #add(wire, live) {
     const room = this.room(roomKey(wire)),
       message = toMessage(wire),
-      own = this.isOwn(message);
+      own = this.isOwn(message),
+      inTimeline = this.inTimeline(message);
     if (own) this.outbox.delivered(message);
-    if (this.#deleted.has(message.key) || this.#isDuplicate(room, message)) return;
+    if (this.deleted.has(message.key) || this.#isDuplicate(room, message)) return;
     // A subscription starts with a replay of the latest messages.
     const isNews =
-      remember(this.#received, message.key) &&
+      this.#received.remember(message.key) &&
       live &&
       !own &&
       (this.publicStream || !room.isPublic) &&
-      (message.id ? message.id > Math.max(room.read, this.#lastAtStart) : message.at >= this.#startedAt);
-    room.add(message);
-    if (message.thread) this.replies.add(message);
+      (message.id ? message.id > Math.max(inTimeline ? room.read : 0, this.#lastAtStart) : message.at >= this.#startedAt);
+    room.add(message, inTimeline);
+    const notifies = isNews && this.notifies(room, message);
+    if (notifies) this.#observer.notify(room, message);
+    if (message.thread) {
+      this.replies.add(message);
+      this.threads.add(message, isNews && !notifies);
+    }
     // A replayed message has no reactions, so it must not replace what the history has reported.
     if (wire.files && this.marks.files(message.id).length === 0) this.marks.learn(wire);
     if (!message.id || message.id > this.#lastAtStart) this.typing.set(room.key, message.author, false);
     if (isNews && !message.id) room.hasActivity = true;
-    this.#noteMention(room, message);
+    this.mentions.note(room, message);
     if (!room.info && !room.isPublic) this.refresh();
     if (own && live && message.login !== this.herald.me?.login && message.id > this.#lastAtStart) this.herald.check();
     this.#observer.added(room, message, isNews);
@@ -724,46 +514,51 @@ export class ChatState {
 
   // The server forgets the idempotency keys of messages without history when it restarts, so a retry can deliver a second copy.
   /** @param {Room} room @param {ChatMessage} message */
-  #isDuplicate(room, { key, id, login, text, activity }) {
+  #isDuplicate(room, { key, id, login, text, activity, thread }) {
     const hasUniqueId = !id && String(activity.id).startsWith("urn:uuid:");
-    return room.recent.some(
-      (other) =>
-        other.key === key || (hasUniqueId && other.activity.id === activity.id && other.login === login && other.text === text),
-    );
+    return room
+      .live(thread)
+      .some(
+        (other) =>
+          other.key === key || (hasUniqueId && other.activity.id === activity.id && other.login === login && other.text === text),
+      );
   }
 
   /** @param {WireMessage} wire Its `at` is the time of the edit. */
   #edit(wire) {
     const room = this.room(roomKey(wire)),
       edit = toMessage({ ...wire, at: Math.floor((wire.id ?? 0) / 1000), edited_at: wire.at });
-    room.recent = room.recent.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
-    this.pages.forgetPrefetched();
-    for (const edits of this.#requests) edits.set(edit.key, edit);
+    room.revise((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
+    this.pages.edit(edit);
+    this.threads.edit(edit);
     room.mentions.delete(edit.id);
-    this.#noteMention(room, edit);
+    this.mentions.note(room, edit);
     this.#observer.edited(edit);
   }
 
   /** @param {string} key */
   #delete(key, thread = 0) {
     const id = storedId(key);
-    if (thread) this.replies.delete(thread, id, this.#requests.size > 0);
-    remember(this.#deleted, key);
+    if (thread) this.replies.delete(thread, id, this.pages.isLoading);
+    this.threads.delete(key, thread);
+    this.deleted.remember(key);
     this.pages.forgetPrefetched();
     for (const room of this.rooms.values()) {
-      room.recent = room.recent.filter((message) => message.key !== key);
+      room.revise((message) => (message.key === key ? null : message));
       room.mentions.delete(id);
       // The event does not name the room, so any count of the server may have included the message, even one that is still loading.
       const mayCount = room.info?.unread && (!id || (id > room.read && id <= room.info.last));
-      if (key.split("/")[0].endsWith(".rooms") && (this.#refreshing || mayCount)) this.soon("unread", () => this.refresh());
+      if (key.split("/")[0].endsWith(".rooms") && (this.#list.isRefreshing || mayCount))
+        this.delays.soon("unread", () => this.refresh());
     }
-    this.#observer.deleted(key, thread > 0);
+    this.#observer.deleted(key);
   }
 
   /** @param {Room} room @param {number} id */
   #moveMarker(room, id) {
     room.read = Math.max(room.read, id);
+    if (!this.markers.takeEcho(id)) this.threads.roomWasRead(room);
     // Only the server can count the rest of a partly read room. A list that is still loading may have counted from the old marker.
-    if (this.#refreshing || id < (room.info?.last ?? 0)) this.refresh();
+    if (this.#list.isRefreshing || id < (room.info?.last ?? 0)) this.refresh();
   }
 }

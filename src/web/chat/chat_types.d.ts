@@ -75,11 +75,22 @@ interface WireMessage extends RoomFields {
   author?: string;
   edited_at?: number;
   thread?: number;
-  replies?: { count: number; last: number };
+  in_room?: true;
+  // The placeholder of a root has only its ID, time, room and replies.
+  deleted?: true;
+  replies?: import("../herald.js").Replies;
   reactions?: Reaction[];
   pinned?: boolean;
   files?: StoredFile[];
 }
+
+type ThreadState = import("../herald.js").ThreadState;
+// An entry of GET /v1/threads.
+type ThreadEntry = ThreadState & {
+  root: WireMessage | null;
+  reply: WireMessage | null;
+  replies: { count: number; last: number };
+};
 
 type Reaction = import("../herald.js").Reaction;
 type StoredFile = import("../herald.js").StoredFile;
@@ -95,6 +106,8 @@ interface MarksEvent {
 interface PushData {
   hash: string;
   room: string;
+  // The root, if the notification belongs to a thread and not to the timeline.
+  thread?: number;
   id: number;
 }
 // What the service worker reports to the open tabs about a notification.
@@ -107,6 +120,9 @@ interface ChatMessage {
   id: number;
   // The ID of the root if the message is a reply in a thread, or 0.
   thread: number;
+  // Whether a reply is in the room's timeline too.
+  inRoom: boolean;
+  isDeleted?: true;
   // The sort key: the ID, or the time in microseconds if the message is not stored.
   order: number;
   at: number;
@@ -141,6 +157,7 @@ type ChatEvent =
   | { type: "message" | "edited"; message: WireMessage }
   | { type: "deleted"; key: string; thread?: number }
   | { type: "read"; marker: RoomFields & { read: number } }
+  | { type: "thread"; state: ThreadState }
   | { type: "updated"; marks: MarksEvent }
   | { type: "typing"; notice: RoomFields & { author: string } }
   | ({ type: "reacted" } & MarkClick)
@@ -153,7 +170,7 @@ type ChatEvent =
   | { type: "connected"; resumed: boolean; since?: number; session?: Me }
   // The recent messages that the server does not store, for a tab that has just opened.
   | { type: "backlog"; messages: WireMessage[] }
-  // Another tab shows this message to the user, so it needs no notification.
+  // A tab shows this message to the user, so it needs no notification.
   | { type: "seen"; key: string }
   | { type: "seenMention"; id: number }
   // The user has cancelled a message, which other tabs of a kept session may hold too.
@@ -165,6 +182,7 @@ interface PendingMessage {
   room: string;
   // The message by which a reply names its thread. It is undefined until the first attempt.
   via?: number;
+  inRoom?: boolean;
   activity: Activity;
   state: "queued" | "sent" | "failed" | "cancelled";
   error?: string;
@@ -204,13 +222,14 @@ interface ShownFile extends StoredFile {
 }
 
 type Room = import("./chat_room.js").Room;
+type ChatThread = import("./chat_thread.js").Thread;
 type ChatState = import("./chat_state.js").ChatState;
 type Members = import("./chat_members.js").Members;
 type People = import("./chat_people.js").People;
 type Outbox = import("./chat_outbox.js").Outbox;
 type Attachments = import("./chat_attachments.js").Attachments;
 
-// The actions that the parts of the chat view offer to the user. chat.js implements them.
+// The actions that the parts of the chat view offer to the user. Each Conversation implements them.
 interface ChatActions {
   showProfile: (user: ChatUser, click: MouseEvent) => void;
   quote: (message: ChatMessage) => void;

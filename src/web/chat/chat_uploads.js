@@ -109,15 +109,15 @@ export class Uploads {
 
   // Sends the room's tray with a message, as soon as all of its files are complete.
   /** @param {string} room @param {Activity} activity */
-  send(room, activity) {
+  send(room, activity, inRoom = false) {
     // The tray has more files only after a message was cancelled. They stay for the next message.
-    this.#post(room, activity, this.inTray(room).slice(0, MESSAGE_FILES_MAX));
+    this.#post(room, activity, this.inTray(room).slice(0, MESSAGE_FILES_MAX), inRoom);
   }
 
   /** @param {string} room @param {Activity} activity @param {Upload[]} uploads */
-  #post(room, activity, uploads) {
+  #post(room, activity, uploads, inRoom = false) {
     for (const upload of uploads) upload.message = activity.id;
-    this.#state.outbox.send(room, activity, []);
+    this.#state.outbox.send(room, activity, [], inRoom);
     this.#changed();
   }
 
@@ -166,6 +166,7 @@ export class Uploads {
     pending.files = fitting.map(({ record }) => record);
     pending.activity.object.attachment = pending.files.map(describe);
     outbox.retry(pending);
-    if (count > MESSAGE_FILES_MAX) this.#post(pending.room, note("", herald.me?.login ?? ""), uploads.slice(fitting.length));
+    if (count > MESSAGE_FILES_MAX)
+      this.#post(pending.room, note("", herald.me?.login ?? ""), uploads.slice(fitting.length), pending.inRoom);
   }
 }

@@ -25,6 +25,9 @@ IN_ROOMS = [
 # This message replies to the one before it, and is the last that Carl has read.
 REPLY = 2
 WITH_PICTURE = 4
+# Replies, each with the number of its root.
+IN_THREADS = [(0, "carl", "Do we need a calculator?"), (0, "harbour", "No, a pencil will do."),
+              (4, "carl", "Can we land on the sandbank?"), (4, "emil", "Only at low water."), (4, "ada", "On the way back, then.")]
 # These are drawn on a canvas: a width, a height, and pairs of a colour and an SVG path.
 BOAT = [("#fff", "M47 14v46H20z"), ("#ffd166", "M52 24l24 36H52z"), ("#16324f", "M16 65h64L68 80H28z")]
 WAVE = "M0 60q12-18 24 0t24 0t24 0t24 0v36H0z"
@@ -90,6 +93,8 @@ def test_the_pictures_of_the_page(start, tmp_path):
         if number == WITH_PICTURE:
             note["attachment"], room = [image], f"{room}&files={route}"
         ids.append(ask("POST", f"/v1/activities?to={room}", {"object": note}, user=(login, SECRET))["id"])
+    for root, login, text in IN_THREADS:
+        ask("POST", f"/v1/activities?to=7b&thread={ids[root]}", {"type": "Note", "content": text}, user=(login, SECRET))
     ask("PUT", "/v1/read?to=7b", {"id": ids[REPLY]}, user=("carl", SECRET))
     for login in ("bo", "fay"):
         sent = ask("POST", "/v1/activities?with=carl", {"object": {"type": "Note", "content": "Hello"}}, user=(login, SECRET))
@@ -106,11 +111,14 @@ def test_the_pictures_of_the_page(start, tmp_path):
             window.press("Sign in")
             window.find(".composer textarea")
             return window
-        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=820)
+        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=860)
         window.reads("I take the oars.")
         window.reads("Online · 4")
         window.wait("[...document.images].some((one) => one.naturalWidth === a[0])", ROUTE[0])
-        window.type(".composer textarea", "Yes, I will")
+        window.click(f"[data-key$='{ids[WITH_PICTURE]}'] .replies")
+        window.wait("document.querySelector('.thread-panel img')?.naturalWidth")
+        window.wait("document.querySelectorAll('.new-replies').length === 1")
+        window.type(".thread-panel textarea", "I will bring a flag")
         save(window, "stream")
         window = sign_in("harbour", width=1280, height=870)
         window.press("Users")

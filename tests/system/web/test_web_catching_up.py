@@ -1,4 +1,4 @@
-"""The list of mentions and replies, and searches that name a user, in Chromium."""
+"""The list of mentions, and searches that name a user, in Chromium."""
 
 import pytest
 from herald_harness.user_room_page import chat, driver, team
@@ -105,7 +105,7 @@ def test_a_search_understands_the_names_of_authors_and_of_mentioned_users(team, 
 def test_the_mentions_work_by_keyboard_and_on_a_phone(team, chat):
     chat.visit("ann", "7b").reach(".sidebar-mentions", "Shift+Tab")
     chat.keys("Enter")
-    chat.reads("Messages that mention you or reply to you appear here.")
+    chat.reads("Messages that mention or quote you appear here.")
     team.request("ann", "PUT", f"/v1/blocks/{team['mara'].uuid}")
     team.post("mara", "10a", "Blocked @ann")
     team.post("bob", "General", *(f"@all number {number}" for number in range(24)), "Can you bring the keys, @ann?")

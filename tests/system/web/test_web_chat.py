@@ -347,11 +347,12 @@ def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, brow
     team.restart()
     team.post("bob", "10a", "missed, @ann")
     ann.counts(_10a=2, _7b=1)
-    ann.wait("requests.includes('GET /read')")
+    ann.wait("requests.includes('GET /read?replies=false')")
     team.post("bob", "7b", "live")
     ann.receives("live")
     assert ann.run("return requests") == [
-        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails", "GET /read"]
+        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails%2Cthreads",
+        "GET /read?replies=false"]
 
     team.server.kill()
     ann.reads("Reconnecting…")

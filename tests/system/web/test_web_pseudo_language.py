@@ -247,8 +247,12 @@ def test_threads(page, chat, team):
     page.check("empty-thread", "No replies yet")
     team.post("bob", "lunch", "Pizza", "@ann Pizza", thread=root)
     page.check("thread", selector=".mentioned")
-    page.press("Back")
+    chat.click(".thread-close")
+    team.post("bob", "lunch", "Pizza", thread=root)
+    team.post("bob", "lunch", "Pizza", thread=root, in_room=True)
     page.check("room-with-threads", selector=".thread-link")
+    chat.run("location.hash = 'stream?threads'")
+    page.check("threads", selector=".thread-list .new-replies")
 
 
 @pytest.mark.long

@@ -1,106 +1,131 @@
-"""Threads amid random edits, deletions, expiry, blocking, late joiners and reconnects, on a page that stays open in Chromium."""
+"""Threads amid random replies, mentions, following, edits, deletions, expiry, blocking, leaving and reconnects, in Chromium.
+
+ann's page stays open and applies events. Her second browser loads the page afresh, and a third device uses the API."""
 
 from contextlib import closing
-from itertools import groupby
 
 import pytest
 from herald_harness import eventually
-from herald_harness.chat_files import window
-from herald_harness.chat_page import Chat, Team
+from herald_harness.chat_page import RECORD_NOTIFICATIONS, Chat, Team
 from herald_harness.dice import new_dice
 from herald_harness.thread_story import DIRECT, GROUP, ThreadStory
 from herald_harness.unreliable_proxy import UnreliableProxy
+from herald_harness.user_room_page import driver
 
-__all__ = ["window"]
+__all__ = ["driver"]
 pytestmark = pytest.mark.long
 
-SCROLLER = "Array.from(document.querySelectorAll('.timeline-scroller')).find((one) => one.offsetParent)"
-# A reply that is part of a line has no text of its own.
-SHOWN = f"""return Array.from({SCROLLER}?.querySelectorAll('.message[data-key], .thread-line') ?? []).flatMap((row) =>
-    row.dataset.ids?.split(' ').map((id) => [+id, null, 0]) ?? [[
-        +row.dataset.key.split('/')[1], /text \\d+/.exec(row.querySelector('.message-text').textContent)[0],
-        +(row.querySelector('.replies')?.dataset.count ?? 0)]])"""
-# Scrolls by half a screen after each painted frame, as a reader does.
-SCROLL_DOWN = f"""const done = arguments[0], scroller = {SCROLLER}, frame = () => new Promise(requestAnimationFrame);
-    (async () => {{
-        scroller.scrollTop = 0;
-        for (let before; before !== scroller.scrollTop; scroller.scrollTop += scroller.clientHeight / 2) {{
-            await frame().then(frame).then(frame);
-            before = scroller.scrollTop;
-        }}
-    }})().then(done);"""
+# The window is so high that everything is on the screen.
+HEIGHT = 2400
+SCREEN = """const texts = (selector) => Array.from(document.querySelectorAll(selector), (one) => one.textContent);
+    return [".sidebar-threads", ".sidebar .count", ".message-text, .replies", ".thread-list li"].map(texts);"""
+ROWS = """return Array.from(document.querySelectorAll(`${arguments[0]} [data-key]`), (row) => [
+    +row.dataset.key.split('/')[1], /text \\d+/.exec(row.querySelector('.message-text').textContent)?.[0] ?? null,
+    +(row.querySelector('.replies')?.dataset.count ?? 0)])"""
 
 
-def scroll_through(chat):
-    chat.ask("POST", "/execute/async", {"script": SCROLL_DOWN, "args": []})
+def agree(found, expected):
+    eventually(lambda: found() == expected(), lambda: f"\n{expected()}\ninstead of\n{found()}")
 
 
-def shows(chat, story, entries, in_thread=False):
-    """Waits until the page shows exactly these entries, with their current texts and numbers of replies."""
-    def agrees():
-        if seen and len(seen[-1]) < len(entries):  # Further pages load only near an end.
-            chat.run(f"{SCROLLER}?.scrollTo(0, arguments[0])", len(seen) % 2 * 10**6)
-        seen.append(chat.run(SHOWN))
-        # The lines between two full messages can interleave.
-        runs = [(is_line, [row[0] for row in rows]) for is_line, rows in groupby(seen[-1], lambda row: row[1] is None)]
-        order = [id for is_line, ids in runs for id in (sorted(ids) if is_line else ids)]
-        return order == sorted(entries) and all(is_right(*row) for row in seen[-1])
-
-    def is_right(id, text, count):
-        one = entries[id]
-        latest = [other for other in sorted(entries) if other <= id and entries[other].get("thread") == one.get("thread")][-11:]
-        addresses_ann = id in direct or any(entries[other]["text"].endswith(" @ann") for other in set(latest) - own)
-        if not in_thread and one.get("thread") in entries and not addresses_ann:
-            return text is None
-        return text == one["text"].removesuffix(" @ann") and (in_thread or count == one.get("replies", {"count": 0})["count"])
-    seen, own = [], {one.id for one in story.messages if one.author == "ann"}
-    direct = {one.id for one in story.messages if one.room == DIRECT}
-    eventually(agrees, lambda: f"the page shows\n{entries}\ninstead of\n{seen[-1]}")
+def bare(text):
+    return text.partition(" @")[0]
 
 
-def open_threads(chat, story, room, entries):
-    """Opens every thread that the timeline offers, and returns the IDs of all messages whose text was displayed."""
-    reached = {id for id, text, _ in chat.run(SHOWN) if text}
-    roots = {id: f".message[data-key$='/{id}'] .replies" for id, one in entries.items() if "replies" in one}
-    lines = {root: f".thread-line[data-thread='{root}']"
-             for root in (entries[id]["thread"] for id in entries.keys() - reached)}
-    for root, opener in sorted((lines | roots).items()):
-        # "Jump to latest" floats above the lower edge.
-        chat.wait("[document.querySelector(a[0]).scrollIntoView({ block: 'center' })]", opener)
-        chat.click(opener)
-        thread = story.expected("ann", room, thread=root)
-        shows(chat, story, thread, in_thread=True)
-        reached |= thread.keys()
-        chat.click(".thread-back")
-        shows(chat, story, entries)
-    return reached
+def followed(story):
+    return story.team.request("ann", "GET", "/v1/threads")["threads"]
 
 
-@pytest.mark.parametrize("seed, room, width", [(1, GROUP, 1440), (2, GROUP, 360), (3, DIRECT, 1440)])
-def test_an_open_page_agrees_with_history_reaches_every_message_and_clears_its_counts(start, window, seed, room, width):
+def use_third_device(story):
+    room = story.dice.choice((GROUP, DIRECT))
+    if not (replies := [one for one in story.readable("ann", room) if one.thread]):
+        return
+    reply, query = story.dice.choice(replies), story.query("ann", room)
+    thread = f"/v1/threads?{query}&thread={reply.thread}"
+    path, body = story.dice.choice([(thread, {"following": True}), (thread, {"following": False}), (thread, {"read": reply.id}),
+                                    (f"/v1/read?{query}", {"id": reply.id})])
+    print("ann", path, body)
+    story.team.request("ann", "PUT", path, body)
+
+
+def shows_thread(chat, story, root):
+    """Waits until the panel has exactly the readable messages of a thread, and returns their IDs."""
+    entries = story.expected("ann", GROUP, thread=root) | story.expected("ann", DIRECT, thread=root)
+    agree(lambda: chat.run(ROWS, ".thread-panel"), lambda: [[id, bare(one["text"]), 0] for id, one in entries.items()])
+    eventually(lambda: not any(one["unread"] for one in followed(story) if one["thread"] == root), "the thread is read")
+    chat.click(".thread-close")
+    chat.wait("!document.querySelector('.thread-panel')")
+    return set(entries)
+
+
+def show(chat, query):
+    chat.run("location.hash = arguments[0]", f"stream?{query}")
+    chat.wait("document.querySelector('.sidebar [aria-current]').hash.endsWith(a[0])", query)
+
+
+def read_everything(chat, story):
+    """Opens what Threads lists, then the other threads of both rooms, and searches for the replies that are left."""
+    reached = set()
+    show(chat, "threads")
+    for entry in followed(story):
+        chat.click(f"[data-thread='{entry['thread']}']")
+        reached |= shows_thread(chat, story, entry["thread"])
+    chat.wait("!document.querySelector('.sidebar-threads .badge, .new-replies')")
+    for room, name in (GROUP, GROUP), (DIRECT, "bob"):
+        show(chat, story.team.key(name))
+        entries = story.expected("ann", room)
+        agree(lambda: [row for row in chat.run(ROWS, ".chat-main") if row[1]],
+              lambda: [[id, bare(one["text"]), one.get("replies", {"count": 0})["count"]]
+                       for id, one in entries.items() if "thread" not in one])
+        for id, one in entries.items():
+            if id in reached or "thread" not in one:
+                continue
+            if one["thread"] in [row[0] for row in chat.run(ROWS, ".chat-main")]:
+                chat.click(f"[data-key$='/{one['thread']}'] .replies")
+                reached |= shows_thread(chat, story, one["thread"])
+            else:
+                chat.type(".chat [type=search]", f'"{bare(one["text"])}"\n')
+                chat.click(f".search-results a[href$='{id}']")
+                reached |= shows_thread(chat, story, one["thread"])
+                chat.click("[title='Close search results']")
+        chat.wait("!document.querySelector('.sidebar [aria-current] .count')")
+    chat.wait("!document.querySelector('.sidebar .badge') && !document.title.startsWith('(')")
+
+
+@pytest.mark.parametrize("seed, place, width", [(1, GROUP, 1440), (2, "threads", 360), (3, "bob", 1024)])
+def test_a_page_that_applied_events_agrees_with_a_fresh_one_and_reaches_every_message(start, driver, seed, place, width):
     team = Team.restartable(start)
-    with closing(UnreliableProxy(team.server.http_port)) as proxy:
+    with (closing(UnreliableProxy(team.server.http_port)) as proxy, closing(driver.open("about:blank")) as first,
+          closing(driver.open("about:blank")) as second):
+        query = place if place == "threads" else team.key(place)
+        address = f"{team.address}#stream?{query}"
+        Chat(second, team).visit("ann", "10a", keep=True).go("about:blank")
         team.address = proxy.address + "/"
-        story = ThreadStory(team, new_dice(seed), proxy.cut_streams, movers=("bob", "mara"))
+        story = ThreadStory(team, new_dice(seed), proxy.cut_streams)
         list(story.round())
-        story.rejoin("ann")
-        window.look(width, 640)
-        chat, fold = Chat(window, team), story.marker("ann", room)["read"]
-        chat.visit("ann", "bob" if room == DIRECT else room, keep=True)
-        for _ in range(4):
-            for step in story.round():
-                if step == "expire" or story.dice.random() < 0.3:
-                    fresh = story.fetch("ann", room, f"fold={fold}")
-                    shows(chat, story, fresh)
-            eventually(lambda: scroll_through(chat) or story.marker("ann", room)["unread"] == 0, "scrolling reads everything")
-            chat.wait("!document.querySelector('.sidebar [aria-current] .count')")
-            assert open_threads(chat, story, room, fresh) == story.expected("ann", room).keys()
-            address = chat.ask("GET", "/url")
-            chat.go("about:blank")
-            # The page may not have saved its marker beyond ann's own messages yet.
-            team.request("ann", "PUT", f"/v1/read?{story.query('ann', room)}", {"id": max(fresh)})
-            fold = story.marker("ann", room)["read"]
-            chat.go(address)
-            chat.ready()
-        window.go("about:blank")
-    assert not [line for line in window.log() if "Uncaught" in line]
+        for window in first, second:
+            window.look(width, HEIGHT)
+        first.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
+        chat, unreadable = Chat(first, team).visit("ann", "10a", keep=True), set()
+        for day in range(3):
+            show(chat, query)
+            if day == 1:
+                team.take_out("ann", GROUP)
+                for message in story.readable("bob", GROUP)[-3:]:
+                    story.publish("bob", GROUP, message)
+                    unreadable.add(bare(story.messages[-1].text))
+                team.put("ann", GROUP)
+                story.joined_after["ann"] = story.messages[-1].id
+            for number, step in enumerate(story.round()):
+                if story.dice.random() < 0.2:
+                    use_third_device(story)
+                if step == "expire" or number % 12 == 11:
+                    second.go(address)
+                    agree(lambda: second.run("return parseInt(document.querySelector('.sidebar-threads .badge')?.innerText)"),
+                          lambda: sum(one["unread"] > 0 for one in followed(story)) or None)
+                    agree(lambda: first.run(SCREEN), lambda: second.run(SCREEN))
+                    second.go("about:blank")
+            read_everything(chat, story)
+        notified = set(map(bare, chat.run("return notified.map(({ body }) => body)")))
+        assert notified and not notified & unreadable
+        assert not [line for line in first.log() + second.log() if "Uncaught" in line]

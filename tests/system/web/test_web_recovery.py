@@ -143,7 +143,7 @@ def test_the_unread_count_follows_a_marker_that_moved_while_the_room_list_was_lo
     chat.run("""const real = fetch, released = new Promise((resolve) => (window.release = resolve));
         window.fetch = async (url, options) => {
             const response = await real(url, options);
-            if (String(url).endsWith('/v1/read')) await released;
+            if (String(url).endsWith('/v1/read?replies=false')) await released;
             return response;
         };""")
     fail(team, "pass")

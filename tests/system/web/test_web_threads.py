@@ -2,25 +2,30 @@
 
 import pytest
 from herald_harness import eventually
-from herald_harness.chat_page import FIELD, HOLD_HISTORY, RECORD_NOTIFICATIONS, ROW
+from herald_harness.chat_files import FileChat
+from herald_harness.chat_page import FIELD, HOLD_HISTORY, RECORD_NOTIFICATIONS, ROW, Chat, Team
+from herald_harness.cluster import Cluster
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import LEVEL_23, earlier
 from herald_harness.http import Http
 from herald_harness.user_room_page import chat, driver, team
 
 __all__ = ["chat", "driver", "team"]
 
-LINES = "Array.from(document.querySelectorAll('.thread-line'), (one) => one.dataset.ids.split(' ').map(Number))"
-# Records the requests for history, and holds each random delay until endDelays() is called.
+REPLY = ".thread-panel textarea"
+SCREENS = ((360, 740), (1024, 768), (1440, 900))
+# Records the requests for history and threads, and holds each random delay until endDelays() is called.
 RECORD_HISTORY = """const real = fetch, later = setTimeout, delayed = [];
     window.asked = [];
-    window.fetch = (address, how) => (address.includes("/v1/messages") && asked.push(address), real(address, how));
+    window.fetch = (address, how) => (/v1.(messages|threads)/.test(address) && asked.push(address), real(address, how));
     Math.random = () => NaN;
     window.setTimeout = (task, ms, ...rest) => (Number.isNaN(ms) ? void delayed.push(task) : later(task, ms, ...rest));
     window.endDelays = () => delayed.splice(0).forEach((task) => task());"""
 
 
-def post(team, login, *texts, thread=0, room="7b"):
+def post(team, login, *texts, thread=0, room="7b", in_room=False):
     """Returns the ID of the last message."""
-    return team.post(login, room, *texts, thread=thread)["id"]
+    return team.post(login, room, *texts, thread=thread, in_room=in_room)["id"]
 
 
 def numbered(word, count):
@@ -39,27 +44,54 @@ def read_all(team):
     team.request("ann", "PUT", "/v1/read?to=7b", {"id": newest(team)["id"]})
 
 
-def awaits_unread(team, count):
-    eventually(lambda: team.unread("ann")["7b"] == count, f"{count} unread messages")
+def awaits_unread(team, room, *threads):
+    """Waits for the server's counts of the timeline and of each followed thread."""
+    def counts():
+        rooms = team.request("ann", "GET", "/v1/read?to=7b&replies=false")["rooms"]
+        return [one["unread"] for one in rooms + team.request("ann", "GET", "/v1/threads")["threads"]]
+    eventually(lambda: counts() == [room, *threads], lambda: f"the counts {room, *threads} instead of {counts()}")
 
 
-def has_lines(chat, *lines):
-    chat.wait(f"JSON.stringify({LINES}) === JSON.stringify(a[0])", lines)
+def has(chat, selector, *texts):
+    def found():
+        return chat.run("return Array.from(document.querySelectorAll(arguments[0]), (one) => one.textContent)", selector)
+    eventually(lambda: found() == list(texts), lambda: f"{selector} has {texts} instead of {found()}")
+
+
+def room_shows(chat, *texts):
+    has(chat, ".chat-main [data-key] .message-text", *texts)
+
+
+def thread_shows(chat, *texts):
+    has(chat, ".thread-panel [data-key] .message-text", *texts)
+
+
+def has_badge(chat, count):
+    has(chat, ".sidebar-threads .badge", *[f"{count} unread"] * (count > 0))
+
+
+def reply(chat, text=""):
+    chat.click(REPLY)
+    chat.keys(*filter(None, [text, "Enter"]))
+
+
+def is_in_thread(chat, root, highlighted=None):
+    chat.wait("document.querySelector('.thread-panel') && location.hash.includes(`&thread=${a[0]}`)", root)
+    if highlighted:
+        has(chat, ".thread-panel .highlighted .message-text", highlighted)
+
+
+def leave_thread(chat):
+    chat.click(".thread-close")
+    has(chat, ".thread-panel")
+
+
+def await_list(team, count=1):
+    eventually(lambda: team.proxy.count("GET /v1/threads") >= count, "the request for the list of threads")
 
 
 def has_replies(chat, count):
     chat.wait("Number(document.querySelector('.replies')?.dataset.count ?? 0) === a[0]", count)
-
-
-def is_in_thread(chat, root, highlighted=None):
-    chat.wait("document.querySelector('.thread-back') && location.hash.includes(`&thread=${a[0]}`)", root)
-    if highlighted:
-        chat.wait("document.querySelector('.highlighted .message-text').innerText === a[0]", highlighted)
-
-
-def leave_thread(chat):
-    chat.click(".thread-back")
-    chat.wait("!document.querySelector('.thread-back')")
 
 
 def visit_link(chat, query, room="7b"):
@@ -67,60 +99,197 @@ def visit_link(chat, query, room="7b"):
     return chat.sign_in("ann")
 
 
-def test_a_room_folds_old_replies_announces_new_ones_and_opens_their_thread(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "mara", "Pizza", thread=root)
-    read_all(team)
-    new = [post(team, "mara", text, thread=root) for text in ("Or soup", "At noon")]
-    chat.visit("ann", "7b").shows("Lunch?")
-    has_lines(chat, new)
-    has_replies(chat, 3)
-    awaits_unread(team, 0)
-    chat.click(".thread-line")
-    is_in_thread(chat, root, "Or soup")
-    chat.send("Soup")
-    chat.shows("Lunch?", "Pizza", "Or soup", "At noon", "Soup")
-    assert not chat.run("return document.querySelector('.message-quote')")
-    reply = newest(team)
-    assert reply["thread"] == root and reply["activity"]["object"]["inReplyTo"] == f"log.rooms/{root}"
-    assert [tag["name"] for tag in reply["activity"]["object"]["tag"]] == ["@bob", "@mara"]
+def requests_until(chat, text):
+    """Returns the number of further requests for history, once the page has handled all events so far."""
+    post(chat.team, "bob", text)
+    chat.receives(text)
+    return len(chat.run("return asked.splice(0)"))
+
+
+def open_at_end(chat):
+    read_all(chat.team)
+    chat.visit("ann", "10a").find("[title='Attach files']")
+    chat.enter("7b")
+    post(chat.team, "bob", "subscribed")
+    chat.receives("subscribed")
+
+
+def test_replies_stay_out_of_the_room_and_stay_new_until_their_thread_is_opened(team, chat):
+    root, other = post(team, "ann", "Lunch?"), post(team, "bob", "Tea?")
+    post(team, "mara", "Pizza", "Or soup", thread=root)
+    post(team, "mara", "Gladly", thread=other)
+    chat.visit("ann", "7b").shows("Lunch?", "Tea?")
+    has(chat, ".replies b", "2 replies", "1 reply")
+    has(chat, ".new-replies", "2 new")
+    awaits_unread(team, 0, 2)
+    has_badge(chat, 1)
+    assert team.proxy.count("GET /v1/threads") == 1
+    chat.click(".replies")
+    has(chat, ".thread-panel .new + .message .message-text", "Pizza")
+    reply(chat, "Soup")
+    thread_shows(chat, "Lunch?", "Pizza", "Or soup", "Soup")
+    sent = newest(team)
+    assert sent["thread"] == root and sent["activity"]["object"]["inReplyTo"] == f"log.rooms/{root}"
+    assert "tag" not in sent["activity"]["object"] and "in_room" not in sent and not team.proxy.count("POST /v1/typing")
+    room_shows(chat, "Lunch?", "Tea?")
+    has(chat, ".selected .reply-authors .shield", "MK", "AL")
+    has_badge(chat, 0)
+    awaits_unread(team, 0, 0)
+
+
+def test_threads_shows_nothing_of_a_room_that_the_user_has_left_or_from_before_they_joined(team, chat):
+    root = post(team, "bob", "secret, @ann")
+    post(team, "mara", "secret too", thread=root)
+    chat.visit("ann", "10a").click(".sidebar-threads")
+    chat.click(".thread-list a")
+    chat.receives("secret too")
+    team.take_out("ann", "7b")
+    chat.wait("!document.body.textContent.includes('secret')")
     leave_thread(chat)
-    has_lines(chat, [*new, reply["id"]])
-    has_replies(chat, 4)
+    team.put("ann", "7b")
+    post(team, "mara", "Pizza", thread=root)
+    has(chat, ".thread-reply", "Mara Keller: Pizza")
+    chat.click(".thread-list a")
+    thread_shows(chat, "Pizza")
+    reply(chat, "Soup")
+    thread_shows(chat, "Pizza", "Soup")
+    assert "secret" not in chat.text()
 
 
 @pytest.mark.long
-def test_simultaneous_discussions_get_one_line_each_between_two_messages_of_the_room(team, chat):
-    roots = [post(team, "bob", text) for text in numbered("topic", 5)]
-    morning = [[post(team, "mara", "reply", thread=root) for root in roots[:3]] for _ in range(20)]
-    post(team, "bob", "Lunch?")
-    noon = [post(team, "mara", "reply", thread=root) for root in roots]
-    chat.visit("ann", "7b")
-    has_lines(chat, *zip(*morning), *zip(noon))
-    # The first line after lunch may have left the screen, so its thread gets a new line.
-    near, far = (post(team, "mara", "reply", thread=root) for root in (roots[1], roots[0]))
-    has_lines(chat, *zip(*morning), [noon[0]], [noon[1], near], *zip(noon[2:]), [far])
-    chat.look(1440, 1600)
-    awaits_unread(team, 0)
+def test_threads_lists_the_first_unread_reply_and_works_by_keyboard(team, chat):
+    roots = [post(team, "ann", text) for text in ("Lunch?", "Tea?", "Cake?")]
+    for root in roots:
+        post(team, "bob", "first", "latest", thread=root)
+    chat.visit("ann", "10a").reach(".sidebar-threads", "Shift+Tab")
+    chat.keys("Enter")
+    has(chat, ".thread-root", "Cake?", "Tea?", "Lunch?")
+    chat.keys("Down", "Down", "Enter")
+    chat.find(f"{REPLY}:focus")
+    has(chat, ".thread-reply bdi:not(b *)", "first", "latest", "first")
+    post(team, "mara", "Green", thread=roots[1])
+    has(chat, ".thread-root", "Tea?", "Cake?", "Lunch?")
+    has(chat, ".timeline > [role=status]", "Mara Keller in a thread: Green")
+    chat.reload()
+    thread_shows(chat, "Tea?", "first", "latest", "Green")
+    chat.wait("document.title.startsWith('(2) Threads')")
+    chat.keys("Escape")
+    chat.find(f"[data-thread='{roots[1]}']:focus")
+    chat.press("Mark all as read")
+    has_badge(chat, 0)
+    awaits_unread(team, 0, 0, 0, 0)
+
+
+@pytest.mark.long
+def test_threads_recovers_from_a_failure_and_loads_further_pages(team, chat):
+    for text in numbered("topic", 101):
+        post(team, "ann", "reply", thread=post(team, "ann", text))
+    team.proxy.rule = lambda request: "502" if "/v1/threads" in request else "pass"
+    chat.visit("ann", "10a").click(".sidebar-threads")
+    chat.find(".thread-list .failure")
+    team.proxy.rule = lambda request: "pass"
+    chat.press("Show more")
+    has(chat, ".thread-root", *reversed(numbered("topic", 101)))
+
+
+@pytest.mark.long
+def test_only_followed_threads_notify_and_count(team, chat):
+    root, own, silent = post(team, "bob", "Lunch?"), post(team, "ann", "Tea?"), post(team, "ann", "Cake?", room="10a")
+    team.request("ann", "PUT", "/v1/notify?to=7b", {"notify": "all"})
+    team.request("ann", "PUT", "/v1/notify?to=10a", {"notify": "none"})
+    team.request("ann", "PUT", f"/v1/blocks/{team['root'].uuid}")
+    chat.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
+    visit_link(chat, f"thread={root}").press("Follow")
+    chat.reads("Following")
+    leave_thread(chat)
+    post(team, "mara", "followed", thread=root)
+    chat.wait("notified.length === 1 && !notified[0].onclick()")
+    is_in_thread(chat, root, "followed")
+    chat.press("Following")
+    has(chat, ".thread-follow", "Follow")
+    leave_thread(chat)
+    post(team, "mara", "unfollowed", thread=root)
+    post(team, "mara", "silent", thread=silent, room="10a")
+    post(team, "root", "blocked", thread=own)
+    last = post(team, "mara", "own", thread=own)
+    post(team, "mara", "@all hurry", thread=root)
+    chat.wait("notified.map(({ body }) => body).sort().join() === '@all hurry,followed,own'")
+    has_badge(chat, 1)
+    team.request("ann", "PUT", f"/v1/threads?to=7b&thread={own}", {"read": last})
+    chat.wait("notified.find(({ body }) => body === 'own').closed")
+    has_badge(chat, 0)
+
+
+@pytest.mark.long
+def test_the_badge_follows_deletions_clients_without_threads_and_reconnects(team, chat):
+    root = post(team, "ann", "Lunch?")
+    chat.visit("ann", "10a")
+    await_list(team)
+    for clear in lambda id: delete(team, id), lambda _: read_all(team):
+        new = post(team, "bob", "Pizza", thread=root)
+        has_badge(chat, 1)
+        clear(new)
+        has_badge(chat, 0)
+    team.proxy.stall_streams()
+    post(team, "bob", "Soup", thread=root)
+    team.proxy.cut_streams()
+    has_badge(chat, 1)
+
+
+@pytest.mark.long
+def test_a_reply_can_be_sent_to_the_room_too_which_an_announcement_preselects(team, chat):
+    root, other = post(team, "ann", "@all Lunch at one"), post(team, "bob", "@all Tea?")
+    visit_link(chat, f"thread={root}").find(".in-room :checked")
+    reply(chat, "At two")
+    room_shows(chat, "@all Lunch at one", "@all Tea?", "At two")
+    chat.reads("In thread: @all Lunch at one")
+    chat.reads("Also sent to the room")
+    chat.click(".in-room")
+    reply(chat, "Sorry")
+    chat.receives("Sorry")
+    assert "in_room" not in newest(team)
+    chat.act("Tea?", "'Reply in thread'")
+    is_in_thread(chat, other)
+    chat.find(".in-room input:not(:checked)")
+    awaits_unread(team, 0, 0)
+    post(team, "bob", "Seen in the room", thread=root, in_room=True)
+    awaits_unread(team, 0, 0)
+    team.ask("PATCH", f"/v1/groups/{team.groups['7b']}", {"speakers": team.groups["10a"]})
+    chat.find(".in-room :checked")
 
 
 @pytest.mark.long
 def test_the_screens_of_threads_fit_and_pass_axe(team, chat):
-    root = post(team, "ann", "Which day suits everybody for the trip to the science museum? We need to book by Friday.")
-    post(team, "bob", "Tuesday works", thread=root)
-    post(team, "mara", "Not for me", thread=root)
-    post(team, "bob", "The projector is back")
-    post(team, "mara", "@ann, what about Thursday?", thread=root)
-    chat.visit("ann", "7b").reads("2 replies from")
-    chat.wait(f"!{ROW}.focus() && document.querySelector('[title=\"Reply in thread\"]')", "Which day")
-    chat.check_screen("room-with-threads")
-    chat.click(".mentioned .thread-link")
-    is_in_thread(chat, root, "@Ann Lee, what about Thursday?")
-    chat.check_screen("thread")
+    team.create("ann", "hiring", private=True)
+    team.create("ann", "Web launch", "bob", "mara", "root")
+    here = {"room": "Web launch"}
+    post(team, "ann", "Yes, it is fine.", thread=post(team, "bob", "Could you check the budget?", room="ann"), room="bob")
+    gone = post(team, "ann", "Wrong room", **here)
+    post(team, "bob", "Never mind", thread=gone, **here)
+    delete(team, gone)
+    roots = [post(team, "mara", "@ann Which payment provider do we take?", **here),
+             post(team, "ann", "Can we fix the launch date while I am away? I suggest the 14th.", **here)]
+    for login, text in ("bob", "They need the contract by Thursday noon."), ("mara", "That is the trade fair."), ("root", "Oh"):
+        for root in roots:
+            post(team, login, text, thread=root, **here)
+    post(team, "mara", "Decided: we launch on the 21st.", thread=root, in_room=True, **here)
+    chat.visit("ann", "Web launch").reads("4 new")
+    chat.check_screen("room-with-threads", SCREENS)
+    chat.click(f"[data-key$='{root}'] .replies")
+    chat.reads("Also sent to the room")
+    chat.check_screen("thread", SCREENS)
+    chat.click(".sidebar-threads")
+    chat.reads("Bob Stone to you")
+    chat.check_screen("threads", SCREENS)
+    chat.click(".thread-list a")
+    chat.reads("Also sent to the room")
+    chat.check_screen("threads-with-thread", SCREENS[1:])
 
 
 @pytest.mark.long
-def test_back_restores_the_position_and_the_focus(team, chat):
+@pytest.mark.parametrize("width", [360, 1440])
+def test_back_restores_the_position_and_the_focus(team, chat, width):
+    chat.look(width)
     post(team, "bob", *numbered("before", 30))
     root = post(team, "bob", "Lunch?")
     post(team, "bob", *numbered("after", 40))
@@ -131,8 +300,8 @@ def test_back_restores_the_position_and_the_focus(team, chat):
     top = chat.wait(f"{ROW}.getBoundingClientRect().top", "Lunch?")
     for leave in lambda: chat.keys("Escape"), lambda: chat.ask("POST", "/back"), lambda: leave_thread(chat):
         chat.click(".replies")
-        chat.shows("Lunch?", "Pizza")
-        chat.find(f"{FIELD}:focus")
+        thread_shows(chat, "Lunch?", "Pizza")
+        chat.find(f"{REPLY}:focus")
         post(team, "bob", "meanwhile")
         leave()
         chat.find(".message:focus .replies")
@@ -141,79 +310,109 @@ def test_back_restores_the_position_and_the_focus(team, chat):
 
 
 @pytest.mark.long
-def test_the_keyboard_reaches_a_line_and_screen_readers_hear_of_a_reply(team, chat):
-    root = post(team, "bob", "Lunch?")
-    chat.visit("ann", "7b")
-    post(team, "mara", "Pizza", thread=root)
-    chat.wait("document.querySelector('.timeline > [role=status]').textContent.endsWith(' in a thread: Pizza')")
-    chat.reach(".timeline-scroller", "Shift+Tab")
-    chat.keys("Up", "Up")
-    chat.reach(".replies")
-    chat.keys("Down")
-    post(team, "mara", "Soup", thread=root)
-    chat.find(".thread-line[data-ids*=' ']:focus")
-    chat.keys("Enter")
-    is_in_thread(chat, root, "Pizza")
-    chat.keys("Escape")
-    chat.find(".thread-line:focus")
-
-
-def test_a_thread_moves_the_marker_only_up_to_the_first_unseen_message(team, chat):
-    root = post(team, "bob", "Lunch?")
+def test_a_thread_that_covers_its_room_reads_only_its_own_replies(team, chat):
+    root = post(team, "ann", "Lunch?")
     first = post(team, "mara", "Pizza", thread=root)
     post(team, "bob", "unseen")
+    chat.look(360)
+    is_in_thread(visit_link(chat, f"message={first}"), root, "Pizza")
     post(team, "mara", "Soup", thread=root)
-    visit_link(chat, f"message={first}")
-    is_in_thread(chat, root, "Pizza")
-    chat.send("Salad")
-    chat.shows("Lunch?", "Pizza", "Soup", "Salad")
-    awaits_unread(team, 2)
-    chat.counts(_7b=2)
-    leave_thread(chat)
+    awaits_unread(team, 1, 0)
+    chat.ask("POST", "/back")
     chat.shows("Lunch?", "unseen")
-    awaits_unread(team, 0)
-    chat.click(".replies")
-    post(team, "mara", "Fine", thread=root)
-    chat.receives("Fine")
-    awaits_unread(team, 0)
-    # The page still has the live copies of these replies when it opens the room again.
-    chat.enter("10a")
-    chat.enter("7b")
-    has_replies(chat, 4)
-    has_lines(chat)
+    awaits_unread(team, 0, 0)
 
 
 @pytest.mark.long
-def test_a_thread_has_its_own_draft_files_edits_reactions_and_quotes(team, chat, tmp_path):
+def test_back_closes_whatever_covers_the_conversation_on_a_phone(team, chat):
+    covers = ".drawer-open, .chat-panel:not([hidden]), dialog"
+    post(team, "bob", "Lunch?")
+    chat.visit("ann", "10a").enter("7b")
+    chat.look(360)
+    for cover, selector in ((lambda: chat.click(".chat-menu"), ".drawer-open"),
+                            (lambda: chat.click(".chat-menu") or chat.click(".sidebar-mentions"), "[data-panel=search]"),
+                            (lambda: chat.click("[title=Members]"), "[data-panel=members]"),
+                            (lambda: chat.choose("Pinned messages"), "[data-panel=pins]"),
+                            (lambda: chat.click(".message-author"), "dialog"),
+                            (lambda: chat.type(".chat [type=search]", "Lunch\n"), "[data-panel=search]")):
+        cover()
+        chat.find(selector)
+        chat.run("history.back()")
+        has(chat, covers)
+        chat.is_in("7b")
+    # A cover that was closed in another way costs no further step.
+    chat.click(FIELD)
+    chat.click("[title=Members]")
+    chat.click("[title='Close members']")
+    chat.run("history.back()")
+    chat.is_in("10a")
+
+
+@pytest.mark.parametrize("keep", [True, pytest.param(False, marks=pytest.mark.long)])
+def test_only_a_kept_session_shares_its_drafts_with_later_tabs_until_the_sign_out(team, chat, keep):
+    def has_drafts(*texts):
+        chat.wait("Array.from(document.querySelectorAll('textarea'), ({ value }) => value).join() === a[0].join()", texts)
+    post(team, "bob", "Lunch?")
+    chat.visit("ann", "7b", keep=keep).write("private note")
+    chat.act("Lunch?", "'Reply in thread'")
+    chat.type(REPLY, "private reply")
+    first = chat.ask("GET", "/window")
+    chat.new_tab(chat.ask("GET", "/url"))
+    has_drafts("private note" * keep, "private reply" * keep)
+    if keep:
+        chat.send()
+        chat.switch(first)
+        has_drafts("", "private reply")
+        chat.click("#me > button")
+        chat.press("Sign out")
+        chat.find("[name=password]")
+    assert "private" not in chat.run("return JSON.stringify([localStorage, sessionStorage])")
+
+
+@pytest.mark.long
+def test_stray_keys_and_files_go_to_the_composer_that_had_the_focus_last(team, chat, tmp_path):
+    chat = FileChat(chat.window, team, tmp_path)
+    visit_link(chat, f"thread={post(team, 'bob', 'Lunch?')}").reads("No replies yet")
+    for part, key in (".chat-main", "a"), (".thread-panel", "b"):
+        chat.click(f"{part} textarea")
+        chat.run("""document.activeElement.blur();
+            const clipboardData = new DataTransfer();
+            clipboardData.items.add(new File(["x"], "pasted.txt"));
+            document.dispatchEvent(new ClipboardEvent("paste", { clipboardData }));""")
+        chat.drag(".timeline", chat.save({"dropped.txt": b"x"}))
+        has(chat, f"{part} .tray .file-name", "pasted.txt", "dropped.txt")
+        chat.run("document.activeElement.blur()")
+        chat.keys(key)
+        chat.wait("document.querySelector(a[0]).value === a[1]", f"{part} textarea", key)
+    chat.click(".in-room")
+    reply(chat)
+    room_shows(chat, "Lunch?", "b")
+    assert len(newest(team)["files"]) == 2
+
+
+@pytest.mark.long
+def test_a_thread_has_its_own_draft_edits_reactions_and_quotes(team, chat):
     root = post(team, "bob", "Lunch?")
-    (menu := tmp_path / "menu.txt").write_text("Pizza")
     chat.visit("ann", "7b").write("for the room")
     chat.act("Lunch?", "'Reply in thread'")
-    chat.reads("No replies yet")
-    chat.write("The menu")
-    picker = chat.wait("document.querySelector('.composer [type=file]')")
-    chat.ask("POST", f"/element/{next(iter(picker.values()))}/value", {"text": str(menu)})
-    chat.find(".tray:not(:has(progress:not([hidden])))")
+    chat.type(REPLY, "The menu")
     leave_thread(chat)
-    assert chat.draft() == "for the room" and "5 bytes" not in chat.text()
     chat.click(".thread-draft")
     chat.reload()
-    chat.reads("5 bytes")
-    chat.send()
-    chat.shows("Lunch?", "The menu")
-    assert newest(team)["thread"] == root and newest(team)["files"][0]["name"] == "menu.txt"
-    chat.keys("Up")
-    chat.send("!")
+    reply(chat)
+    thread_shows(chat, "Lunch?", "The menu")
+    chat.keys("Up", "!", "Enter")
     chat.receives("The menu! (edited)")
-    chat.wait("document.querySelector('.composer-banner').hidden")
+    has(chat, ".composer-banner:not([hidden])")
     chat.act("The menu", "'React with 👍'")
     chat.find(".reactions button")
     chat.act("The menu", "Quote")
-    chat.send("See above")
+    reply(chat, "See above")
     chat.click("a.message-quote")
     is_in_thread(chat, root, "The menu! (edited)")
     leave_thread(chat)
     has_replies(chat, 2)
+    assert chat.draft() == "for the room"
 
 
 @pytest.mark.long
@@ -222,7 +421,7 @@ def test_an_unsent_reply_survives_a_reload_a_refusal_and_the_deletion_of_its_roo
     post(team, "mara", "Pizza", thread=root)
     visit_link(chat, f"thread={root}")
     team.proxy.rule = lambda request: "502" if request.startswith("POST /v1/activities") else "pass"
-    chat.send("Soup")
+    reply(chat, "Soup")
     eventually(lambda: team.proxy.count("POST /v1/activities"), "the first attempt")
     delete(team, root)
     chat.reload()
@@ -231,28 +430,14 @@ def test_an_unsent_reply_survives_a_reload_a_refusal_and_the_deletion_of_its_roo
     chat.reads("Not sent: the message that you replied to was deleted")
     leave_thread(chat)
     chat.find(".pending .thread-link")
-    chat.receives("Pizza")
+    room_shows(chat, "This message was deleted.")
     chat.press("Edit")
     is_in_thread(chat, root)
     chat.reads("The original message is not available.")
     team.proxy.fail_once("POST /v1/activities", "late-502")
-    chat.send()
-    chat.shows("Pizza", "Soup")
+    reply(chat)
+    thread_shows(chat, "Pizza", "Soup")
     assert newest(team)["thread"] == root and team.history("ann", "7b") == [("mara", "Pizza"), ("ann", "Soup")]
-
-
-@pytest.mark.long
-def test_a_reply_mentions_the_last_ten_authors_even_if_they_are_not_loaded(team, chat):
-    root = post(team, "bob", "Lunch?")
-    first = post(team, "root", "early", thread=root)
-    post(team, "root", *numbered("reply", 120), thread=root)
-    post(team, "mara", "tenth from the end", thread=root)
-    post(team, "ann", *numbered("own", 9), thread=root)
-    visit_link(chat, f"message={first}")
-    is_in_thread(chat, root, "early")
-    chat.send("Soup")
-    chat.receives("Soup")
-    assert [tag["name"] for tag in newest(team)["activity"]["object"]["tag"]] == ["@bob", "@mara"]
 
 
 @pytest.mark.long
@@ -260,6 +445,8 @@ def test_search_results_pins_mentions_quotes_and_notifications_open_the_thread(t
     root = post(team, "bob", "Lunch?")
     reply = post(team, "mara", "Pizza, @ann", thread=root)
     team.request("bob", "POST", "/v1/activities?to=7b", {"object": {"content": "Yes", "inReplyTo": f"log.rooms/{reply}"}})
+    tagged = {"content": "Only a tag", "tag": [{"type": "Mention", "name": "@ann"}]}
+    team.request("bob", "POST", f"/v1/activities?to=7b&thread={root}", {"object": tagged})
     read_all(team)
     chat.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
     chat.visit("ann", "7b").shows("Lunch?", "Yes")
@@ -269,7 +456,7 @@ def test_search_results_pins_mentions_quotes_and_notifications_open_the_thread(t
     eventually(lambda: team.request("ann", "GET", "/v1/messages?to=7b&pinned=true")["messages"], "the pin")
     for title, show_list in {"Search results": lambda: chat.type(".chat-header [type=search]", "Pizza\n"),
                              "Pinned messages": lambda: chat.choose("Pinned messages"),
-                             "Mentions and replies": lambda: chat.click(".sidebar-mentions")}.items():
+                             "Mentions": lambda: chat.click(".sidebar-mentions")}.items():
         leave_thread(chat)
         show_list()
         chat.click(f"[aria-label='{title}'] .search-results a")
@@ -297,10 +484,9 @@ def test_the_count_follows_deletions_at_its_limit_purges_and_reconnects(team, ch
     team.ask("DELETE", "/v1/messages?by=mara")
     has_replies(chat, 1)
     team.proxy.stall_streams()
-    missed = [post(team, "bob", text, thread=root) for text in "def"]
+    post(team, "bob", *"def", thread=root)
     delete(team, last.pop())
     team.proxy.cut_streams()
-    has_lines(chat, missed)
     has_replies(chat, 3)
 
 
@@ -314,63 +500,10 @@ def test_the_count_includes_the_events_that_overtake_a_page(team, chat):
     chat.wait("window.holding")
     delete(team, old[0])
     delete(team, old[2])
-    new = post(team, "mara", "d", thread=root)
+    post(team, "mara", "d", thread=root, in_room=True)
     chat.counts(_7b=1)
     chat.run("release()")
-    has_lines(chat, [new])
     has_replies(chat, 2)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("between", [0, 150])
-def test_replies_unfold_when_their_root_is_deleted(team, chat, between):
-    root = post(team, "bob", "Lunch?")
-    if between:
-        post(team, "bob", *numbered("line", between))
-    post(team, "mara", "Pizza", thread=root)
-    post(team, "bob", "last")
-    read_all(team)
-    new = post(team, "mara", "Soup", thread=root)
-    has_lines(chat.visit("ann", "7b"), [new])
-    assert "Pizza" not in chat.texts()
-    delete(team, root)
-    chat.receives("Pizza")
-    assert chat.texts()[-3:] == ["Pizza", "last", "Soup"]
-
-
-@pytest.mark.long
-def test_a_new_member_reads_and_continues_a_thread_whose_root_is_hidden(team, chat):
-    root = post(team, "bob", "secret", room="10a")
-    team.put("root", "10a")
-    reply = post(team, "mara", "Pizza", thread=root, room="10a")
-    team.request("root", "PUT", "/v1/read?to=10a", {"id": reply})
-    chat.visit("root", "10a").shows("Pizza")
-    chat.act("Pizza", "'Reply in thread'")
-    is_in_thread(chat, root)
-    chat.send("Soup")
-    chat.shows("Pizza", "Soup")
-    assert "secret" not in chat.text()
-
-
-@pytest.mark.long
-def test_more_replies_than_a_window_holds_are_read_as_lines_and_then_folded(team, chat):
-    quiet = post(team, "bob", "Tea?")
-    root = post(team, "bob", "Lunch?")
-    chat.visit("ann", "10a")
-    post(team, "mara", *numbered("reply", 450), thread=root)
-    chat.enter("7b")
-    chat.wait(f"{LINES}.flat().length === 450")
-    awaits_unread(team, 0)
-    chat.enter("10a")
-    chat.enter("7b")
-    post(team, "bob", "last")
-    chat.shows("Tea?", "Lunch?", "last")
-    has_lines(chat)
-    chat.act("Tea?", "'Reply in thread'")
-    chat.shows("Tea?")
-    post(team, "mara", "Gladly", thread=quiet)
-    chat.shows("Tea?", "Gladly")
-    assert "Loading…" not in chat.run("return document.querySelector('.timeline').innerText")
 
 
 @pytest.mark.long
@@ -379,66 +512,12 @@ def test_a_muted_user_reads_threads_and_the_public_stream_has_none(team, chat):
     post(team, "mara", "Pizza", thread=root)
     team.ask("PUT", f"/v1/groups/{team.groups['7b']}/members/{team['ann'].uuid}", {"muted": True})
     visit_link(chat, f"thread={root}", "public")
-    assert not chat.run("return document.querySelector('.thread-back') || location.hash.includes('thread')")
+    assert not chat.run("return document.querySelector('.thread-panel') || location.hash.includes('thread')")
     chat.enter("7b")
     assert "Reply in thread" not in chat.actions("Lunch?")
     chat.click(".replies")
-    chat.shows("Lunch?", "Pizza")
-    chat.find(".thread-back:focus")
-
-
-@pytest.mark.long
-def test_the_reply_of_a_blocked_user_is_visible_but_gets_no_badge(team, chat):
-    root = post(team, "ann", "Lunch?")
-    team.request("ann", "PUT", f"/v1/blocks/{team['bob'].uuid}")
-    chat.visit("ann", "10a")
-    post(team, "bob", "Pizza, @ann", thread=root)
-    post(team, "mara", "Soup, @ann", thread=root)
-    chat.counts(_7b=2)
-    chat.wait("parseInt(document.querySelector('.sidebar-mentions .badge').textContent) === 1")
-    chat.enter("7b")
-    chat.shows("Lunch?", "Pizza, @Ann Lee", "Soup, @Ann Lee")
-
-
-@pytest.mark.long
-def test_the_page_continues_after_empty_folded_pages(team, chat):
-    post(team, "mara", *numbered("reply", 9), thread=post(team, "bob", "Lunch?"))
-    read_all(team)
-    chat.visit("ann", "10a").find("[title='Attach files']")
-    # The server ends a page when its time is up, which needs a huge thread. Here it seems to end each page after two messages.
-    chat.run(r"""const real = fetch;
-        window.emptyPages = 0;
-        window.fetch = async (address, how) => {
-            if (!address.includes("&fold=")) return real(address, how);
-            const page = await (await real(address.replace(/&fold=\d+/, "").replace(/limit=\d+/, "limit=2"), how)).json();
-            page.messages = page.messages.filter(({ thread }) => !thread);
-            emptyPages += page.messages.length === 0;
-            return Response.json(page);
-        };""")
-    chat.enter("7b")
-    has_replies(chat, 9)
-    assert chat.run("return emptyPages") >= 4
-
-
-@pytest.mark.long
-def test_a_link_from_one_thread_to_another_leaves_the_room_unread(team, chat):
-    root = post(team, "bob", "Lunch?")
-    reply = post(team, "mara", "Pizza", thread=root)
-    post(team, "bob", "Tea?")
-    read_all(team)
-    chat.visit("ann", "10a").find("[title='Attach files']")
-    chat.enter("7b")
-    chat.act("Tea?", "'Reply in thread'")
-    chat.shows("Tea?")
-    post(team, "bob", "unseen")
-    chat.counts(_7b=1)
-    chat.run(HOLD_HISTORY + "location.hash = arguments[0]", f"stream?{team.key('7b')}&message={reply}")
-    chat.receives("unseen")
-    chat.run("""document.querySelector('.timeline-scroller').onscroll();
-        requestAnimationFrame(() => requestAnimationFrame(release));""")
-    is_in_thread(chat, root, "Pizza")
-    post(team, "bob", "also unseen")
-    chat.counts(_7b=2)
+    thread_shows(chat, "Lunch?", "Pizza")
+    chat.find(".thread-close:focus")
 
 
 @pytest.mark.long
@@ -446,162 +525,11 @@ def test_a_phone_opens_its_keyboard_only_for_replying(team, chat):
     post(team, "mara", "Pizza", thread=post(team, "bob", "Lunch?"))
     chat.look(360, 640)
     chat.tell("Emulation.setTouchEmulationEnabled", enabled=True)
-    chat.visit("ann", "7b").click(".thread-line")
-    chat.find(".thread-back:focus")
+    chat.visit("ann", "7b").click(".replies")
+    chat.find(".thread-close:focus")
     leave_thread(chat)
     chat.act("Lunch?", "'Reply in thread'")
-    chat.find(f"{FIELD}:focus")
-
-
-def requests_until(chat, text):
-    """Returns the number of further requests for history, once the page has handled all events so far."""
-    post(chat.team, "bob", text)
-    chat.receives(text)
-    return len(chat.run("return asked.splice(0)"))
-
-
-def open_at_end(chat):
-    read_all(chat.team)
-    chat.visit("ann", "10a").find("[title='Attach files']")
-    chat.enter("7b")
-    post(chat.team, "bob", "subscribed")
-    chat.receives("subscribed")
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("replies", [1, 70])
-def test_a_deletion_before_the_window_costs_no_request_and_scrolling_finds_its_replies(team, chat, replies):
-    old = [post(team, "bob", "old", room=room) for room in ("10a", "7b", "7b")]
-    post(team, "bob", *numbered("line", 70))
-    post(team, "mara", *numbered("reply", replies), thread=old[-1])
-    post(team, "bob", "last")
-    open_at_end(chat)
-    chat.run(RECORD_HISTORY)
-    for message in old:
-        delete(team, message)
-    assert requests_until(chat, "deleted") == 0
-    chat.run("endDelays()")
-    assert requests_until(chat, "waited") == 0
-    chat.scroll_up()
-    chat.receives("line 0")
-    chat.receives("reply 0")
-    assert chat.run("return asked.filter((one) => one.includes('&fold=')).length") == (1 if replies == 1 else 3)
-
-
-@pytest.mark.long
-def test_scrolling_finds_the_reply_to_a_deleted_root_also_at_the_end_of_the_room(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "bob", *numbered("line", 70))
-    post(team, "mara", "Pizza", thread=root)
-    open_at_end(chat)
-    delete(team, root)
-    post(team, "bob", "deleted")
-    chat.receives("deleted")
-    chat.scroll_up()
-    chat.receives("Pizza")
-
-
-@pytest.mark.long
-def test_a_reader_who_skipped_unread_messages_stays_at_the_end_when_a_thread_unfolds(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "mara", "Soup", thread=root)
-    read_all(team)
-    post(team, "bob", *numbered("line", 300))
-    post(team, "mara", "Pizza", thread=root)
-    chat.visit("ann", "7b").click(".jump")
-    chat.find(".thread-line")
-    chat.run(RECORD_HISTORY)
-    delete(team, root)
-    chat.receives("Pizza")
-    chat.wait("endDelays() || asked.some((one) => one.includes('&fold='))")
-    assert not chat.run("return asked.filter((one) => one.includes('&fold=') && one.includes('&after='))")
-    post(team, "bob", "last")
-    chat.receives("last")
-
-
-@pytest.mark.long
-def test_the_events_of_threads_cause_requests_only_after_a_random_delay(team, chat):
-    far = post(team, "bob", "Tea?")
-    root = post(team, "bob", *numbered("line", 70))
-    counted = [post(team, "mara", text, thread=root) for text in "abc"]
-    open_at_end(chat)
-    chat.run(RECORD_HISTORY)
-    delete(team, post(team, "mara", "live", thread=root))
-    assert requests_until(chat, "deleted a live reply") == 0
-    chat.run("endDelays()")
-    for reply in counted[1:]:
-        delete(team, reply)
-    post(team, "mara", "Gladly", thread=far)
-    has_replies(chat, 1)
-    assert requests_until(chat, "deleted counted replies") == 0
-    chat.run("endDelays()")
-    chat.reads("Tea?")
-    assert requests_until(chat, "waited") == 2
-    delete(team, root)
-    assert requests_until(chat, "deleted the root") == 0
-    chat.run("endDelays()")
-    chat.receives("a")
-
-
-@pytest.mark.long
-def test_a_slow_lookup_of_a_deleted_root_does_not_mark_its_replies_as_read(team, chat):
-    root = post(team, "bob", "first", "Lunch?")
-    read_all(team)
-    post(team, "mara", *numbered("reply", 45), thread=root)
-    delete(team, root)
-    chat.look(1440, 600)
-    chat.visit("ann", "10a").find("[title='Attach files']")
-    chat.run(HOLD_HISTORY.replace('includes("/v1/messages")', 'endsWith("&limit=1")'))
-    chat.click(f".sidebar a[href$='{team.key('7b')}']")
-    chat.wait("window.holding")
-    for count in 1, 2:  # Each event draws the page.
-        post(team, "bob", "elsewhere", room="10a")
-        chat.counts(_7b=45, _10a=count)
-    has_lines(chat)
-    chat.run("release()")
-    chat.receives("reply 44")
-    eventually(lambda: 0 < team.unread("ann")["7b"] < 45, "only the visible replies are read")
-    assert chat.in_view("reply 0")
-
-
-@pytest.mark.long
-def test_a_line_whose_root_cannot_be_looked_up_does_not_read_the_replies_that_it_hides(team, chat):
-    root = post(team, "bob", "first", "Lunch?")
-    read_all(team)
-    post(team, "bob", "new")
-    post(team, "mara", *numbered("reply", 45), thread=root)
-    delete(team, root)
-    chat.look(1440, 600)
-    chat.visit("ann", "10a").find("[title='Attach files']")
-    chat.run("""const real = fetch;
-        window.fetch = async (address, how) => (address.endsWith("&limit=1") && !window.works
-            ? Response.json({ code: "busy" }, { status: 503 }) : real(address, how));""")
-    chat.enter("7b")
-    chat.find(".thread-line")
-    awaits_unread(team, 45)
-    chat.run("window.works = true")
-    chat.receives("reply 0")
-    chat.receives("reply 44")
-    chat.wait("document.querySelector('.unread-above:not([hidden]), .jump:not([hidden])').innerText.includes('messages')")
-    assert team.unread("ann")["7b"] > 0
-
-
-@pytest.mark.long
-def test_the_late_root_of_a_live_reply_does_not_move_the_view(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "bob", *numbered("line", 70))
-    open_at_end(chat)
-    chat.run(RECORD_HISTORY)
-    post(team, "mara", "Pizza", thread=root)
-    awaits_unread(team, 0)
-    post(team, "bob", *numbered("new", 60))
-    chat.receives("new 59")
-    chat.scroll_up(-10**6)
-    chat.scroll_up(100)
-    top = chat.wait(f"{ROW}.getBoundingClientRect().top", "new 50")
-    chat.run("endDelays()")
-    chat.reads("Lunch?")
-    assert abs(chat.wait(f"{ROW}.getBoundingClientRect().top", "new 50") - top) < 2
+    chat.find(f"{REPLY}:focus")
 
 
 @pytest.mark.long
@@ -609,7 +537,7 @@ def test_the_draft_of_a_thread_stays_reachable_without_its_root_and_its_room(tea
     root = post(team, "bob", "Lunch?")
     chat.visit("ann", "7b").act("Lunch?", "'Reply in thread'")
     chat.reads("No replies yet")
-    chat.write("Soup")
+    chat.type(REPLY, "Soup")
     chat.enter("10a")
     chat.find(".sidebar [title=Draft]")
     delete(team, root)
@@ -623,81 +551,114 @@ def test_the_draft_of_a_thread_stays_reachable_without_its_root_and_its_room(tea
     team.take_out("ann", "7b")
     chat.click(f".sidebar a[href$='thread={root}']")
     is_in_thread(chat, root)
-    assert chat.draft() == "Soup"
-
-
-@pytest.mark.long
-def test_a_reader_stays_at_the_end_when_a_large_thread_unfolds(team, chat):
-    root = post(team, "bob", "first", "Lunch?")
-    post(team, "mara", *numbered("reply", 600), thread=root)
-    open_at_end(chat)
-    delete(team, root)
-    chat.receives("reply 599")
-    post(team, "bob", "last")
-    chat.receives("last")
-    awaits_unread(team, 0)
-
-
-@pytest.mark.long
-def test_a_flood_of_replies_does_not_grow_the_window_without_limit(team, chat):
-    root = post(team, "bob", "Log")
-    open_at_end(chat)
-    for _ in range(17):
-        last = post(team, "ann", *numbered("entry", 300), thread=root)
-        chat.wait(f"{LINES}.flat().includes(a[0])", last)
-    assert chat.run(f"return {LINES}.flat().length") < 5050
+    chat.wait("document.querySelector(a[0]).value === 'Soup'", REPLY)
 
 
 @pytest.mark.long
 def test_a_reply_mentions_a_bot_only_if_it_answers_that_bot(team, chat):
     def tags_after(text):
-        chat.send(text)
+        reply(chat, text)
         eventually(lambda: newest(team)["activity"]["object"]["content"] == text, "the reply")
-        return [tag["name"] for tag in newest(team)["activity"]["object"]["tag"]]
+        return [tag["name"] for tag in newest(team)["activity"]["object"].get("tag", [])]
     team.ask("POST", "/v1/identities", {"login": "robot", "bot": True})
     secret = team.ask("POST", "/v1/webhooks", {"name": "in", "to": "7b", "as": "robot"})["url"].rpartition("/")[2]
     root = post(team, "bob", "Lunch?")
     with Http(team.server) as http:
         assert http.request("POST", f"/hooks/{secret}?thread={root}", {"text": "Which day?"}, check=False).status == 200
-    visit_link(chat, f"thread={root}").shows("Lunch?", "Which day?")
-    assert tags_after("Monday") == ["@bob", "@robot"]
+    visit_link(chat, f"thread={root}").receives("Which day?")
+    assert tags_after("Monday") == ["@robot"]
     post(team, "mara", "Pizza", thread=root)
-    assert tags_after("Soup") == ["@bob", "@mara"]
+    chat.receives("Pizza")
+    assert tags_after("Soup") == []
 
 
 @pytest.mark.long
-def test_a_line_shows_the_latest_reply_and_a_root_its_day(team, chat):
-    post(team, "bob", "Wait", "No, Monday", thread=post(team, "bob", "Friday works"))
-    chat.visit("ann", "7b").reads("No, Monday")
-    chat.reads("In reply to: Bob Stone Friday works")
-    chat.wait("/2 replies · (Today|Yesterday)/.test(document.querySelector('.replies').innerText)")
+def test_a_deleted_root_remains_as_a_placeholder_until_its_last_reply_is_deleted(team, chat):
+    root = post(team, "bob", "Lunch?")
+    only = post(team, "mara", "Pizza", thread=root)
+    chat.visit("ann", "7b")
+    delete(team, root)
+    chat.shows("This message was deleted.")
+    chat.reload()
+    chat.click(".deleted .replies")
+    thread_shows(chat, "Pizza")
+    delete(team, only)
+    chat.shows()
 
 
 @pytest.mark.long
-def test_the_ten_replies_after_a_mention_appear_in_full_because_they_may_correct_it(team, chat):
-    other, root = post(team, "bob", "Tea?"), post(team, "bob", "Lunch?")
-    texts = ["No, Monday", *numbered("reply", 9)]
-    post(team, "bob", "Friday works, @ann", thread=root)
-    unrelated = post(team, "mara", "Gladly", thread=other)
-    last = post(team, "bob", *texts, "eleventh", thread=root)
-    has_lines(chat.visit("ann", "7b"), [unrelated], [last])
-    assert chat.texts()[3:] == texts
+def test_a_long_thread_opens_at_its_first_unread_reply_and_reads_only_what_was_seen(team, chat):
+    root = post(team, "ann", "Log")
+    chat.visit("ann", "10a")
+    post(team, "bob", "Tea?")
+    post(team, "mara", *numbered("reply", 450), thread=root)
+    has_badge(chat, 1)
+    chat.counts(_7b=1)
+    chat.enter("7b")
+    chat.click(".replies")
+    has(chat, ".thread-panel .new + .message .message-text", "reply 0")
+    chat.click(".thread-panel .jump")
+    chat.receives("reply 449")
+    awaits_unread(team, 0, 100)
+    chat.press("Mark as read")
+    awaits_unread(team, 0, 0)
 
 
 @pytest.mark.long
-def test_a_direct_conversation_shows_new_replies_in_full(team, chat):
-    root = post(team, "bob", "Friday works", room="ann")
-    post(team, "bob", "No, Monday", "See you then", thread=root, room="ann")
-    chat.visit("ann", "bob").shows("Friday works", "No, Monday", "See you then")
-    assert chat.run("return document.querySelectorAll('.thread-link').length") == 1
-    chat.check_screen("direct-replies")
-    post(team, "ann", "Fine", thread=root, room="bob")
-    chat.receives("Fine")
-    chat.click(FIELD)
-    chat.keys("Up")
-    chat.wait("document.querySelector(a[0]).value === 'Fine'", FIELD)
-    chat.keys(" by me", "Enter")
-    chat.receives("Fine by me (edited)")
+def test_replies_cause_no_request_and_deletions_only_after_a_random_delay(team, chat):
+    own, root = post(team, "ann", "Tea?"), post(team, "bob", "Lunch?")
+    counted = [post(team, "mara", text, thread=root) for text in "abc"]
+    post(team, "mara", "Green", thread=own)
+    open_at_end(chat)
+    has_badge(chat, 1)
+    chat.run(RECORD_HISTORY)
+    post(team, "mara", "Black", thread=own)
+    delete(team, post(team, "mara", "live", thread=root))
+    for message in counted[1:]:
+        delete(team, message)
+    has(chat, ".new-replies", "2 new")
+    assert requests_until(chat, "deleted") == 0
+    chat.run("endDelays()")
+    assert requests_until(chat, "waited") == 1
+    has(chat, ".replies b", "2 replies", "1 reply")
+
+
+@pytest.mark.long
+def test_replies_are_ordinary_messages_until_the_last_node_is_upgraded(start, tmp_path, monkeypatch, chat):
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(LEVEL_23)))
+        cluster = Cluster.of_three(start, tmp_path)
+        cluster.await_ready()
+    upgrade(cluster, 0)
+    team = Team(cluster.members[0])
+    root = post(team, "ann", "Lunch?")
+    post(team, "bob", "Pizza", thread=root)
+    chat = visit_link(Chat(chat.window, team), f"thread={root}")
+    post(team, "bob", "Soup", thread=root)
+    chat.shows("Lunch?", "Pizza", "Soup")
+    has(chat, ".replies, .thread-panel, .sidebar-threads:not([hidden]), [title='Reply in thread']")
+    eventually(lambda: team.unread("ann")["7b"] == 0, "the replies are read")
+    for number in 1, 2:
+        upgrade(cluster, number)
+    eventually(lambda: "following" in team.request("ann", "GET", "/v1/features")["features"], "the feature")
+    chat.hide(False)
+    chat.shows("Lunch?")
+    has_replies(chat, 2)
+
+
+@pytest.mark.long
+def test_a_private_site_lists_the_public_stream_only_if_it_has_messages(team, chat):
+    team.set("herald.private", "on")
+    chat.visit("ann", "7b").lists("Public stream", False)
+    team.post("bob", "public", "Hello")
+    chat.lists("Public stream")
+
+
+@pytest.mark.long
+def test_the_link_of_an_e_mail_opens_the_unread_direct_conversation(team, chat):
+    post(team, "bob", "Hello", room="ann")
+    chat.visit("ann", "7b").run("location.hash = 'stream?unread=direct'")
+    chat.is_in("Bob Stone")
 
 
 @pytest.mark.long
@@ -765,42 +726,6 @@ def test_the_focus_returns_to_the_messages_after_the_dialog_that_deletes_one(tea
         chat.keys("Enter")
         chat.find(focused)
     chat.shows("Lunch?")
-
-
-@pytest.mark.long
-def test_the_first_visit_to_a_thread_starts_at_the_replies_that_were_only_a_line(team, chat):
-    root = post(team, "bob", "Lunch?")
-    open_at_end(chat)
-    last = post(team, "mara", *numbered("reply", 60), thread=root)
-    chat.wait(f"{LINES}.flat().includes(a[0])", last)
-    awaits_unread(team, 0)
-    chat.click(".replies")
-    chat.wait("document.querySelector('.timeline .new + .message .message-text')?.innerText === 'reply 0'")
-
-
-@pytest.mark.long
-def test_a_search_result_names_its_thread_and_escape_leaves_it(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "mara", *numbered("reply", 110), "Pizza", thread=root)
-    open_at_end(chat)
-    chat.type(".chat-header [type=search]", "Pizza\n")
-    chat.reads(" · Thread")
-    chat.click(".search-results a")
-    chat.wait("document.querySelector('.thread-bar')?.innerText.includes('Lunch?')")
-    chat.keys("Escape")
-    chat.find("[type=search]:focus")
-    chat.keys("Escape")
-    chat.wait("!document.querySelector('.thread-back')")
-
-
-@pytest.mark.long
-def test_a_quote_of_a_reply_stays_in_its_thread(team, chat):
-    root = post(team, "bob", "Lunch?")
-    post(team, "mara", "Pizza, @ann?", thread=root)
-    chat.visit("ann", "7b").act("Pizza", "Quote")
-    chat.send("Yes")
-    chat.receives("Yes")
-    assert newest(team)["thread"] == root
 
 
 @pytest.mark.long

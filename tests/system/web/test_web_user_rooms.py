@@ -20,7 +20,7 @@ def test_a_user_creates_a_private_room_adds_a_member_and_writes(team, chat):
     chat.type("dialog [name=topic]", "<b>Noon</b>")
     chat.click("dialog [name=private]")
     chat.press("Create room")
-    chat.is_in("@lunch")
+    chat.is_in("#lunch")
     chat.reads("1 member · <b>Noon</b>")
     chat.find(".chat-title [aria-label=Private]")
     chat.click("[aria-label='Add: bob']")
@@ -63,7 +63,7 @@ def test_browsing_pages_searches_and_joins(team, chat):
     chat.type("dialog [type=search]", "#LUN")
     chat.wait(f"{ROWS}.join() === 'lunch'")
     chat.click("[aria-label='Join: lunch']")
-    chat.is_in("@lunch")
+    chat.is_in("#lunch")
     chat.shows("Earlier")
     chat.reads("Every user can join this room")
     chat.choose("Browse rooms", ADD_MENU)
@@ -113,7 +113,7 @@ def test_a_link_offers_to_join_an_open_room_and_reveals_nothing_of_a_private_roo
     eventually(lambda: team.proxy.count(f"GET {team.path('secret')}"), "the request for the room")
     chat.go(f"{team.address}#stream?{team.key('lunch')}")
     chat.reads("1 member · At noon")
-    chat.is_in("@lunch")
+    chat.is_in("#lunch")
     assert "secret" not in chat.text()
     chat.press("Join room")
     chat.send("Hello")
@@ -157,7 +157,7 @@ def test_a_moderator_renames_closes_and_archives_a_room(team, chat):
     chat.find("dialog [name=name]:focus")
     chat.keys("dinner")
     chat.confirm()
-    chat.is_in("@dinner")
+    chat.is_in("#dinner")
     chat.choose("Make private…")
     chat.confirm()
     chat.find(".sidebar [aria-current] [aria-label=Private]")
@@ -169,9 +169,9 @@ def test_a_moderator_renames_closes_and_archives_a_room(team, chat):
     chat.offers({"Unarchive"}, {"Add people…", *MANAGING})
     eventually(lambda: team.unread("ann")["dinner"] == 0, "the room to be read")
     chat.enter("7b")
-    chat.lists("@dinner", False)
+    chat.lists("#dinner", False)
     chat.keys("Control+k", "dinn", "Enter")
-    chat.is_in("@dinner")
+    chat.is_in("#dinner")
     chat.choose("Unarchive")
     chat.find(FIELD)
     chat.send("Back")
@@ -251,8 +251,8 @@ def test_a_queued_message_never_goes_to_a_new_room_with_the_old_name(team, chat,
         team.ask("DELETE", team.path("lunch"))
     team.ask("DELETE", "/v1/room-names/lunch")
     team.create("bob", "lunch", "ann")
-    chat.is_in("@dinner" if change == "rename" else "Unavailable room")
-    chat.lists("@lunch")
+    chat.is_in("#dinner" if change == "rename" else "Unavailable room")
+    chat.lists("#lunch")
     team.proxy.rule = lambda request: "pass"
     if change == "rename":
         chat.shows("Queued")
@@ -268,15 +268,15 @@ def test_a_user_room_cannot_pass_for_an_official_room(team, chat):
     team.await_subscriptions(1)
     for name in "10A", "General\u2800", "Counsellor":
         team.create("bob", name, "ann")
-    chat.wait(f"{LISTED}.join() === a[0]", "General,7b,10a,@10A,@Counsellor,@General\u2800,Public stream")
+    chat.wait(f"{LISTED}.join() === a[0]", "General,7b,10a,#10A,#Counsellor,#General\u2800,Public stream")
     team.create("bob", "7B", "ann", private=True)
-    chat.lists("@7B")
+    chat.lists("#7B")
     assert chat.run("""return Array.from(document.querySelectorAll('.sidebar li a'), (link) =>
         Array.from(link.querySelectorAll('use, bdi'), (one) => one.href?.baseVal ?? one.textContent).join(' '))""")[:5] == [
-        "#i-hash General", "#i-hash 7b", "#i-hash 10a", "#i-at 7B #i-lock", "#i-at 10A"]
-    assert chat.run("return document.querySelectorAll('.sidebar [aria-label=\"User room\"]').length") == 4
+        "#i-people General", "#i-people 7b", "#i-people 10a", "#i-lock 7B", "#i-hash 10A"]
+    assert chat.run("return document.querySelectorAll('.sidebar [aria-label=\"User room\"]').length") == 3
     team.post("bob", "10A", "Over here")
-    chat.counts(**{"@10A": 1})
+    chat.counts(**{"#10A": 1})
     chat.click(".sidebar-find")
     chat.type("dialog input", "10a")
     chat.keys("Enter")
@@ -350,10 +350,10 @@ def test_the_keyboard_alone_creates_leaves_and_joins_a_room(team, chat):
     chat.keys("lunch", "Enter")
     chat.find("dialog [type=search]:focus")
     chat.keys("Escape")
-    chat.find(f"{FIELD}[placeholder='Message @lunch']:focus")
+    chat.find(f"{FIELD}[placeholder='Message #lunch']:focus")
     chat.reach(ROOM_MENU, "Shift+Tab")
     chat.keys("Enter", "Up", "Enter")
-    chat.reads("Leave @lunch?")
+    chat.reads("Leave #lunch?")
     chat.keys("Escape")
     chat.find(f"{ROOM_MENU}:focus")
     chat.keys("Enter", "Up", "Enter")
@@ -364,7 +364,7 @@ def test_the_keyboard_alone_creates_leaves_and_joins_a_room(team, chat):
     chat.keys("Enter", "Down", "Enter")
     chat.reach("[aria-label='Join: lunch']")
     chat.keys("Enter")
-    chat.find(f"{FIELD}[placeholder='Message @lunch']:focus")
+    chat.find(f"{FIELD}[placeholder='Message #lunch']:focus")
 
 
 @pytest.mark.long

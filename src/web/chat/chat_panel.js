@@ -1,0 +1,179 @@
+// The side panel with a room's members, its pinned messages or search results, and the tools in the room's header.
+import { hasTouchKeyboard } from "./chat_composer.js";
+import { MemberList } from "./chat_member_list.js";
+import { iconButton } from "./chat_message.js";
+import { explainImport, fill, icon, make, toast } from "../dom.js";
+import { t } from "../language.js";
+
+// Each panel's title, and the label of the button that closes it.
+const PANEL_TITLES = {
+  "": ["", ""],
+  members: [t("Members"), t("Close members")],
+  search: [t("Search results"), t("Close search results")],
+  pins: [t("Pinned messages"), t("Close pinned messages")],
+};
+
+// From this width on, the side panel stands beside the messages instead of covering them. chat.css has the same value.
+export const wide = matchMedia("(min-width: 68rem)");
+
+/**
+ * @typedef {object} PanelHost
+ * @property {() => void} changed
+ * @property {() => void} makeRoom Closes whatever would hide the panel.
+ * @property {(kind: "pins" | "mentions") => void} focusOpener
+ */
+
+export class SidePanel {
+  /** @type {keyof typeof PANEL_TITLES} */
+  kind = "";
+  /** @type {MemberList | undefined} */
+  members;
+  /** @type {import("./chat_pins.js").PinList | undefined} It exists while it is shown. */
+  pins;
+  /** @type {import("./chat_search.js").Search | undefined} The first search loads it. */
+  search;
+  /** @type {import("./chat_conversation.js").Conversation | undefined} */
+  #open;
+  #yields = false;
+  #toolsLook = "";
+  #state;
+  #host;
+
+  #searchField = make("input", {
+    type: "search",
+    placeholder: t("Search"),
+    "aria-label": t("Search messages"),
+    maxLength: 120,
+    enterKeyHint: "search",
+  });
+  #searchForm = make("form", { className: "search", role: "search" }, icon("search"), this.#searchField);
+  #pause = make("button", {
+    className: "bare",
+    onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()),
+  });
+  #membersButton = iconButton("people", t("Members"), () => this.showMembers(this.kind !== "members" || this.#yields));
+  tools = [this.#searchForm, this.#pause, this.#membersButton];
+  element = make("aside", { className: "chat-panel", hidden: true });
+
+  /** @param {ChatState} state @param {PanelHost} host */
+  constructor(state, host) {
+    this.#state = state;
+    this.#host = host;
+    this.#searchField.oninput = () => this.#open?.room.isPublic && this.#open.timeline.filter(this.#searchField.value);
+    this.#searchForm.onsubmit = (event) => {
+      event.preventDefault();
+      const text = this.#searchField.value.trim();
+      if (text && !this.#open?.room.isPublic) this.startSearch(text);
+    };
+  }
+
+  // Whether the panel lists links to messages.
+  get showsLinks() {
+    return this.kind === "search" || this.kind === "pins";
+  }
+
+  get covers() {
+    return !this.element.hidden && !wide.matches;
+  }
+
+  /** @param {import("./chat_conversation.js").Conversation | undefined} open The room that the page now shows. */
+  accompany(open) {
+    if (this.#open?.room.isPublic || open?.room.isPublic) this.#searchField.value = "";
+    this.#open = open;
+    this.members = open && new MemberList(this.#state, open.room, open.members, open);
+    if (this.kind !== "search" || !open || open.room.isPublic) this.reset();
+  }
+
+  // Hides the panel while a thread has its place.
+  /** @param {boolean} hasThread */
+  yieldTo(hasThread) {
+    this.#yields = hasThread;
+    this.element.hidden = hasThread || !this.kind;
+    this.#membersButton.ariaExpanded = `${this.kind === "members" && !hasThread}`;
+  }
+
+  reset() {
+    const fits = wide.matches && this.#open?.available && !this.#open.room.isDirect;
+    this.show(fits && localStorage.getItem("members") !== "closed" ? "members" : "");
+  }
+
+  /** @param {boolean} isShown */
+  showMembers(isShown) {
+    if (wide.matches) localStorage.setItem("members", isShown ? "open" : "closed");
+    this.#host.makeRoom();
+    this.show(isShown ? "members" : "", true);
+  }
+
+  /** @param {string} text An empty text lists the user's mentions. */
+  async startSearch(text) {
+    const room = this.#open?.room,
+      module = await import("./chat_search.js").catch(explainImport).catch((why) => void toast(why.message));
+    if (!module || room !== this.#open?.room) return;
+    (this.search ??= new module.Search(this.#state, this.#searchField)).start(text, room);
+    this.#host.makeRoom();
+    this.show("search", !wide.matches || !text);
+  }
+
+  /** @param {Room} room */
+  async showPins(room) {
+    const { PinList } = await import("./chat_pins.js").catch(explainImport);
+    if (room !== this.#open?.room) return;
+    this.pins = new PinList(this.#state, room);
+    this.#host.makeRoom();
+    this.show("pins", true);
+  }
+
+  close() {
+    const { kind } = this;
+    if (kind === "members") return this.showMembers(false);
+    if (kind === "search") this.search?.stop();
+    this.reset();
+    if (kind === "pins") return this.#host.focusOpener(kind);
+    if (this.search?.showsMentions) return this.#host.focusOpener("mentions");
+    this.#searchField.value = "";
+    // On a phone, the focused field and the keyboard would cover the conversation again.
+    if (!hasTouchKeyboard()) this.#searchField.focus();
+  }
+
+  /** @param {keyof typeof PANEL_TITLES} kind */
+  show(kind, moveFocus = false) {
+    let [title, closeLabel] = PANEL_TITLES[kind];
+    if (kind === "members" && this.#open?.room.isPublic) [title, closeLabel] = [t("Senders"), t("Close senders")];
+    if (kind === "search" && this.search?.showsMentions) [title, closeLabel] = [t("Mentions"), t("Close mentions")];
+    const close = iconButton("close", closeLabel, () => this.close());
+    if (kind !== "search") this.search?.hide();
+    if (kind !== "pins") this.pins = undefined;
+    this.kind = this.element.dataset.panel = kind;
+    this.element.ariaLabel = title;
+    this.yieldTo(this.#yields);
+    fill(
+      this.element,
+      make("div", "chat-header", make("h2", "grow", title), close),
+      kind && make("div", "chat-panel-content", (kind === "search" ? this.search : (this.pins ?? this.members))?.element),
+    );
+    if (moveFocus) (kind ? close : this.#membersButton).focus();
+    this.#host.changed();
+  }
+
+  render() {
+    if (this.#open) this.#renderTools(this.#open.room, this.#open.timeline.paused);
+    if (this.kind === "members") this.members?.render();
+    this.pins?.render();
+    this.search?.render();
+  }
+
+  /** @param {Room} room @param {boolean} paused */
+  #renderTools(room, paused) {
+    const { info, isDirect } = room,
+      isPublic = room.isPublic && this.#state.publicStream;
+    const look = JSON.stringify([room.key, !info, isPublic, paused]);
+    if (look === this.#toolsLook) return;
+    this.#toolsLook = look;
+    fill(this.#pause, icon(paused ? "down" : "pause"), make("span", "pause-label", paused ? t("Resume") : t("Pause")));
+    this.#pause.hidden = !isPublic;
+    this.#membersButton.hidden = isDirect || !(info || isPublic);
+    this.#searchForm.hidden = room.isPublic && !isPublic;
+    this.#searchField.placeholder = isPublic ? t("Filter") : t("Search");
+    this.#searchField.ariaLabel = isPublic ? t("Filter recent messages") : t("Search messages");
+  }
+}
