@@ -208,6 +208,7 @@ ARGUMENTS: dict[str, Callable[[Objects], dict[str, Any]]] = {
     **dict.fromkeys(["getAvatar", "removeAvatar"], lambda o: o.of_user("PUT", "avatar", png())),
     **dict.fromkeys(["getLogo", "removeLogo"], lambda o: o.once("PUT", "/v1/logo", png())),
     **dict.fromkeys(["testPush", "unsubscribeFromPush"], lambda o: o.once("PUT", "/v1/push", o.subscription, "user's session")),
+    "updateThread": lambda o: {"to": o.group["name"], "thread": o.message["id"]},
     "subscribeToPush": lambda o: o.subscription,
     "createIdentity": lambda o: {"login": o.unused_name()},
     "signIn": lambda o: {"login": o.user.login, "password": o.user.password},

@@ -72,7 +72,8 @@ def held(site):
     group = site.add_group(user, friend)
     app = site.add_app(groups=[group["name"]])
     message = post(site, friend, f"to={group['name']}", "to the group")
-    post(site, friend, f"with={user.login}", "in private")
+    direct = post(site, friend, f"with={user.login}", "in private")
+    post(site, friend, f"with={user.login}&thread={direct}", "a reply")
     for path in f"/v1/activities/log.rooms/{message}/reactions/%F0%9F%91%8D", f"/v1/blocks/{friend.uuid}":
         assert site.request("PUT", path, user=user.basic).status == 204
     assert site.request("PUT", "/v1/notify/email", {"enabled": False}, user=user.basic).status == 204
@@ -350,6 +351,7 @@ HOLDINGS = {
     "User rooms": probe_user_rooms,
     "Reactions": probe_reactions,
     "Blocks": probe_blocks,
+    "Followed threads": lambda site, held: kept_if(read_as_owner(site, held, "/v1/threads")["threads"]),
     "E-mail opt-out": lambda site, held: kept_if(not read_as_owner(site, held, "/v1/notify/email")["enabled"]),
     "Avatar": probe_avatar,
     "Files": probe_files,

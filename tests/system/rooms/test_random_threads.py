@@ -1,12 +1,14 @@
 """Threads amid random edits, deletions, expiry, blocking, late joiners and reconnects, as a client of the API sees them."""
 
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness.chat_page import Team
 from herald_harness.dice import new_dice
+from herald_harness.follow_story import FollowStory
 from herald_harness.http import basic
-from herald_harness.thread_story import DIRECT, GROUP, ThreadStory, entry
+from herald_harness.thread_story import DIRECT, GROUP, USERS, ThreadStory, entry
 from herald_harness.websocket import WebSocket
 
 READERS = [("ann", GROUP), ("mara", GROUP), ("ann", DIRECT)]
@@ -123,3 +125,115 @@ def test_messages_stay_reachable_counts_clear_and_events_agree_with_history(star
             read_to_the_end(story, page)
             page.open()
     assert seen["from_events"] and seen["folded"] and seen["without_root"] and story.outcomes["POST", 404], (seen, story.outcomes)
+
+
+# --- followed threads ---
+
+def list_threads(story, login):
+    return story.team.request(login, "GET", "/v1/threads")["threads"]
+
+
+class Device:
+    """Keeps the unread counts of a user's threads from events. It loads the list only where the manual tells clients to."""
+
+    def __init__(self, story, login):
+        self.story, self.login, self.socket, self.counts = story, login, None, {}
+
+    def close(self):
+        if self.socket:
+            self.socket.close()
+        self.socket = None
+
+    def load(self):
+        self.counts = {one["thread"]: one["unread"] for one in list_threads(self.story, self.login)}
+
+    def catch_up(self, last):
+        """Applies the events up to that of the thread `last`. Returns whether the events alone were enough."""
+        team, is_stale = self.story.team, not self.socket
+        while self.socket:
+            event = self.socket.line()
+            is_stale |= bool(event.keys() & {"read", "gone", "missed", "changed"})
+            if isinstance(state := event.get("thread"), dict):
+                if state["thread"] == last:
+                    break
+                self.counts[state["thread"]] = state["unread"]
+        if not self.socket:
+            self.socket = WebSocket(team.server, "?rooms=all&events=threads", Authorization=basic(team[self.login].user)).begun()
+        if is_stale:
+            self.load()
+        return not is_stale
+
+
+def check_devices(story, devices):
+    last, seen = story.team.post("root", "General", "All earlier events have arrived.")["id"], Counter()
+    for login in USERS:
+        story.team.request(login, "PUT", f"/v1/threads?to=@general&thread={last}", {"following": False})
+    for device in devices:
+        from_events = device.catch_up(last)
+        expected = {thread: len(unread) for thread, unread in story.followed(device.login).items() if unread}
+        assert {thread: count for thread, count in device.counts.items() if count} == expected
+        seen["from_events"] += from_events and bool(expected)
+    return seen
+
+
+def check_list(story, login):
+    listed, expected = list_threads(story, login), story.followed(login)
+    readable = {one.id: one for room in story.rooms(login) for one in story.readable(login, room)}
+    assert sorted(one["thread"] for one in listed) == sorted(expected)
+    for one in listed:
+        unread, replies = expected[one["thread"]], [id for id in readable if readable[id].thread == one["thread"]]
+        assert (one["unread"], one["reply"]["id"]) == (len(unread), unread[0] if unread else replies[-1])
+        assert one["replies"] == {"count": len(replies), "last": replies[-1]}
+        assert bool(one["root"]) == (one["thread"] in readable)
+    return Counter(without_root=sum(not one["root"] for one in listed))
+
+
+def check_timeline(story, login, room):
+    """The timeline leads to every reply whose root is readable. The search finds those that nothing else leads to."""
+    readable, query = story.readable(login, room), story.query(login, room)
+    timeline = story.team.request(login, "GET", f"/v1/messages?{query}&replies=false&after=0&limit=1000")["messages"]
+    shown = [one for one in readable if not one.thread or one.id in story.in_room]
+    assert [one["id"] for one in timeline if "deleted" not in one] == [one.id for one in shown]
+    marker = story.team.request(login, "GET", f"/v1/read?{query}&replies=false")["rooms"][0]
+    assert marker["unread"] == sum(one.id > marker["read"] and one.author != login for one in shown)
+    reached = {one.id for one in shown}
+    for root in (one["id"] for one in timeline if "replies" in one):
+        reached |= story.fetch(login, room, f"thread={root}").keys()
+    assert not [one for one in readable if one.id not in reached and one.thread in reached]
+    assert reached <= story.fetch(login, room, "q=text").keys() == {one.id for one in readable}
+    return Counter(placeholders=sum("deleted" in one for one in timeline))
+
+
+def open_everything(story, login):
+    """Sends the markers together, because the server stores them only once a second."""
+    markers, rooms = [], "/v1/read?replies=false"
+    for one in list_threads(story, login):
+        room = one.get("to", DIRECT)
+        if one["unread"]:
+            story.markers[login, one["thread"]] = read = max(story.fetch(login, room, f"thread={one['thread']}"))
+            markers.append((f"/v1/threads?{story.query(login, room)}&thread={one['thread']}", {"read": read}))
+    for one in story.team.request(login, "GET", rooms)["rooms"]:
+        markers.append((f"{rooms}&" + (f"to={one['group']}" if "to" in one else f"with={one['peer']}"), {"id": one["last"]}))
+    with ThreadPoolExecutor(len(markers)) as pool:
+        list(pool.map(lambda marker: story.team.request(login, "PUT", *marker), markers))
+    assert not any(one["unread"] for one in list_threads(story, login) + story.team.request(login, "GET", rooms)["rooms"])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", range(1, 5))
+def test_followers_count_exactly_the_replies_that_they_can_read_on_every_device(start, seed):
+    devices, seen = [], Counter()
+    story = FollowStory(Team.restartable(start), new_dice(seed), lambda: devices[0].close())
+    devices += [start.keep(Device(story, login)) for login in ("ann", "ann", "mara")]
+    for day in range(6):
+        for step in story.round():
+            for device in devices if step == "next_day" else []:
+                device.close()
+            if step in ("expire", "absent") or story.dice.random() < 0.4:
+                seen += check_devices(story, devices)
+                for login in USERS:
+                    seen += check_list(story, login)
+        for reader in READERS:
+            seen += check_timeline(story, *reader)
+        open_everything(story, USERS[day % 3])
+    assert seen["from_events"] and seen["without_root"] and seen["placeholders"], seen

@@ -43,7 +43,7 @@ pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
                      "erasure", "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins", "leavers",
-                     "notifications", "threads", "merged_sign_outs", "complete_logouts"]
+                     "notifications", "threads", "merged_sign_outs", "complete_logouts", "following"]
 EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
 
 
@@ -118,6 +118,12 @@ def write_messages(site):
         as_user(site, reader, "POST", f"/v1/activities?{own}", {"text": "purged"})
     as_user(site, reader, "PUT", f"/v1/read?{own}", {"id": edited["id"]})
     site.manage("DELETE", f"/v1/messages?by={reader.uuid}")
+
+
+def write_thread(site):
+    user, path = site.add_user(), "/v1/activities?to=@general"
+    root = as_user(site, user, "POST", path, {"text": "root"})["id"]
+    as_user(site, user, "POST", f"{path}&thread={root}", {"text": "reply"})
 
 
 def write_expiry(site):
@@ -462,6 +468,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     for user, room in suspended:  # A suspension that ended while an old node was present keeps its effect.
         suspend(site, user)
         assert count_messages(site, user, room) == 0
+    write_thread(site)
     assert count_messages(site, *write_suspension(site)) == 1
     restart(cluster, 0)
 

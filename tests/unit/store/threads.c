@@ -91,7 +91,7 @@ static void a_series_of_counts_skips_the_messages_between_roots(void **state) {
         assert_int_equal(counter.count, i % 10 == 0);
     }
     assert_int_equal(
-        sqlite3_stmt_status(store->statements[STATEMENT_THREAD_COUNT], SQLITE_STMTSTATUS_RUN, false), 8);
+        sqlite3_stmt_status(store->statements[STATEMENT_THREAD_NEWEST], SQLITE_STMTSTATUS_RUN, false), 8);
 }
 
 static void a_database_failure_is_reported(void **state) {
