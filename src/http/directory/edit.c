@@ -6,6 +6,7 @@
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/signin/credentials.h"
 #include "store/signin/logouts.h"
 #include "wire/value.h"
 
@@ -150,6 +151,7 @@ enum step_result edit_settle(struct call *call) {
     bool lags = found == 0 || (change->expects && change->expected > account.version);
     if (lags && edit->proposal.done == NULL && steps_catch_up(call)) return STEP_WAITING;
     if (found == 0) return STEP_DONE;
+    if (account.verified && !permit_self_service(call)) return STEP_OVER; // The verification may be new.
     if (!change->expects) {
         change->expects = edit->pinned = true;
         change->expected = account.version;

@@ -526,6 +526,8 @@ bool permit_self_service(struct call *call) {
     const struct http_settings *settings =
         change->kind == CHANGE_AVATAR_PUT ? &call->worker->configured : &call->worker->settings;
     if (settings->self_service == SELF_SERVICE_ALL) return signup_permit_rename(call);
+    if (call->worker->configured.self_service == SELF_SERVICE_ALL && signup_corrects_address(call))
+        return signup_permit_address(call);
     // Users who remove their password lock themselves out, so that is treated like deleting the account.
     bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
     bool edits_profile =

@@ -26,6 +26,11 @@ void signup_respond_account(struct call *call);
 // Keeps the user of an account from a link from taking a login such as "admin" later. Returns false after it has sent an
 // error response.
 bool signup_permit_rename(struct call *call);
+// Returns whether the change sets only the address of an account from a link, which has no verified address yet.
+bool signup_corrects_address(const struct call *call);
+// Counts that address against the limits for the e-mails of sign-ups, because its user can then have it mailed. Returns
+// false after it has sent an error response.
+bool signup_permit_address(struct call *call);
 const char *signup_state_name(enum signup_state state);
 // Writes the field `groups` with the groups that still exist.
 void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_groups *groups);

@@ -18,6 +18,8 @@
     "support sysadmin system webmaster"
 #define LOGIN_IS_PRIVILEGED TRANSLATABLE("only admins can assign this login; choose another login")
 
+#define ADDRESS_RETRY_MS (15 * 60 * 1000) // By then, both limits of mail_limits_signup allow another e-mail.
+
 static const struct {
     const char *name, *refusal;
 } states[] = {
@@ -260,7 +262,7 @@ const struct step create_identity_steps[] = {
     STEP_GOTO(prepared_write_steps),
 };
 
-// --- renaming ----------------------------------------------------------------------------------------------
+// --- later changes -----------------------------------------------------------------------------------------
 
 bool signup_permit_rename(struct call *call) {
     const struct change *change = &call->edit->proposal.change;
@@ -275,4 +277,26 @@ bool signup_permit_rename(struct call *call) {
         uuid_equal(&owner.uuid, &change->uuid))
         return true;
     return call_refuse(call, PROBLEM_FIELD, LOGIN_IS_PRIVILEGED, "login");
+}
+
+bool signup_corrects_address(const struct call *call) {
+    const struct change *change = &call->edit->proposal.change;
+    struct store *store = worker_store(call->worker);
+    struct account account;
+    enum creator creator;
+    // With keeps_verified, edit_settle repeats the check for the version that the change replaces.
+    return change->kind == CHANGE_MODIFY && change->sets == CHANGE_SETS_EMAIL && call->edit->keeps_verified &&
+           store_creator(store, &change->uuid, &creator, NULL) == 1 && creator == CREATOR_LINK &&
+           store_find_uuid(store, &change->uuid, &account, NULL, NULL) == 1 && !account.verified;
+}
+
+bool signup_permit_address(struct call *call) {
+    const struct http_worker *worker = call->worker;
+    if (call->edit->proposal.change.email.text[0] == '\0' || !mailer_is_enabled(worker->server->mailer) ||
+        mail_limits_signup(worker->server->mail_limits, &call->conn->from, worker->settings.resets_per_client,
+                           clock_monotonic_ms()))
+        return true;
+    return call_refuse_wait(call, PROBLEM_WAIT,
+                            TRANSLATABLE("too many new e-mail addresses; try again later, or ask an admin"),
+                            ADDRESS_RETRY_MS);
 }

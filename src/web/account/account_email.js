@@ -12,6 +12,11 @@ const MISSED = "/v1/notify/email";
 /** @param {Herald} herald */
 const ownPath = (herald) => `/v1/identities/${herald.me?.uuid}`;
 
+// A user who joined through a link can set an address until it is verified. The option `self_service` turns that off together
+// with the feature `own_avatar`.
+/** @param {SessionClient} herald */
+const mayCorrectAddress = async (herald) => /** @type {Me | null} */ (herald.me)?.from_signup && herald.supports("own_avatar");
+
 /** @param {Herald} herald */
 async function sendVerification(herald) {
   const { to } = await herald.request("POST", `${ownPath(herald)}/verifications`);
@@ -84,7 +89,7 @@ async function missedMessages(herald, email, verified) {
 export async function emailAddress(state) {
   const { herald, about } = state.page;
   const { email = "", email_verified: verified, admin } = await herald.request("GET", ownPath(herald));
-  const editable = await mayEditProfile(herald);
+  const editable = (await mayEditProfile(herald)) || (!verified && (await mayCorrectAddress(herald)));
   const uses =
     about.mail && !admin
       ? t("A verified address works for signing in, for applications and for resetting your password.")

@@ -7,7 +7,7 @@ import { perhaps } from "./server_status.js";
 import { writeText } from "./settings.js";
 
 export const PRIVATE_MEANS =
-  "Only admins add or invite users. Visitors see nothing but the sign-in page. Users cannot change their own name or e-mail address.";
+  "Only admins add or invite users. Visitors see nothing but the sign-in page. Users cannot change their own name or e-mail address, except for an unverified address after a sign-up.";
 export const OPEN_MEANS =
   "Unless the server’s options forbid it, anyone who can reach the server can create an account, list all users and send them messages.";
 const PAST_EXPOSED =

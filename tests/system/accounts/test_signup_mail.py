@@ -266,3 +266,37 @@ def test_a_cluster_with_a_released_node_sends_one_summary_also_after_its_sender_
     for _ in range(3):
         expect_summaries(smtp, admin, [1], quiet=7)
     assert len(smtp.sent_to(ann["email"])) == 1
+
+
+def edit_own(site, user, **fields):
+    return site.request("PATCH", f"/v1/identities/{user['uuid']}", fields, user=(user["login"], PASSWORD))
+
+
+def test_a_private_site_lets_a_user_from_a_link_set_the_address_until_it_is_verified(site, smtp):
+    visitor = site.request("POST", "/v1/identities", {"login": "visitor", "password": PASSWORD}).json
+    site.manage("PUT", "/v1/settings/herald.private", b"on")
+    added = site.manage("POST", "/v1/identities", {"login": "added", "password": PASSWORD})
+    link = Link(site, uses=2)
+    nina, paul = join(link), link.use().json
+    own, mistyped = {"user": (nina["login"], PASSWORD)}, smtp.wait(nina["email"])
+    assert [edit_own(site, user, email="nina@example.org").status for user in (visitor, added, nina, paul)] == [403, 403, 200, 200]
+    assert edit_own(site, nina, email="no address").status == 422
+    assert edit_own(site, nina | {"uuid": paul["uuid"]}, email="other@example.org").status == 403
+    for more in {"name": "Boss"}, {"login": "boss"}, {"email_verified": True}, {"password": None}, {"expires_at": None}:
+        assert edit_own(site, nina, email="other@example.org", **more).status == 403, more
+
+    assert site.request("POST", "/v1/verifications", {"link": mistyped.token}, **own).status == 422
+    assert site.request("POST", f"/v1/identities/{nina['uuid']}/verifications", **own).status == 202
+    assert site.request("POST", "/v1/verifications", {"link": smtp.wait("nina@example.org").token}, **own).status == 200
+    assert [edit_own(site, nina, email=email).status for email in ("other@example.org", None)] == [403, 403]
+
+
+def test_the_option_self_service_also_fixes_the_address_of_a_sign_up(start):
+    site = Provider(start(self_service="password"))
+    assert edit_own(site, Link(site).use().json, email="nina@example.org").status == 403
+
+
+def test_corrected_addresses_share_the_limit_for_the_e_mails_of_sign_ups(start, smtp):
+    site = Provider(start(private="yes", registers_per_minute=2, **smtp.options()))
+    nina = join(Link(site))
+    assert [edit_own(site, nina, email=email).status for email in ("a@example.org", "b@example.org", None)] == [200, 429, 200]

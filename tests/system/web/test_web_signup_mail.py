@@ -213,3 +213,20 @@ def test_refusals_are_translated_and_a_taken_username_leads_to_the_sign_in(site,
     assert field(page, "login")["value"] == "ann"
     page.submit(password=user.password)
     page.window.find(".composer textarea")
+
+
+def test_a_member_corrects_a_mistyped_address_until_it_is_verified(site, page):
+    visit(page, new_link(site))
+    page.submit(login="ann", email="nan@example.org", password=PASSWORD)
+    in_group(page)
+    page.press("Close")
+    page.window.go(f"{site.issuer}/#account")
+    shows(page, "Change address…", "address-unverified")
+    page.press("Change address…")
+    page.window.click("dialog [name=email]")
+    page.window.keys("Control+a", EMAIL, "Enter")
+    page.window.go(site.smtp.wait(EMAIL).link)
+    page.press("Continue")
+    page.window.go(f"{site.issuer}/#account")
+    shows(page, "On this server, only an admin can change your address.")
+    assert page.translate("Change address…") not in page.window.text()
