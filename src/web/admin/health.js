@@ -132,7 +132,10 @@ export const open = (root, { herald, about }) => {
         if (differs(first, count))
           fill(first, count ? `${count} ${count === 1 ? "problem needs" : "problems need"} attention.` : "No problems detected.");
         if (differs(problems, listed))
-          fill(problems, ...listed.map((one) => problemItem(one, make("span", "soft small", `Since ${moment(one.since)}`))));
+          fill(
+            problems,
+            ...listed.map((one) => problemItem(one, true, make("span", "soft small", `Since ${moment(one.since)}`))),
+          );
         problems.hidden = listed.length === 0;
         if (differs(backups, backup ?? null)) fill(backups, ...backupFacts(backup));
         const { cores, numbers, steps: more } = await herald.request("GET", `/v1/load?since=${steps[steps.length - 1]?.at || 0}`);

@@ -1,13 +1,38 @@
 // The server's list of problems (GET /v1/status), as a banner above every page of an admin. The Health page shows the same list.
-// The banner also leads to an unfinished setup guide and to waiting sign-up requests.
+// The banner also leads to waiting sign-up requests, an unfinished setup guide and the first invitation. herald.css shows only
+// the first entry that applies to the current page.
 import { byId, day, fill, hour, make, name } from "../dom.js";
 import { Herald, Refused } from "../herald.js";
 
 // The words in this setting record the progress of the setup guide, so that every device offers an unfinished guide.
 export const SETUP = "herald.setup";
 export const FINISHED = "finished";
-// The problems that an admin can repair on the Settings page.
-const IN_SETTINGS = ["open", "history", "eviction", "file_space"];
+const INVITATION = { name: "invitation", summary: "You are the only user so far." };
+const SETTINGS = ["#settings", "Go to Settings"];
+const WEBHOOKS = ["#webhooks", "Go to Webhooks"];
+// What an admin can do here instead of running a command: the command in the server's remedy, the advice, and its link.
+const REMEDIES = [
+  ["admin private on", "Make the server private, unless it is meant to be public.", ...SETTINGS],
+  ["settings set herald.history.size", "Raise the size limit, or set an age limit.", ...SETTINGS],
+  ["settings set herald.files.size 0", "Free or add space on that disk, delete files, or turn uploads off.", ...SETTINGS],
+  ["settings set herald.files.size", "Delete files, raise their size limit, or set an age limit.", ...SETTINGS],
+  ["user modify ADMIN --email", "Add your e-mail address, and verify it.", "#account", "Go to Account settings"],
+  ["mail test", "Check the mail server and the option smtp, and then send a test e-mail.", "#health", "Go to Health"],
+  [
+    "cluster remove NODE",
+    "Start the node. If it is lost for good, add its replacement before you remove it.",
+    "#servers",
+    "Go to Servers",
+  ],
+  ["room join", "Check the webhook’s URL. Then delete it, or join its room and resume it.", ...WEBHOOKS],
+  ["webhook resume", "Check the webhook’s URL and its receiver, and resume the webhook if it is paused.", ...WEBHOOKS],
+  [
+    "app modify NAME --backchannel-logout",
+    "Check the application, its log and its logout URL. Users may still be signed in there.",
+    "#apps",
+    "Go to Applications",
+  ],
+];
 
 /** @param {string | number} time */
 export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time))}`;
@@ -17,8 +42,15 @@ export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time)
 export const sentence = (text) =>
   text.replace(/^(?!herald)[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()).replace(/[^.!?]$/, "$&.");
 
-/** @param {ListedProblem} problem @param {Content} more Follows the text. */
-export const problemItem = ({ name: id, severity, summary, cause, remedy, node }, ...more) =>
+// The Health page keeps the server's own words, which also name the commands.
+/** @param {string} remedy @param {boolean} inFull @returns {Content} */
+function advice(remedy, inFull) {
+  const [, text, href, label] = REMEDIES.find(([command]) => remedy.includes(`herald ${command}`)) ?? [];
+  return [inFull || !text ? sentence(remedy) : text, " ", href && !(inFull && href === "#health") && make("a", { href }, label)];
+}
+
+/** @param {ListedProblem} problem @param {boolean} inFull @param {Content} more Follows the text. */
+export const problemItem = ({ name: id, severity, summary, cause, remedy, node }, inFull, ...more) =>
   make(
     "li",
     { className: severity === "notice" ? "problem notice" : "problem", "data-problem": id },
@@ -33,13 +65,7 @@ export const problemItem = ({ name: id, severity, summary, cause, remedy, node }
         make("span", "problem-details", sentence(cause)),
         make("a", { className: "problem-link", href: "#health" }, "Details"),
       ),
-      make(
-        "p",
-        "problem-details",
-        sentence(remedy),
-        " ",
-        IN_SETTINGS.includes(id) && make("a", { href: "#settings" }, "Go to Settings"),
-      ),
+      make("p", "problem-details", ...advice(remedy, inFull)),
     ),
     ...more,
   );
@@ -63,6 +89,8 @@ export class Banner {
   #inSetup;
   /** @type {boolean | undefined} Whether the server had no added users when the page was opened. */
   #wasNew;
+  /** @type {boolean | undefined} Whether the admin has the only account. */
+  #isAlone;
   // The number of sign-up requests that await approval. The session reports it, and every tenth refresh reads it again.
   #requests;
   #refreshes = 0;
@@ -90,6 +118,7 @@ export class Banner {
     await Promise.allSettled([
       this.#loadProblems(),
       (withReminders || this.#inSetup !== false) && this.#loadSetup(),
+      this.#isAlone !== false && !this.#dismissed.includes(INVITATION.name) && this.#loadUsers(),
       (withReminders || ++this.#refreshes % 10 === 0) && this.#loadRequests(),
     ]);
     this.#draw();
@@ -101,6 +130,11 @@ export class Banner {
     ).signup_requests;
   }
 
+  async #loadUsers() {
+    const { identities } = await this.#client.request("GET", "/v1/identities?limit=2");
+    this.#isAlone = identities.length === 1;
+  }
+
   async #loadProblems() {
     /** @type {ServerStatus | null} A node of an earlier release has no list. */
     const status = await this.#client.request("GET", "/v1/status").catch((why) => {
@@ -110,7 +144,7 @@ export class Banner {
     this.#problems = status?.problems ?? [];
     // If the server becomes open again, that is news.
     if (status?.private && this.#problems.every(({ severity }) => severity !== "notice"))
-      localStorage.removeItem(this.#dismissedKey);
+      this.#dismissed = this.#dismissed.filter((id) => id === INVITATION.name);
   }
 
   // A new server needs the guide even if nobody has started it, as when `herald admin add` has promoted the first admin.
@@ -130,10 +164,15 @@ export class Banner {
     return localStorage.getItem(this.#dismissedKey)?.split(" ") ?? [];
   }
 
-  /** @param {ListedProblem} notice */
+  set #dismissed(ids) {
+    if (ids.length > 0) localStorage.setItem(this.#dismissedKey, ids.join(" "));
+    else localStorage.removeItem(this.#dismissedKey);
+  }
+
+  /** @param {{name: string, summary: string}} notice */
   #dismissButton({ name: id, summary }) {
     const onclick = () => {
-      localStorage.setItem(this.#dismissedKey, [...this.#dismissed, id].join(" "));
+      this.#dismissed = [...this.#dismissed, id];
       this.#draw();
       /** @type {HTMLElement | null} */ (byId("tabs").querySelector("[aria-current]"))?.focus();
     };
@@ -142,16 +181,34 @@ export class Banner {
 
   #draw() {
     const shown = this.#problems.filter(({ severity, name: id }) => severity !== "notice" || !this.#dismissed.includes(id));
-    if (!differs(this.#list, [shown, this.#inSetup, this.#requests])) return;
+    const invites = this.#isAlone && !this.#dismissed.includes(INVITATION.name);
+    if (!differs(this.#list, [shown, this.#inSetup, this.#requests, invites])) return;
+    const isUrgent = (/** @type {ListedProblem} */ one) => one.severity !== "notice" || one.name === "open";
+    const item = (/** @type {ListedProblem} */ one) =>
+      problemItem(
+        one,
+        false,
+        shown.length > 1 && make("a", { className: "problem-details", href: "#health" }, `${shown.length - 1} more in Health`),
+        one.severity === "notice" && this.#dismissButton(one),
+      );
+    const invitation = invites && make("a", { href: "#signups?new" }, "Invite people");
     const hadFocus = this.#list.contains(document.activeElement),
       summaries = shown.map(({ summary }) => sentence(summary)).join(" ");
     fill(
       this.#list,
-      ...shown.map((one) => problemItem(one, one.severity === "notice" && this.#dismissButton(one))),
+      ...shown.filter(isUrgent).map(item),
       this.#requests &&
         make("li", "reminder", make("a", { href: "#signups?requests" }, `Waiting sign-up requests: ${this.#requests}`)),
-      this.#inSetup &&
-        make("li", "reminder", "The setup is not finished. ", make("a", { href: "#setup?start" }, "Continue the setup")),
+      this.#inSetup
+        ? make(
+            "li",
+            "reminder",
+            "The setup is not finished. ",
+            make("a", { href: "#setup?start" }, "Continue the setup"),
+            invitation,
+          )
+        : invitation && make("li", "invitation", INVITATION.summary, invitation, this.#dismissButton(INVITATION)),
+      ...shown.filter((one) => !isUrgent(one)).map(item),
     );
     this.#element.hidden = !this.#list.firstChild;
     if (differs(this.#announcer, summaries)) this.#announcer.textContent = summaries;

@@ -4,10 +4,11 @@ from contextlib import closing
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import fits, look
+from herald_harness.admin_page import ask, check_screen, fits, look, sign_in, with_admin
 from herald_harness.backlog import add_backlog, stall_removal
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
+from herald_harness.mail_server import MailServer
 
 LIMIT = "/v1/settings/herald.history.size"
 REQUESTED = "performance.getEntriesByType('resource').some(({ name }) => new RegExp(a[0]).test(name))"
@@ -36,9 +37,9 @@ def test_a_problem_appears_on_every_page_of_an_admin_and_clears(driver, start):
             team.post("bob", "7b", "tide " * 600)
         root.find("#banner [data-problem=history]")
         listed = problem(team, "history")
-        for text in (listed["cause"], listed["remedy"]):
-            root.reads(text[1:])
-        assert "Dismiss" not in root.text()
+        root.reads(listed["cause"][1:])
+        root.reads("Raise the size limit, or set an age limit.")
+        assert "Dismiss" not in root.text() and "herald settings" not in root.text()
         look(root, "banner")
         root.look(360, 640)
         look(root, "banner-360")
@@ -105,6 +106,46 @@ def test_a_notice_stays_dismissed_until_the_server_is_opened_again(driver, start
         root.press("Make open…")
         root.press("Open the server")
         root.find("#banner [data-problem=open]")
+
+
+def only_banner(window, text):
+    window.wait("""(([first, second]) => first?.innerText.includes(a[0]) && !second && !/herald [a-z]/.test(first.innerText))(
+        [...document.querySelectorAll('#banner li, .notification-offer')].filter((one) => one.checkVisibility()))""", text)
+
+
+@pytest.mark.long
+def test_a_new_admin_gets_one_banner_at_a_time_without_commands(driver, start, tmp_path):
+    server = with_admin(start(**start.keep(MailServer(tmp_path)).options()))
+    with closing(driver.open(f"http://127.0.0.1:{server.http_port}/", notifications=True)) as window:
+        sign_in(window)
+        window.wait("document.querySelector('[data-problem=recipients]')")
+        only_banner(window, "Continue the setup")
+        only_banner(window, "Invite people")
+        check_screen(window, "banner-setup")
+        ask(server, "PUT", "/v1/settings/herald.setup", b"finished")
+        only_banner(window, "You are the only user")
+        check_screen(window, "banner-invitation")
+        window.press("Invite people")
+        window.wait("location.hash.startsWith('#signups') && document.querySelector('[name=uses]')")
+        ask(server, "POST", "/v1/identities", {"login": "ann"})
+        window.go(f"http://127.0.0.1:{server.http_port}/")
+        only_banner(window, "Go to Account settings")
+        check_screen(window, "banner-recipients")
+        window.press("Dismiss")
+        only_banner(window, "Get notified")
+
+
+@pytest.mark.long
+def test_the_invitation_stays_dismissed(driver, start):
+    server = with_admin(start())
+    ask(server, "PUT", "/v1/settings/herald.setup", b"finished")
+    ask(server, "PUT", "/v1/settings/herald.private", b"on")
+    with closing(driver.open(f"http://127.0.0.1:{server.http_port}/")) as window:
+        sign_in(window)
+        window.press("Dismiss")
+        window.reload()
+        window.wait("document.querySelector('#banner[hidden] ul').dataset.told")
+        assert window.run("return Object.values(localStorage).includes('invitation')")
 
 
 @pytest.mark.long
