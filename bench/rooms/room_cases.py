@@ -10,6 +10,8 @@ SYSTEMS = (HERALD, EARLIER, ALWAYS, DEFAULT)
 SMALL, LARGE = "small", "large"                 # the variants of the history case
 FLOODED = "flooded"                             # the second variant of the account cases
 NO_THREADS, TYPICAL, LONG = "none", "typical", "long"   # the variants of the case with threads
+FEW, MANY = "few", "many"                       # the variants of the list of threads, and the logins of their users
+FOLLOWED = {FEW: 100, MANY: 20_000}
 THREAD_MESSAGES = 400_000
 SUBSCRIBERS = 10                                # in each room
 
@@ -17,7 +19,7 @@ SUBSCRIBERS = 10                                # in each room
 @dataclasses.dataclass(frozen=True)
 class Case:
     name: str
-    kind: str                           # stored, history, threads or accounts
+    kind: str                           # stored, history, threads, following or accounts
     title: str
     target: float                       # the highest acceptable ratio
     systems: tuple[str, ...] = (HERALD,)
@@ -43,6 +45,7 @@ CASES = [
          publishers=1000, quick=False, usual=False),
     Case("history", "history", "History", 1.5, variants=(SMALL, LARGE)),
     Case("threads", "threads", "Threads", 2, variants=(NO_THREADS, TYPICAL, LONG)),
+    Case("following", "following", "Followed threads", 2, variants=(FEW, MANY)),
     Case("accounts-1", "accounts", "One node", 3, variants=(PLAIN, FLOODED), window=16),
     Case("accounts-3", "accounts", "Three nodes", 3, variants=(PLAIN, FLOODED), nodes=3, window=16, quick=False),
 ]

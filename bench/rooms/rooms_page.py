@@ -5,13 +5,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from identity.identity_page import P99, RATE, RSS, disk
-from rooms.room_cases import ALWAYS, CASES, DEFAULT, FLOODED, LARGE, LONG, NO_THREADS, SMALL, THREAD_MESSAGES, TYPICAL, Case
+from rooms.room_cases import (ALWAYS, CASES, DEFAULT, FEW, FLOODED, FOLLOWED, LARGE, LONG, MANY, NO_THREADS, SMALL,
+                              THREAD_MESSAGES, TYPICAL, Case)
 from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
 from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts, with_range
 
 CPU, MESSAGES = ("message_cpu_us",), ("published_per_second",)
-PAGE, UNREAD = ("page_ms",), ("unread_ms",)
+PAGE, UNREAD, LIST = ("page_ms",), ("unread_ms",), ("list_us",)
 STORING = {HERALD: "Herald", ALWAYS: "JetStream, sync always", DEFAULT: "JetStream, default sync"}
 THREAD_PAGES = {NO_THREADS: "50 messages without replies", TYPICAL: "50 threads of 1 to 14 replies",
                 LONG: "50 threads of 100 or more replies"}
@@ -41,9 +42,13 @@ positions, and unread counts that all reach the limit of 100. The times are medi
 
 THREADS = f"""\
 Twelve rooms, four for each row, hold {THREAD_MESSAGES:,} interleaved messages. In the second row, 78% are replies.
-A client requests pages with `fold`, as the web UI does, and checks every count of replies. The newest page stays in SQLite's
+A client requests pages with `replies=false`, as the web UI does, and checks every count of replies. The newest page stays in SQLite's
 cache. The rows alternate, and show the server's CPU time. `--cases threads` runs only this part.
-Long threads cost more, because the server steps over every folded reply."""
+Long threads cost more, because the server counts up to 100 replies for each."""
+
+FOLLOWING = """\
+In the same database, two users request the first page of `/v1/threads`. Both get the same 100 threads, of which ten are unread.
+`--cases following` runs only this part."""
 
 ACCOUNTS = """\
 100 connections create accounts without passwords. In the flood, 100 publishers each keep 16 stored messages in flight. The
@@ -105,6 +110,17 @@ def threads_table(figures: Figures) -> list[str]:
                           [[title, *cells(variant)] for variant, title in THREAD_PAGES.items() if figures.has("threads")])
 
 
+def list_ratio(figures: Figures, case: Case) -> float | None:
+    return paired_ratio(figures, case, LIST, (MANY, HERALD), (FEW, HERALD))
+
+
+def following_table(figures: Figures) -> list[str]:
+    return optional_table(
+        ["", *(f"following {count:,}" for count in FOLLOWED.values()), "ratio"],
+        [["CPU, µs", *(cell(figures, case.name, HERALD, LIST, variant=variant) for variant in FOLLOWED),
+          times(list_ratio(figures, case))] for case in measured(figures, "following")])
+
+
 def accounts_table(figures: Figures) -> list[str]:
     return optional_table(
         ["", "accounts/s", "p99, ms", "p99 ratio", "messages/s of the flood"],
@@ -126,6 +142,8 @@ def target_rows(figures: Figures) -> Iterator[list[str]]:
         for position, path in POSITIONS.items():
             yield judged(f"50 threads, {position} page: CPU, × 50 messages without replies",
                          paired_ratio(figures, case, path, (TYPICAL, HERALD), (NO_THREADS, HERALD)), case.target)
+    for case in measured(figures, "following"):
+        yield judged(f"List of {FOLLOWED[MANY]:,} threads: CPU, × {FOLLOWED[FEW]} threads", list_ratio(figures, case), case.target)
     for case in measured(figures, "accounts"):
         yield judged(f"{case.title}: p99 of account changes in a flood, × alone", flood_ratio(figures, case), case.target)
 
@@ -141,5 +159,6 @@ def page(results: dict[str, Any]) -> str:
         *section("Stored messages", stored_table(figures), STORED.format(seconds=results["seconds"])),
         *section("History and unread counts", history_table(figures), HISTORY),
         *section("Threads", threads_table(figures), THREADS),
+        *section("Followed threads", following_table(figures), FOLLOWING),
         *section("Account changes during a flood of messages", accounts_table(figures), ACCOUNTS),
         *section("Hardware and configuration", setting(figures, disk(results)))])

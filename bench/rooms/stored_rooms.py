@@ -25,6 +25,7 @@ SECONDS = 1.0
 WARMUP = 0.2
 HISTORY, QUICK_HISTORY = 2_000_000, 200_000     # messages in the large database; the small one has a tenth
 FLOOD_MARGIN = 0.6                              # seconds by which the flood outlasts the account changes
+THREAD_CASES = {"threads": thread_reads.measure_pages, "following": thread_reads.measure_list}
 
 
 # --- load -------------------------------------------------------------------------------------------------------
@@ -98,10 +99,11 @@ def deploy(system: str, case: Case, variant: str, folder: pathlib.Path,
 
 def measure(system: str, case: Case, variant: str, arguments: Any) -> dict[str, Any]:
     key, seconds = (system, variant if case.kind == "history" else PLAIN), arguments.seconds or SECONDS
-    if case.kind == "threads":
+    if case.kind in THREAD_CASES:
+        program = arguments.heraldd or HERALDD
         server = arguments.servers.get(
-            case, key, lambda folder: thread_reads.server_with_threads(HERALDD, folder, THREAD_MESSAGES, processor(0)))
-        return thread_reads.measure_pages(server, variant, seconds)
+            case, key, lambda folder: thread_reads.server_with_threads(program, folder, THREAD_MESSAGES, processor(0)))
+        return THREAD_CASES[case.kind](server, variant, seconds)
     deployment = arguments.servers.get(case, key, lambda folder: deploy(system, case, variant, folder, arguments))
     if case.kind == "stored":
         return publish(deployment, case, "jetstream" if system in peers.JETSTREAM else "stored", seconds)
@@ -121,6 +123,8 @@ def run_once(system: str, case: Case, variant: str, arguments: Any) -> dict[str,
 def brief(result: dict[str, Any]) -> str:
     if "newest_us" in result:
         return "{newest_us:.0f} us CPU for the newest page, {random_us:.0f} us for a random page".format(**result)
+    if "list_us" in result:
+        return f"{result['list_us']:.0f} us CPU for the list"
     if "page_ms" in result:
         return "page {page_ms:.3f} ms, unread counts {unread_ms:.3f} ms, {server_rss:,} bytes of memory".format(**result)
     if "per_second" in result:
@@ -131,7 +135,16 @@ def brief(result: dict[str, Any]) -> str:
 def more_options(parser: Any) -> None:
     parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
     earlier.add_option(parser, "to compare the cost of a stored message with")
+    parser.add_argument("--heraldd", type=os.path.abspath,
+                        help="with --cases threads,following: measure this program instead of building a release")
     parser.set_defaults(records=0)
+
+
+def check_options(arguments: Any) -> bool:
+    """Returns whether the results may go into the manual."""
+    if arguments.heraldd and not set((arguments.cases or "").split(",")) <= set(THREAD_CASES):
+        raise Failed("--heraldd works only for the cases about threads; add --cases threads,following")
+    return earlier.check_option(arguments) and not arguments.heraldd
 
 
 @contextlib.contextmanager
@@ -147,7 +160,7 @@ CAMPAIGN = Campaign(
     systems=SYSTEMS, quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/inquire"),
     run_once=run_once, brief=brief,
     page=rooms_page.page, targets=rooms_page.targets, more_options=more_options,
-    settle=earlier.check_option, during=during, seconds=SECONDS)
+    settle=check_options, during=during, seconds=SECONDS)
 
 
 def main(words: list[str]) -> int:

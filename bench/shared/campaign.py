@@ -218,7 +218,8 @@ def go(campaign, words):
             chosen = choose(campaign, arguments)
             if len(os.sched_getaffinity(0)) < 2:
                 raise Failed("two cores are required: one for the servers, one for the load generator")
-            build(*campaign.programs)
+            if not getattr(arguments, "heraldd", None):
+                build(*campaign.programs)
             if arguments.urgent:
                 stack.enter_context(urgency())
             more = stack.enter_context(campaign.during(arguments))

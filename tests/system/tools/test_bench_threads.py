@@ -1,18 +1,19 @@
-"""Runs the case `threads` of scripts/bench rooms on a small scale. These tests never judge speed."""
+"""Runs the cases `threads` and `following` of scripts/bench rooms on a small scale. These tests never judge speed."""
 
 import random
+import statistics
 
 import pytest
 from herald_harness import binary
 from rooms import rooms_page, thread_reads
-from rooms.room_cases import LONG, NO_THREADS, TYPICAL
+from rooms.room_cases import FEW, FOLLOWED, LONG, MANY, NO_THREADS, THREAD_MESSAGES, TYPICAL
 from shared.common import HERALD, Failed
 from shared.figures import NOT_MET
 
 
-def results(measured):
+def results(measured, case="threads"):
     return {"facts": {}, "packages": {}, "begun": "today", "rounds": 1, "seconds": 1, "storage": {"type": "ext4", "sync_ms": 1},
-            "runs": [{"case": "threads", "variant": variant, "system": HERALD, "result": result | {"disturbed": False}}
+            "runs": [{"case": case, "variant": variant, "system": HERALD, "result": result | {"disturbed": False}}
                      for variant, result in measured.items()]}
 
 
@@ -31,11 +32,25 @@ def test_typical_threads_may_double_the_cost_of_a_page(newest, older, missed):
     assert rooms_page.targets(found).count(NOT_MET) == missed
 
 
+@pytest.mark.parametrize("cost, missed", [(200, 0), (201, 1)])
+def test_following_many_threads_may_double_the_cost_of_the_list(cost, missed):
+    assert rooms_page.targets(results({FEW: {"list_us": 100}, MANY: {"list_us": cost}}, "following")).count(NOT_MET) == missed
+
+
+def test_the_database_has_enough_threads_to_follow():
+    length = 1 + statistics.mean(thread_reads.REPLIES[TYPICAL])
+    assert THREAD_MESSAGES / len(thread_reads.REPLIES) / length > 1.1 * FOLLOWED[MANY]
+
+
 @pytest.mark.long
 def test_every_kind_of_page_is_measured_and_a_wrong_count_is_noticed(tmp_path):
     with thread_reads.server_with_threads(str(binary()), tmp_path, 21_000, rooms_per_variant=1) as server:
         measured = {variant: thread_reads.measure_pages(server, variant, 0.1) for variant in thread_reads.REPLIES}
         assert rooms_page.page(results(measured)).count("\n| 50 ") == 3
+        lists = {variant: thread_reads.measure_list(server, variant, 0.1) for variant in FOLLOWED}
+        assert "| following 20,000 |" in rooms_page.page(results(lists, "following"))
+        with pytest.raises(Failed, match="is incomplete"):
+            thread_reads.measure_list(server, "user0", 0.1)
 
         (replies,) = (room.replies for room in server.rooms if room.variant == TYPICAL)
         replies[max(replies)] += 1
