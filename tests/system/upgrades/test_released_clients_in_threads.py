@@ -1,27 +1,30 @@
-"""The clients of release 0.3.0, the terminal chat and a webhook get every reply in a thread, with its edits and deletions."""
+"""The clients of 0.3.0 and 0.4.0, the terminal chat and a webhook get every reply in a thread, with its edits and deletions."""
 
 import runpy
 
 import pytest
 from herald_harness.client_libraries import Setup
 from herald_harness.command import Command, herald, herald_run
-from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier
 from herald_harness.receiver import Receiver
 from herald_harness.released import RELEASED
 from herald_harness.window import Window
 
-EXAMPLES = RELEASED / "faf6b301" / "examples"
+CLIENTS = pytest.mark.parametrize("release", ["faf6b301", "bbf802a2"])
 
 
 class Discussion(Setup):
-    """Each change returns the event that a subscriber must get, as its kind, the message's ID and the text."""
+    """Each change returns the event that a subscriber must get, as its kind, the message's ID and the text.
+
+    bob follows the thread, and the reply "two" also goes to the room. Neither may cause another event."""
 
     def __init__(self, start):
         super().__init__(start)
         self.root, self.ids = self.post("ann", "root")["id"], {}
+        self.request("PUT", f"/v1/threads?to=7b&thread={self.root}", {"following": True}, user=self["bob"].user)
 
     def reply(self, text):
-        self.ids[text] = self.post("ann", text, f"to=7b&thread={self.root}")["id"]
+        self.ids[text] = self.post("ann", text, f"to=7b&thread={self.root}" + "&in_room=true" * (text == "two"))["id"]
         assert self.messages()[-1]["thread"] == self.root
         return ["room", self.ids[text], text]
 
@@ -49,7 +52,8 @@ def site(start):
 
 
 @pytest.mark.parametrize("websocket", [False, True])
-def test_the_javascript_client(site, websocket):
+@CLIENTS
+def test_the_javascript_client(site, release, websocket):
     site.node("""
         const bob = new (await import(released)).Herald(address, { token }), got = [], expected = [];
         const note = (kind) => (message) => got.push([kind, message.id, textOf(message)]);
@@ -67,17 +71,20 @@ def test_the_javascript_client(site, websocket):
         await until(() => got.length >= expected.length);
         assert.deepEqual(got, expected);
         assert.deepEqual((await bob.history("7b")).messages.map(textOf), ["four", "TWO", "root"]);
-        """, released=str(EXAMPLES / "herald.js"), token=site.access_token("bob"), websocket=websocket,
+        """, released=str(RELEASED / release / "examples/herald.js"), token=site.access_token("bob"), websocket=websocket,
               live=LIVE, offline=OFFLINE)
     assert bool(site.proxy.count("GET /v1/activities")) != websocket
 
 
-def test_the_python_client(site):
+@CLIENTS
+def test_the_python_client(site, release):
     def summary(event):
+        if "gone" in event and release != "faf6b301":
+            assert event.pop("thread") == site.root
         (kind, data), = event.items()
         return [kind, data[1], None] if kind == "gone" else [kind, data["id"], data["activity"]["content"]]
 
-    with runpy.run_path(str(EXAMPLES / "herald.py"))["Herald"](site.direct, *site["bob"].user) as bob:
+    with runpy.run_path(str(RELEASED / release / "examples/herald.py"))["Herald"](site.direct, *site["bob"].user) as bob:
         with bob.subscribe(rooms=True) as events:
             for expected in site.apply(LIVE):
                 assert summary(next(events)) == expected
@@ -85,6 +92,9 @@ def test_the_python_client(site):
         with bob.subscribe(events.cursor, rooms=True) as events:
             assert [summary(next(events)) for _ in missed] == missed
         assert [message["activity"]["content"] for message in bob.messages("7b")] == ["four", "TWO", "root"]
+        assert max(room["unread"] for room in bob.rooms()) == 3
+        bob.mark_read(site.ids["four"], "7b")
+        assert [one["unread"] for one in bob.request("GET", "/v1/threads")["threads"]] == [0]
 
 
 def test_a_webhook(start, site):
@@ -101,7 +111,8 @@ def test_a_webhook(start, site):
     assert {one["data"]["thread"] for one in events} == {site.root}
 
 
-@pytest.mark.parametrize("release", [None, pytest.param(LEVEL_18, marks=pytest.mark.long)], ids=["current", "0.3.0"])
+@pytest.mark.parametrize("release", [None, *(pytest.param(one, marks=pytest.mark.long) for one in (LEVEL_18, LEVEL_23))],
+                         ids=["current", "0.3.0", "0.4.0"])
 def test_the_terminal_chat_and_the_command(start, site, home, tmp_path, monkeypatch, release):
     """With a password, the command uses libherald. With an access token, it uses SSE."""
     if release:
