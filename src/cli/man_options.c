@@ -195,6 +195,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "A text notifies the authors of the first message and of the last ten replies at "
         "the command's start. "
         "JSON is posted as it is.",
+    [CLI_OPTION_in_room] = "It needs --thread. The reply also appears in the room's timeline, and notifies "
+                           "the room like any other message.",
     [CLI_OPTION_attach] =
         "It needs --to or --with. PATH must be a regular file, and is uploaded through the HTTP API. The "
         "text is optional, and must be given as arguments. An argument that names an existing file is "

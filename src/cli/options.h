@@ -191,6 +191,7 @@
     X(force, "--force", NULL, NULL, NONE, CLI_IN(file), "replace PATH if it exists")                         \
     X(avatar, "--avatar", NULL, "PATH", ONE, CLI_IN(modify), "a picture of at most 64 KiB; '' for none")     \
     X(thread, "--thread", NULL, "ID", ONE, CLI_IN(post) | CLI_IN(history), "use the thread of this message") \
+    X(in_room, "--in-room", NULL, NULL, NONE, CLI_IN(post), "also send the reply to the room")               \
     X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
       "only messages that contain all of these words")                                                       \
     X(before, "--before", NULL, "ID", ONE, CLI_IN(history), "only messages older than this one")             \

@@ -61,7 +61,7 @@ GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"  # The UUID of the room "@gener
 Activity = dict[str, Any]  # The content of a message: any JSON object.
 Message = dict[str, Any]  # "activity", "at" and "name". A room message also has its room, "author" and, if it is stored, "id".
 Event = dict[str, Any]  # See Herald.subscribe().
-OptionalEvent = Literal["presence", "members", "updated", "typing", "details"]
+OptionalEvent = Literal["presence", "members", "updated", "typing", "details", "threads"]
 Progress = Callable[[int, int], object]  # Gets the bytes that have arrived, and the size of the file.
 MessageRef = Mapping[str, Any] | int | list[Any]  # A message, its event, its receipt, its "id" or its "name".
 # A path, the contents, or a seekable file that is read from its position.
@@ -97,6 +97,14 @@ class Page(TypedDict):
     """One page of history."""
 
     messages: list[Message]
+    authors: dict[str, dict[str, Any]]
+    next: int | None
+
+
+class ThreadPage(TypedDict):
+    """One page of followed threads. See Herald.get_thread() for their fields."""
+
+    threads: list[dict[str, Any]]
     authors: dict[str, dict[str, Any]]
     next: int | None
 
@@ -331,7 +339,7 @@ class _Client:
         self.headers = {"Content-Type": "application/json"}
         self._account = ""  # The UUID of the access token's user, once the server has named it.
         self._login = login
-        self._has_threads = False  # The server is known to support threads.
+        self._known_features: list[str] = []
         if login:
             self.headers["Authorization"] = "Basic " + base64.b64encode(f"{login}:{password}".encode()).decode()
         if isinstance(token, str) and token and not self._use_token(token):
@@ -404,10 +412,25 @@ def _get(path: str) -> _Steps[Any]:
     return (yield "GET", path, None)
 
 
-def _require_threads(client: _Client, get: Callable[[str], _Steps[Any]]) -> _Steps[None]:
-    if not client._has_threads and "threads" not in (yield from _features(get, strict=True)):
-        raise _refused(501, "threads_unsupported", "this server does not support threads; an admin must upgrade every node")
-    client._has_threads = True
+def _require(client: _Client, feature: Literal["threads", "following"], get: Callable[[str], _Steps[Any]] = _get) -> _Steps[None]:
+    if feature not in client._known_features:
+        client._known_features = yield from _features(get, strict=True)
+    if feature not in client._known_features:
+        name = "followed threads" if feature == "following" else feature
+        raise _refused(501, f"{feature}_unsupported", f"this server does not support {name}; an admin must upgrade every node")
+
+
+def _replies_parameter(client: _Client, replies: bool | None) -> _Steps[str | None]:
+    """Returns the value of `replies=`, which is omitted by default because an older server rejects it."""
+    if replies or replies is None:
+        return None
+    yield from _require(client, "following")
+    return "false"
+
+
+def _threads_request(client: _Client, method: str, body: Any = None, **query: Any) -> _Steps[Any]:
+    yield from _require(client, "following")
+    return (yield method, "/v1/threads" + _query(**query), body)
 
 
 def _thread_authors(get: Callable[[str], _Steps[Any]], **query: Any) -> _Steps[dict[str, str]]:
@@ -432,7 +455,7 @@ class _Publication:
     """One message, and the decision whether to send it again."""
 
     def __init__(self, client: _Client, what: str | Activity, room: Mapping[str, str | None], key: str | None,
-                 timeout: float | None, files: Iterable[StoredFile | str], thread: int | None,
+                 timeout: float | None, files: Iterable[StoredFile | str], thread: int | None, in_room: bool,
                  replied: Message | None = None) -> None:
         if key and not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError("a key has 1 to 255 printable ASCII characters")
@@ -440,7 +463,9 @@ class _Publication:
         self.is_public = room.get("to") is None and room.get("with_") is None
         if thread is not None and (self.is_public or type(thread) is not int or thread < 1):
             raise ValueError("`thread` needs a room, and must be a number: the ID of a message in that room")
-        self.room, self.thread, self.replied = room, thread, replied or {}
+        if in_room and not thread and not replied:
+            raise ValueError("`in_room` needs `thread`")
+        self.room, self.thread, self.in_room, self.replied = room, thread, in_room, replied or {}
         if isinstance(files, (str, Mapping)):
             raise TypeError("`files` is a list of files or of their IDs")
         files = list(files)
@@ -460,13 +485,14 @@ class _Publication:
 
     @classmethod
     def reply(cls, client: _Client, event: Message | Event, what: str | Activity, key: str | None,
-              timeout: float | None, files: Iterable[StoredFile | str], thread: int | None) -> "_Publication":
+              timeout: float | None, files: Iterable[StoredFile | str], thread: int | None, in_room: bool) -> "_Publication":
         message = event.get("room") or event.get("edited") or event
         room = {"to": message.get("group"), "with_": message.get("peer")}
         name = message.get("name")
         if not any(room.values()) and (not isinstance(name, list) or "activity" not in message or name[0].endswith(".rooms")):
             raise ValueError("reply() needs the whole message, as a subscription or the history has returned it")
-        answer = cls(client, what, room, key, timeout, files, message.get("thread") if thread is None else thread, message)
+        thread = message.get("thread") if thread is None else thread
+        answer = cls(client, what, room, key, timeout, files, thread, in_room, message)
         answer.queue = _query(to=message.get("to"), with_=message.get("with")).lower()
         return answer
 
@@ -476,7 +502,7 @@ class _Publication:
 
     def prepare_reply(self) -> _Steps[None]:
         """Checks that the server supports a reply, and adds the tags to its text."""
-        yield from _require_threads(self.client, self.get)
+        yield from _require(self.client, "following" if self.in_room else "threads", self.get)
         if not self.untagged:
             return
         authors = {self.replied["author"]: self.replied["activity"]["authenticated_user"]} if "author" in self.replied else {}
@@ -487,7 +513,7 @@ class _Publication:
         self.body, self.untagged = _body(self.untagged), None
 
     def next_path(self) -> str:
-        return f"{self.path}&thread={self.thread}" if self.thread else self.path
+        return f"{self.path}&thread={self.thread}{'&in_room=true' if self.in_room else ''}" if self.thread else self.path
 
     def next_headers(self) -> dict[str, str]:
         """Returns the headers of the next attempt, with the revision that the client knows by now."""
@@ -555,13 +581,14 @@ class _Feed:
 
     def path(self, features: Container[str]) -> str:
         """Returns the path of the next connection."""
-        needs = {"updated": "rooms", "typing": "rooms", "details": "details"}
+        needs = {"updated": "rooms", "typing": "rooms", "details": "details", "threads": "following"}
         events = [name for name in self.optional if needs.get(name, "presence") in features]
         is_old = self.needs_features and "presence" not in features
         if (is_old or events != self.optional) and not self.warned:
             self.warned = True
+            missing = " or ".join(name for name in self.optional if name not in events)
             lacks = ("optional events, and cannot resume from a message's ID" if is_old
-                     else "details events" if "rooms" in features else "updated or typing events")
+                     else f"{missing} events" if "rooms" in features else "updated or typing events")
             _log.warning("Upgrade every node of the server. It sends no %s.", lacks)
         if "details" in events:
             events = [name for name in events if name not in ("presence", "members")]
@@ -884,11 +911,43 @@ class _Requests(_Client):
         `before`, `limit`, `q`, `by`, `mentions` and `pinned`. Without a room, the page covers all of the user's rooms.
 
         `thread` selects one thread, and `fold` omits replies up to an ID. A reply has its root's ID in "thread", and a root has
-        "replies", with "count" and "last"."""
+        "replies", with "count" and "last". `replies=False` leaves out the replies that were not also sent to the room. A deleted
+        root with replies then has "deleted" instead of "activity", "author" and "name"."""
         if query.get("thread") is not None or query.get("fold") is not None:
-            yield from _require_threads(self, _get)
+            yield from _require(self, "threads")
+        query["replies"] = yield from _replies_parameter(self, query.get("replies"))
         page: Page = yield from _get("/v1/messages" + _query(to=to, **query))
         return page
+
+    def rooms(self, *, replies: bool = True) -> _Steps[list[dict[str, Any]]]:
+        """Lists the user's rooms, with the read marker `read` and the count `unread`. `replies` works as in history()."""
+        path = "/v1/read" + _query(replies=(yield from _replies_parameter(self, replies)))
+        return list((yield from _get(path))["rooms"])
+
+    def mark_read(self, message: int, to: str | None = None, *, with_: str | None = None, replies: bool = True) -> _Steps[None]:
+        """Moves the user's read marker forwards to the message with this ID. With `replies=False`, threads stay unread."""
+        query = _query(to=to, with_=with_, replies=(yield from _replies_parameter(self, replies)))
+        yield "PUT", "/v1/read" + query, {"id": message}
+
+    def threads(self, *, before: int | None = None) -> _Steps[ThreadPage]:
+        """Returns one page of the threads that the user follows, with the latest reply first. `before` takes a page's "next"."""
+        return _threads_request(self, "GET", before=before)
+
+    def get_thread(self, thread: int, to: str | None = None, *, with_: str | None = None) -> _Steps[dict[str, Any]]:
+        """Returns the thread of the message with this ID: its room, "thread", "following", "read", "unread" and "replies".
+
+        "root" is None if it is deleted or unreadable. "reply" is the first unread reply, or else the latest."""
+        return _threads_request(self, "GET", to=to, with_=with_, thread=thread)
+
+    def follow_thread(self, thread: int, to: str | None = None, *, with_: str | None = None) -> _Steps[None]:
+        yield from _threads_request(self, "PUT", {"following": True}, to=to, with_=with_, thread=thread)
+
+    def unfollow_thread(self, thread: int, to: str | None = None, *, with_: str | None = None) -> _Steps[None]:
+        yield from _threads_request(self, "PUT", {"following": False}, to=to, with_=with_, thread=thread)
+
+    def mark_thread_read(self, thread: int, reply: int, to: str | None = None, *, with_: str | None = None) -> _Steps[None]:
+        """Moves the user's read marker of one thread forwards to the reply with this ID."""
+        yield from _threads_request(self, "PUT", {"read": reply}, to=to, with_=with_, thread=thread)
 
     def _features(self) -> _Steps[list[str]]:
         return _features(_get)
@@ -1235,20 +1294,23 @@ class Herald(_Client):
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
                 key: str | None = None, timeout: float | None = None, files: Iterable[StoredFile | str] = (),
-                thread: int | None = None) -> Receipt:
+                thread: int | None = None, in_room: bool = False) -> Receipt:
         """Publishes text or an activity: publicly, `to` a room (a group, "@general", "@NAME" or a UUID), or `with_` a user.
 
         Retries while the server is down or busy, and raises TimeoutError after `timeout` seconds. A room message is also retried
         if its response is lost. For a public message, a lost response raises OSError, and it may have been published.
         `as_` publishes for that user, with a token that may act for them. With a `key`, it is safe to repeat the call.
         `files` attaches results of upload(), or their IDs, to a room message.
-        `thread` replies in the thread of the message with this ID. Text then notifies the thread's recent authors."""
-        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files, thread))
+        `thread` replies in the thread of the message with this ID. Text then notifies the thread's recent authors.
+        `in_room` also sends such a reply to the room, where it counts and notifies like any message."""
+        room = {"to": to, "with_": with_, "as_": as_}
+        return self._publish(_Publication(self, what, room, key, timeout, files, thread, in_room))
 
     def reply(self, message: Message | Event, what: str | Activity, *, key: str | None = None,
-              timeout: float | None = None, files: Iterable[StoredFile | str] = (), thread: int | None = None) -> Receipt:
+              timeout: float | None = None, files: Iterable[StoredFile | str] = (), thread: int | None = None,
+              in_room: bool = False) -> Receipt:
         """Answers a message where it was sent: in its thread, room or direct conversation, or on the public stream."""
-        return self._publish(_Publication.reply(self, message, what, key, timeout, files, thread))
+        return self._publish(_Publication.reply(self, message, what, key, timeout, files, thread, in_room))
 
     def _publish(self, message: _Publication) -> Receipt:
         while True:
@@ -1283,6 +1345,8 @@ class Herald(_Client):
             {"updated": {"id", "reactions", "pinned", ...}}      a message's reactions, pin or files changed (only if in `events`)
             {"details": {"topic" or "member" or "online", ...}}  one detail of a room changed (only if in `events`)
             {"typing": {"author", ...}}                          a user is typing (only if in `events`)
+            {"thread": {"following", "read", "unread", ...}}     a followed thread changed (only with "threads" in `events`);
+                                                                 check for "gone" first, whose "thread" is a number
         """
         return Subscription(self, _Feed(self, cursor, events, heartbeat, rooms, last=last, to=to, with_=with_))
 
@@ -1328,14 +1392,6 @@ class Herald(_Client):
         """Deletes all stored messages of a user, a room, or both. It needs an admin."""
         self.request("DELETE", "/v1/messages" + _query(by=by, to=to))
 
-    def rooms(self) -> list[dict[str, Any]]:
-        """Lists the user's rooms, with the read marker `read` and the count `unread`."""
-        return list(self.request("GET", "/v1/read")["rooms"])
-
-    def mark_read(self, message: int, to: str | None = None, *, with_: str | None = None) -> None:
-        """Moves the user's read marker forwards to the message with this ID."""
-        self.request("PUT", "/v1/read" + _query(to=to, with_=with_), {"id": message})
-
     def _uuid(self, collection: Literal["groups?name", "identities?login"], name: str) -> str:
         known, path = _lookup(collection, name)
         return known or str(self.request("GET", path)["uuid"])
@@ -1356,6 +1412,13 @@ class Herald(_Client):
 
     identify = _blocking(_Requests.identify)
     history = _blocking(_Requests.history)
+    rooms = _blocking(_Requests.rooms)
+    mark_read = _blocking(_Requests.mark_read)
+    threads = _blocking(_Requests.threads)
+    get_thread = _blocking(_Requests.get_thread)
+    follow_thread = _blocking(_Requests.follow_thread)
+    unfollow_thread = _blocking(_Requests.unfollow_thread)
+    mark_thread_read = _blocking(_Requests.mark_thread_read)
     _features = _blocking(_Requests._features)
     _prepare_reply = _blocking(_Requests._prepare_reply)
     edit = _blocking(_Requests.edit)

@@ -280,15 +280,16 @@ class AsyncHerald(_Client):
         return await self._tasks.run(self._fetch(method, path, _body(body), self.timeout, headers))
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
-                key: str | None = None, timeout: float | None = None,
-                files: Iterable[StoredFile | str] = (), thread: int | None = None) -> Coroutine[Any, Any, Receipt]:
+                key: str | None = None, timeout: float | None = None, files: Iterable[StoredFile | str] = (),
+                thread: int | None = None, in_room: bool = False) -> Coroutine[Any, Any, Receipt]:
         """The content is fixed at the call. Messages to one room are published in the order in which their tasks start."""
-        return self._publish(_Publication(self, what, {"to": to, "with_": with_, "as_": as_}, key, timeout, files, thread))
+        room = {"to": to, "with_": with_, "as_": as_}
+        return self._publish(_Publication(self, what, room, key, timeout, files, thread, in_room))
 
     def reply(self, message: Message | Event, what: str | Activity, *, key: str | None = None,
               timeout: float | None = None, files: Iterable[StoredFile | str] = (),
-              thread: int | None = None) -> Coroutine[Any, Any, Receipt]:
-        return self._publish(_Publication.reply(self, message, what, key, timeout, files, thread))
+              thread: int | None = None, in_room: bool = False) -> Coroutine[Any, Any, Receipt]:
+        return self._publish(_Publication.reply(self, message, what, key, timeout, files, thread, in_room))
 
     async def _publish(self, message: _Publication) -> Receipt:
         return await self._tasks.run(self._publish_in_turn(message))
@@ -351,12 +352,6 @@ class AsyncHerald(_Client):
     async def purge(self, by: str | None = None, to: str | None = None) -> None:
         await self.request("DELETE", "/v1/messages" + _query(by=by, to=to))
 
-    async def rooms(self) -> list[dict[str, Any]]:
-        return list((await self.request("GET", "/v1/read"))["rooms"])
-
-    async def mark_read(self, message: int, to: str | None = None, *, with_: str | None = None) -> None:
-        await self.request("PUT", "/v1/read" + _query(to=to, with_=with_), {"id": message})
-
     async def _uuid(self, collection: Literal["groups?name", "identities?login"], name: str) -> str:
         known, path = _lookup(collection, name)
         return known or str((await self.request("GET", path))["uuid"])
@@ -378,6 +373,13 @@ class AsyncHerald(_Client):
 
     identify = _awaitable(_Requests.identify)
     history = _awaitable(_Requests.history)
+    rooms = _awaitable(_Requests.rooms)
+    mark_read = _awaitable(_Requests.mark_read)
+    threads = _awaitable(_Requests.threads)
+    get_thread = _awaitable(_Requests.get_thread)
+    follow_thread = _awaitable(_Requests.follow_thread)
+    unfollow_thread = _awaitable(_Requests.unfollow_thread)
+    mark_thread_read = _awaitable(_Requests.mark_thread_read)
     _features = _awaitable(_Requests._features)
     _prepare_reply = _awaitable(_Requests._prepare_reply)
     edit = _awaitable(_Requests.edit)

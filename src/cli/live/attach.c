@@ -164,7 +164,7 @@ static enum exits publish(struct attaching *attaching, struct str activity, cons
     api_add_parameter(&ask, "to", api->args->to);
     api_add_parameter(&ask, "with", api->args->with);
     api_add_parameter(&ask, "files", ids);
-    api_add_parameter(&ask, "thread", thread_option(api->args));
+    thread_add_parameters(api->args, &ask);
     ask.body = activity;
     ask.type = "Content-Type: application/json";
     ask.key = key;

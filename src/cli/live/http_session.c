@@ -141,7 +141,7 @@ int http_session_publish(struct http_session *session, struct str activity, stru
     ask_fini(&session->ask);
     api_fill(&session->api, &session->ask, "POST", "", STR(""));
     write_path(session, NULL);
-    api_add_parameter(&session->ask, "thread", thread_option(session->api.args));
+    thread_add_parameters(session->api.args, &session->ask);
     session->ask.body = buf_str(&session->body);
     session->ask.type = "Content-Type: application/json";
     session->ask.key = session->key;

@@ -231,7 +231,8 @@ static bool read_options(const struct args *args, struct history_reader *reader)
     if ((unread || args_listed(args, CLI_OPTION_mark_read) != NULL) && args->to == NULL && args->with == NULL)
         say("--unread and --mark-read need a room; add --to GROUP or --with LOGIN");
     else if (thread_option(args) != NULL && args_listed(args, CLI_OPTION_mark_read) != NULL)
-        say("--mark-read: cannot be combined with --thread, because the whole room has one read marker");
+        say("--mark-read: cannot be combined with --thread, because it moves one read marker for the "
+            "whole room");
     else if (unread && reader->after != NONE)
         say("--unread: cannot be combined with --after; use only one of them");
     else if (str_of(args_listed(args, CLI_OPTION_search)).len > SEARCH_MAX)

@@ -115,7 +115,7 @@ enum exits message_post_as(struct args *args, const char *user, struct buf *acti
     (void)snprintf(header, sizeof header, "Idempotency-Key: %s", key != NULL ? key : generated);
     api_fill(&api, &ask, "POST", "/v1/activities?to=", str_of(args->to));
     api_add_parameter(&ask, "as", user);
-    api_add_parameter(&ask, "thread", thread_option(args));
+    thread_add_parameters(args, &ask);
     ask.body = decode_unmarked(buf_str(activity));
     ask.type = JSON_TYPE;
     ask.key = header;

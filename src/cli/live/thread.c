@@ -18,11 +18,22 @@ const char *thread_option(const struct args *args) {
     return args_listed(args, CLI_OPTION_thread);
 }
 
+static bool is_in_room(const struct args *args) {
+    return args_listed(args, CLI_OPTION_in_room) != NULL;
+}
+
+void thread_add_parameters(const struct args *args, struct ask *ask) {
+    api_add_parameter(ask, "thread", thread_option(args));
+    if (is_in_room(args)) api_add_parameter(ask, "in_room", "true");
+}
+
 bool thread_check_option(const struct args *args) {
     const char *text = thread_option(args);
     uint64_t id;
-    if (text == NULL) return true;
-    if (!text_parse_u64(str_of(text), &id) || text[0] == '0' || id > INT64_MAX)
+    if (text == NULL && !is_in_room(args)) return true;
+    if (text == NULL)
+        say("--in-room: applies only to a reply; add --thread ID");
+    else if (!text_parse_u64(str_of(text), &id) || text[0] == '0' || id > INT64_MAX)
         say("--thread: needs a message ID, which starts each line of herald history");
     else if (args->to == NULL && args->with == NULL)
         say("--thread: needs a room; add --to GROUP or --with LOGIN");
@@ -32,6 +43,7 @@ bool thread_check_option(const struct args *args) {
 }
 
 enum exits thread_require(struct api *api) {
+    if (is_in_room(api->args)) return server_features_require(api, "following", "--in-room");
     return thread_option(api->args) != NULL ? server_features_require(api, "threads", "threads") : EXIT_DONE;
 }
 

@@ -228,3 +228,98 @@ def test_no_client_sends_a_reply_to_a_server_without_threads(start, site, featur
     site.node("""
         await assert.rejects(client({}, older).publish({}, "7b", { thread: 1 }), { code: "threads_unsupported" });
         await assert.rejects(client({}, older).history({ to: "7b", fold: 0 }), { code: "threads_unsupported" });""", older=older)
+
+
+@PYTHON
+def test_python_follows_threads(site, connect):
+    with connect(site.address, *site["bob"].user) as bob, bob.subscribe(to="7b", events=["threads"]) as events:
+        states = (event["thread"] for event in events if "thread" in event)
+        last = site.answer("cem")
+        assert next(state for state in states if state["unread"] == 12)["thread"] == site.root
+        assert [one["id"] for one in bob.messages("7b", replies=False)] == [site.root]
+        assert len(bob.history("7b", replies=True)["messages"]) == 13
+        assert [max(room["unread"] for room in bob.rooms(replies=replies)) for replies in (True, False)] == [12, 0]
+        bob.mark_read(last, "7b", replies=False)
+        assert [(one["thread"], one["unread"]) for one in bob.threads()["threads"]] == [(site.root, 12)]
+        assert bob.threads(before=site.root)["threads"] == []
+        bob.mark_thread_read(site.root, last, "7b")
+        assert next(states).items() >= {"read": last, "unread": 0}.items()
+        for change, following in (bob.unfollow_thread, False), (bob.follow_thread, True):
+            change(site.root, "7b")
+            assert next(states)["following"] == bob.get_thread(site.root, "7b")["following"] == following
+
+        bob.publish("published", "7b", thread=site.root, in_room=True)
+        bob.reply(site.messages()[-1], "answered", in_room=True)
+        bob.reply(site.messages()[-1], "only in the thread")
+        bob.reply(site.messages()[0], "outside the thread", in_room=True)
+        assert [one.get("in_room") for one in bob.messages("7b", replies=False)] == [None, True, True, None]
+        with pytest.raises(ValueError, match="needs `thread`"):
+            bob.publish("lost", "7b", in_room=True)
+        direct = site.post("ann", "root", "with=bob")["id"]
+        bob.follow_thread(direct, with_="ann")
+        assert bob.get_thread(direct, with_="ann")["following"]
+
+
+@pytest.mark.parametrize("websocket", [False, True])
+def test_javascript_follows_threads(site, websocket):
+    site.node("""
+        const bob = websocket ? client({ token }) : await signedIn("bob"), room = { to: "7b" }, deleted = [];
+        const timeline = async () => (await bob.history({ ...room, replies: false })).messages;
+        const unread = async (replies) => (await bob.rooms({ replies })).find(({ to }) => to === "7b").unread;
+        let state;
+        await bob.subscribe({ ...room, websocket, thread: (now) => (state = now), deleted: (name) => deleted.push(name) }).ready;
+        const last = await act("answer", "cem");
+        await until(() => state?.thread === thread && state.unread === 12);
+        assert.deepEqual((await timeline()).map((one) => one.replies.authors[0]), [uuids.cem]);
+        assert.deepEqual([await unread(true), await unread(false)], [12, 0]);
+        await bob.markRead(room, last, { replies: false });
+        const [entry] = (await bob.threads()).threads;
+        assert.equal(entry.unread, 12);
+        assert.deepEqual((await bob.threads({ before: thread })).threads, []);
+        await bob.markThreadRead(entry, entry.thread, entry.replies.last);
+        await until(() => state.read === last && state.unread === 0);
+        await bob.unfollowThread(room, thread);
+        await until(() => !state.following);
+        await bob.followThread(room, thread);
+        assert((await bob.getThread(room, thread)).following);
+
+        await bob.publish("published", { ...room, thread, inRoom: true });
+        await bob.reply(entry.reply, "answered", { inRoom: true });
+        await bob.delete(await bob.reply(entry.reply, "only in the thread"));
+        await act("delete_root");
+        await until(() => deleted.length === 2);
+        assert.deepEqual((await timeline()).map(textOf), ["answered", "published", ""]);
+        await assert.rejects(bob.publish("lost", "7b", { inRoom: true }), /needs `thread`/);
+        await assert.rejects(bob.getThread(room, 1), { code: "activity_absent" });
+        assert.deepEqual(errors, []);
+        """, websocket=websocket, thread=site.root, token=site.access_token("bob"))
+
+
+def test_the_command_also_sends_a_reply_to_the_room(site):
+    post = "post", "--to", "7b", "--in-room", "text"
+    site.run(*post, "--thread", site.root)
+    site.run(*post, "--thread", site.root, "--attach", __file__)
+    site.run(*post, "--thread", site.root, "--as", "dan", HERALD_TOKEN=site.backend)
+    assert "add --thread ID" in site.run(*post, status=USAGE)
+    assert [(one["thread"], one["in_room"]) for one in site.messages()[12:]] == [(site.root, True)] * 3
+
+
+def test_the_clients_explain_a_server_without_followed_threads(start, site):
+    older = start.keep(OlderServer(["presence", "rooms", "threads"]))
+    with Herald(older.address) as client:
+        for call in (client.threads, lambda: client.rooms(replies=False), lambda: client.history("7b", replies=False),
+                     lambda: client.publish({}, "7b", thread=1, in_room=True)):
+            with pytest.raises(Refused, match="does not support followed threads"):
+                call()
+        with client.subscribe(to="7b", events=["threads", "typing"]):
+            pass
+    assert "does not support --in-room" in site.run("post", "text", "--to", "7b", "--thread", 1, "--in-room", status=REFUSED,
+                                                    HERALD_SERVERS=older.address)
+    site.node("""
+        const herald = client({}, older), refusal = { code: "following_unsupported" };
+        await assert.rejects(herald.threads(), refusal);
+        await assert.rejects(herald.rooms({ replies: false }), refusal);
+        await assert.rejects(herald.publish({}, "7b", { thread: 1, inRoom: true }), refusal);
+        await herald.subscribe({ to: "7b", thread() {}, typing() {} }).ready;
+        assert.match(errors[0].message, /It sends no thread events/);""", older=older.address)
+    assert set(older.events) == {"typing"}
