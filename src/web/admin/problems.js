@@ -7,7 +7,7 @@ import { Herald, Refused } from "../herald.js";
 // The words in this setting record the progress of the setup guide, so that every device offers an unfinished guide.
 export const SETUP = "herald.setup";
 export const FINISHED = "finished";
-const INVITATION = { name: "invitation", summary: "You are the only user so far." };
+const INVITATION = { name: "invitation", summary: "You are the only user." };
 const SETTINGS = ["#settings", "Go to Settings"];
 const WEBHOOKS = ["#webhooks", "Go to Webhooks"];
 // What an admin can do here instead of running a command: the command in the server's remedy, the advice, and its link.
