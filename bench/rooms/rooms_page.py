@@ -42,8 +42,8 @@ positions, and unread counts that all reach the limit of 100. The times are medi
 
 THREADS = f"""\
 Twelve rooms, four for each row, hold {THREAD_MESSAGES:,} interleaved messages. In the second row, 78% are replies.
-A client requests pages with `replies=false`, as the web UI does, and checks every count of replies. The newest page stays in SQLite's
-cache. The rows alternate, and show the server's CPU time. `--cases threads` runs only this part.
+A client requests pages with `replies=false`, as the web UI does, and checks every count of replies. The newest page stays in
+SQLite's cache. The rows alternate, and show the server's CPU time. `--cases threads` runs only this part.
 Long threads cost more, because the server counts up to 100 replies for each."""
 
 FOLLOWING = """\
@@ -143,7 +143,8 @@ def target_rows(figures: Figures) -> Iterator[list[str]]:
             yield judged(f"50 threads, {position} page: CPU, × 50 messages without replies",
                          paired_ratio(figures, case, path, (TYPICAL, HERALD), (NO_THREADS, HERALD)), case.target)
     for case in measured(figures, "following"):
-        yield judged(f"List of {FOLLOWED[MANY]:,} threads: CPU, × {FOLLOWED[FEW]} threads", list_ratio(figures, case), case.target)
+        yield judged(f"List of {FOLLOWED[MANY]:,} threads: CPU, × {FOLLOWED[FEW]} threads",
+                     list_ratio(figures, case), case.target)
     for case in measured(figures, "accounts"):
         yield judged(f"{case.title}: p99 of account changes in a flood, × alone", flood_ratio(figures, case), case.target)
 

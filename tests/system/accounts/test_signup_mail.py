@@ -279,7 +279,8 @@ def test_a_private_site_lets_a_user_from_a_link_set_the_address_until_it_is_veri
     link = Link(site, uses=2)
     nina, paul = join(link), link.use().json
     own, mistyped = {"user": (nina["login"], PASSWORD)}, smtp.wait(nina["email"])
-    assert [edit_own(site, user, email="nina@example.org").status for user in (visitor, added, nina, paul)] == [403, 403, 200, 200]
+    statuses = [edit_own(site, user, email="nina@example.org").status for user in (visitor, added, nina, paul)]
+    assert statuses == [403, 403, 200, 200]
     assert edit_own(site, nina, email="no address").status == 422
     assert edit_own(site, nina | {"uuid": paul["uuid"]}, email="other@example.org").status == 403
     for more in {"name": "Boss"}, {"login": "boss"}, {"email_verified": True}, {"password": None}, {"expires_at": None}:
