@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "notify/missed_select.h"
+#include "store/messages/threads.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -76,8 +77,15 @@ struct counting {
     const struct missed_site *site;
     struct missed_letter *letter;
     struct err *err;
-    bool failed;
+    bool following, failed;
 };
+
+static struct room_view without_old_messages(const struct counting *counting, const struct room_view *room) {
+    struct room_view view = *room;
+    if (view.floor < counting->site->floor) view.floor = counting->site->floor;
+    if (view.since < counting->site->since) view.since = counting->site->since;
+    return view;
+}
 
 // Counts as the list of rooms does, but leaves out muted rooms and the conversations with blocked users.
 static bool count_room(const struct room_view *room, void *context) {
@@ -87,20 +95,54 @@ static bool count_room(const struct room_view *room, void *context) {
     counting->failed = direct < 0;
     if (counting->failed) return false;
     struct missed_count *count = direct == 1 ? &counting->letter->direct : &counting->letter->rooms;
-    struct room_view view = *room;
+    struct room_view view = without_old_messages(counting, room);
     struct room_unread unread;
     enum notify_level level;
     if (count->unread >= UNREAD_TOTAL_MAX) return !view.ref.direct;
-    if (view.floor < counting->site->floor) view.floor = counting->site->floor;
-    if (view.since < counting->site->since) view.since = counting->site->since;
     int blocks = view.ref.direct ? store_blocks(counting->store, account, &view.ref.uuid, counting->err) : 0;
-    counting->failed = blocks < 0 ||
-                       store_notify_level(counting->store, account, &view.ref, &level, counting->err) != 0 ||
-                       store_unread(counting->store, account, &view, &unread, counting->err) != 0;
+    counting->failed =
+        blocks < 0 || store_notify_level(counting->store, account, &view.ref, &level, counting->err) != 0 ||
+        (counting->following ? store_timeline_unread : store_unread)(counting->store, account, &view, &unread,
+                                                                     counting->err) != 0;
     if (counting->failed || blocks == 1 || level == NOTIFY_NONE) return !counting->failed;
     count->unread += unread.unread;
     count->more |= unread.unread >= UNREAD_MAX || count->unread >= UNREAD_TOTAL_MAX;
     return true;
+}
+
+// Counts the threads with unread replies, except in muted rooms.
+static bool count_thread(const struct room_view *room, const struct thread_state *state, void *context) {
+    struct counting *counting = context;
+    struct room_view view = without_old_messages(counting, room);
+    struct reply_counter replies = {0};
+    enum notify_level level;
+    if (state->unread == 0) return true;
+    counting->failed =
+        store_notify_level(counting->store, &counting->letter->account.uuid, &view.ref, &level,
+                           counting->err) != 0 ||
+        store_count_replies(counting->store, &view, state->thread, &replies, counting->err) != 0;
+    if (!counting->failed && level != NOTIFY_NONE && replies.last > state->read)
+        counting->letter->threads.unread++;
+    counting->letter->threads.more = counting->letter->threads.unread >= UNREAD_MAX;
+    return !counting->failed && !counting->letter->threads.more;
+}
+
+static int count_unread(struct counting *counting, const struct missed_candidate *candidate) {
+    struct missed_letter *letter = counting->letter;
+    uint64_t position = MESSAGE_ID_MAX;
+    if (store_room_views(counting->store, &candidate->account, ROOMS_ALL, count_room, counting,
+                         counting->err) < 0 ||
+        counting->failed)
+        return -1;
+    if (counting->following &&
+        (store_followed_threads(counting->store, &candidate->account, ROOMS_ALL, &position, count_thread,
+                                counting, counting->err) != 0 ||
+         counting->failed))
+        return -1;
+    // Neither list has the missed message if the user does not follow its thread, or if that is beyond FOLLOWS_SCAN.
+    if (letter->reply != 0) (candidate->direct ? &letter->direct : &letter->rooms)->unread++;
+    if (letter->is_followed && letter->threads.unread == 0 && position != 0) letter->threads.unread = 1;
+    return 0;
 }
 
 // --- proposals -----------------------------------------------------------------------------------------------
@@ -174,18 +216,18 @@ static int propose_email(struct missed *missed, struct store *store, const struc
     const struct missed_candidate candidate = *missed_selector_first(&missed->selector);
     char address[ADDRESS_SIZE];
     struct missed_letter letter = {.address = copy_address(missed, address),
-                                   .room = candidate.links_room ? &candidate.room : NULL};
-    struct counting counting = {store, site, &letter, err, false};
+                                   .room = candidate.links_room ? &candidate.room : NULL,
+                                   .reply = candidate.place == MISSED_IN_OTHER_THREAD ? candidate.cause : 0,
+                                   .is_followed = candidate.place == MISSED_IN_FOLLOWED_THREAD};
+    struct counting counting = {store, site, &letter, err, missed->selector.reader.following, false};
     struct history_state history;
     struct missed_user user;
     int found = missed_selector_confirm(&missed->selector, store, &user, err);
     missed_selector_remove_first(&missed->selector);
     if (found == 1) found = store_find_uuid(store, &candidate.account, &letter.account, NULL, err);
     if (found != 1) return found;
-    if (store_room_views(store, &candidate.account, ROOMS_ALL, count_room, &counting, err) < 0 ||
-        counting.failed || store_history_state(store, &history, err) != 0)
-        return -1;
-    if (letter.direct.unread + letter.rooms.unread == 0)
+    if (count_unread(&counting, &candidate) != 0 || store_history_state(store, &history, err) != 0) return -1;
+    if (letter.direct.unread + letter.rooms.unread + letter.threads.unread == 0)
         return 0; // The setting has changed during the round.
     letter.is_last = user.unanswered + 1 == MISSED_UNANSWERED_MAX;
     letter.token = user.token;
@@ -195,8 +237,10 @@ static int propose_email(struct missed *missed, struct store *store, const struc
     struct coder coder = {.out = &(struct buf){0}};
     missed_claim_code(
         &coder, &(struct missed_claim){candidate.cause, history.last_id, letter.token, candidate.direct});
-    return submit(missed, &(struct change){.kind = CHANGE_MISSED_MAIL, .uuid = candidate.account}, &coder,
-                  err);
+    struct change change = {.kind = CHANGE_MISSED_MAIL,
+                            .uuid = candidate.account,
+                            .extension.after_visit = candidate.after_visit};
+    return submit(missed, &change, &coder, err);
 }
 
 // The candidates are sorted, so the site has no room for any that follow the first.
@@ -206,7 +250,7 @@ static int propose_drops(struct missed *missed, struct err *err) {
     while (count < MISSED_DROPS_MAX && missed->selector.phase == MISSED_SELECTED) {
         struct missed_candidate candidate = *missed_selector_first(&missed->selector);
         missed_selector_remove_first(&missed->selector);
-        if (candidate.awaits_rewind) continue;
+        if (candidate.awaits_rewind || candidate.after_visit) continue;
         if (count++ == 0) (void)code_natural(&coder, missed->selector.position, 8);
         code_uuid(&coder, &candidate.account);
     }
@@ -254,6 +298,7 @@ static int step(void *context, const struct sender_step *now, uint64_t *again_ms
         proposer_may(missed->proposer, CHANGE_MISSED_MAIL) && missed_find_obstacle(missed) == NULL;
     unsigned wait_ms = may_send ? 0 : REST_MS;
     uint64_t end_ms = clock_monotonic_ms() + SLICE_MS;
+    missed->selector.reader.following = sender_has_following(missed->sender);
     while (wait_ms == 0 && !missed->proposing && clock_monotonic_ms() < end_ms) {
         if (work(missed, now->store, &wait_ms, err) == 0) continue;
         reset(missed);

@@ -17,11 +17,14 @@ struct missed_count {
 
 struct missed_letter {
     const char *address;     // the URL of the web UI
-    const struct uuid *room; // the room that the link opens, or NULL
+    const struct uuid *room; // the room of the missed message, or NULL if the link must not identify it
+    uint64_t reply;          // the missed message, if it is in a thread that the user does not follow, or 0
+    bool is_followed;        // The missed message is only in a thread that the user follows.
     struct account account;
     struct uuid token;
-    struct missed_count direct, rooms;
-    bool is_last; // No further e-mail follows unless the user visits the chat.
+    struct missed_count direct, rooms; // messages
+    struct missed_count threads;       // followed threads with unread replies
+    bool is_last;                      // No further e-mail follows unless the user visits the chat.
 };
 // Writes email->message. Returns -1 if the address is unsafe or memory runs out.
 typedef int missed_writer(struct mailer *mailer, struct store *store, const struct missed_letter *letter,

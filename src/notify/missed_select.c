@@ -64,8 +64,14 @@ static int start_round(struct missed_selector *selector, struct store *store, in
     return 0;
 }
 
-static bool take_first(const struct stored_message *stored, void *message) {
-    *(struct push_message *)message = push_message_of(stored);
+struct first_message {
+    struct push_message *message;
+    bool following;
+};
+
+static bool take_first(const struct stored_message *stored, void *context) {
+    struct first_message *first = context;
+    *first->message = push_message_of(stored, first->following);
     return false;
 }
 
@@ -83,7 +89,8 @@ static int read_message(struct missed_selector *selector, struct store *store, i
     struct message_query query = {
         .position = selector->position, .kinds = MESSAGE_POSTED, .scan_max = SCAN_ROWS};
     struct push_message message = {0};
-    if (store_messages_all(store, &query, take_first, &message, err) < 0) return -1;
+    struct first_message first = {&message, selector->reader.following};
+    if (store_messages_all(store, &query, take_first, &first, err) < 0) return -1;
     int64_t age_ms = selector->started_ms - message.at_ms;
     // A message from a clock that was far ahead is skipped, because it would hold back all later messages.
     bool counts = message.id != 0 && message.clock >= selector->site.since && age_ms <= MISSED_AGE_MAX_MS &&
@@ -93,7 +100,7 @@ static int read_message(struct missed_selector *selector, struct store *store, i
     if (!waits) selector->position = query.position;
     if (!waits && !query.finished) return 0;
     selector->was_full = selector->bytes >= ROUND_BYTES;
-    push_messages_sort_by_room(messages_of(selector), count_messages(selector));
+    push_messages_sort(messages_of(selector), count_messages(selector));
     selector->phase = MISSED_EXAMINING;
     return 0;
 }
@@ -115,7 +122,7 @@ static int is_direct_message(struct store *store, const struct uuid *account,
     return found == 1 ? missed_is_direct(store, account, &view, err) : found;
 }
 
-// Finds the newest of one room's messages that the user has missed. Returns 1, 0 or -1.
+// Finds the newest of one conversation's messages that the user has missed. Returns 1, 0 or -1.
 static int find_cause(const struct missed_selector *selector, struct store *store,
                       const struct missed_user *user, const struct push_message *messages, size_t count,
                       struct missed_candidate *candidate, struct err *err) {
@@ -125,14 +132,23 @@ static int find_cause(const struct missed_selector *selector, struct store *stor
     if (found != 0) return found < 0 ? -1 : 0;
     found = push_recipient_find(&recipient, store, &candidate->account, messages, err);
     if (found != 1) return found;
-    if (recipient.read < user->covered) recipient.read = user->covered;
-    for (found = 0; found == 0 && count > 0 && messages[count - 1].id > recipient.read;)
-        found = push_recipient_wants(&recipient, store, &messages[--count], err);
+    uint64_t after =
+        messages->conversation == 0 && recipient.read > user->covered ? recipient.read : user->covered;
+    for (found = 0; found == 0 && count > 0 && messages[count - 1].id > after;) {
+        const struct push_message *message = &messages[--count];
+        if (!candidate->after_visit || candidate->direct || push_message_names(message, &candidate->account))
+            found = push_recipient_wants(&recipient, store, message, err);
+    }
     if (found != 1) return found;
     candidate->cause = messages[count].id;
-    // Unlike the stored marker, this one also passes the messages from before the user joined.
-    if (store_unread(store, &candidate->account, &recipient.view, &unread, err) != 0) return -1;
-    if (candidate->cause <= unread.read) return 0;
+    candidate->place = messages->conversation == 0  ? MISSED_IN_TIMELINE
+                       : recipient.thread.following ? MISSED_IN_FOLLOWED_THREAD
+                                                    : MISSED_IN_OTHER_THREAD;
+    if (candidate->place != MISSED_IN_FOLLOWED_THREAD) {
+        // Unlike the stored marker, this one also passes the messages from before the user joined.
+        if (store_unread(store, &candidate->account, &recipient.view, &unread, err) != 0) return -1;
+        if (candidate->cause <= unread.read) return 0;
+    }
     candidate->room = recipient.view.ref.uuid;
     candidate->links_room = !recipient.view.ref.direct && !recipient.view.is_private;
     return 1;
@@ -147,7 +163,7 @@ static int64_t waits_since(const struct missed_selector *selector, const struct 
     return dropped && !missed_site_has_room(&selector->site, direct) ? user->dropped_ms : 0;
 }
 
-// Replaces `earlier`, which is the user's entry for another room, or NULL.
+// Replaces `earlier`, which is the user's entry for another conversation, or NULL.
 static int add_candidate(struct missed_selector *selector, struct store *store,
                          struct missed_candidate *candidate, struct missed_entry *earlier, struct err *err) {
     struct account account;
@@ -189,7 +205,9 @@ static int examine_account(struct missed_selector *selector, struct store *store
     if (since_ms != 0) {
         // After the extra delay, the other e-mails of that round no longer count against the site's limit either.
         plan_rewind(selector, since_ms + MISSED_DAY_MS + MISSED_DELAY_MS);
-        return 0;
+        candidate.after_visit = selector->reader.following && user.unanswered == 0 &&
+                                missed_site_has_room(&selector->site, candidate.direct);
+        if (!candidate.after_visit) return 0;
     }
     candidate.mailed_ms = user.mailed_ms;
     candidate.awaits_rewind = !candidate.direct && selector->rewind_ms != 0 &&
@@ -203,7 +221,8 @@ static int examine_account(struct missed_selector *selector, struct store *store
 static int start_room(struct missed_selector *selector, struct store *store, struct err *err) {
     const struct push_message *messages = messages_of(selector), *first = &messages[selector->room_end];
     selector->room_start = selector->room_end;
-    while (selector->room_end < count_messages(selector) && messages[selector->room_end].room == first->room)
+    while (selector->room_end < count_messages(selector) &&
+           push_messages_share_conversation(&messages[selector->room_end], first))
         selector->room_end++;
     static const struct push_audience audience = {store_missed_members, store_missed_wanting_all};
     return push_list_candidates(store, &audience, first, selector->room_end - selector->room_start,

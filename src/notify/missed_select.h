@@ -1,6 +1,6 @@
 // Finds the users who have missed a message, in *rounds*.
 //
-//   read the due messages ──► examine the candidates of each room ──► sort the users by priority
+//   read the due messages ──► examine the candidates of each conversation ──► sort the users by priority
 //
 // The position is only in memory. Each user's row says which messages are covered (store/messages/missed_mail.h), so
 // examining a message again is harmless. A new selector starts two days back. It also goes back when users who had to
@@ -20,6 +20,8 @@ struct missed_candidate {
     bool has_signed_in;
     bool links_room; // The message is in `room`, which is neither direct nor private.
     struct uuid room;
+    enum { MISSED_IN_TIMELINE, MISSED_IN_FOLLOWED_THREAD, MISSED_IN_OTHER_THREAD } place;
+    bool after_visit; // The user has had the day's e-mail, and has read a message since.
     // The user may have a direct message from their day of waiting, which a planned round has yet to find. A drop would
     // cover that message too.
     bool awaits_rewind;
@@ -32,15 +34,16 @@ struct missed_selector { // It starts as zeros, except for `push`.
     enum { MISSED_RESTING, MISSED_READING, MISSED_EXAMINING, MISSED_SELECTED } phase;
     uint64_t position; // The messages up to this ID have been read. With 0, the next round goes back.
 
+    struct push_reader reader;
+
     // The remaining fields are private. All times are Unix times, or 0.
     int64_t started_ms, rewound_ms, rewind_ms;
     struct missed_site site; // at the start of the round
-    struct push_reader reader;
-    struct buf messages; // an array of struct push_message
+    struct buf messages;     // an array of struct push_message
     size_t bytes;
     bool was_full;               // The latest round left due messages, so the next round starts at once.
-    size_t room_start, room_end; // the messages of the current room
-    struct buf accounts;         // the UUIDs of that room's remaining candidates
+    size_t room_start, room_end; // the messages of the current conversation
+    struct buf accounts;         // the UUIDs of its remaining candidates
     struct missed_entry *entries;
 };
 

@@ -18,7 +18,7 @@
 
 #define TITLE_LENGTH 100 // characters
 
-struct push_message push_message_of(const struct stored_message *stored) {
+struct push_message push_message_of(const struct stored_message *stored, bool following) {
     return (struct push_message){.id = stored->id,
                                  .clock = stored->clock,
                                  .thread = stored->thread,
@@ -26,27 +26,42 @@ struct push_message push_message_of(const struct stored_message *stored) {
                                  .at_ms = stored->at_ms,
                                  .group = stored->group,
                                  .pair = {stored->pair[0], stored->pair[1]},
-                                 .author = stored->author};
+                                 .author = stored->author,
+                                 .conversation = following && !stored->in_room ? stored->thread : 0,
+                                 .has_followers = following && stored->thread != 0};
 }
 
 bool push_message_is_direct(const struct push_message *message) {
     return message->room < ROOM_GENERAL;
 }
 
-static int compare_by_room(const void *left, const void *right) {
+bool push_messages_share_conversation(const struct push_message *a, const struct push_message *b) {
+    return a->room == b->room && a->conversation == b->conversation;
+}
+
+static int compare_messages(const void *left, const void *right) {
     const struct push_message *a = left, *b = right;
     if (a->room != b->room) return a->room < b->room ? -1 : 1;
+    if (a->conversation != b->conversation) return a->conversation < b->conversation ? -1 : 1;
     return (a->id > b->id) - (a->id < b->id);
 }
 
-void push_messages_sort_by_room(struct push_message *messages, size_t count) {
-    if (count > 0) qsort(messages, count, sizeof *messages, compare_by_room);
+void push_messages_sort(struct push_message *messages, size_t count) {
+    if (count > 0) qsort(messages, count, sizeof *messages, compare_messages);
+}
+
+static bool has_uuid(const char *uuids, size_t bytes, const struct uuid *uuid) {
+    for (size_t at = 0; at < bytes; at += sizeof *uuid)
+        if (memcmp(uuids + at, uuid, sizeof *uuid) == 0) return true;
+    return false;
 }
 
 static bool is_mentioned(const struct push_message *message, const struct uuid *account) {
-    for (size_t at = 0; at < message->mentioned.len; at += sizeof *account)
-        if (memcmp(message->mentioned.data + at, account, sizeof *account) == 0) return true;
-    return false;
+    return has_uuid(message->mentioned.data, message->mentioned.len, account);
+}
+
+bool push_message_names(const struct push_message *message, const struct uuid *account) {
+    return has_uuid(message->mentioned.data, message->named * sizeof *account, account);
 }
 
 // --- reading a message --------------------------------------------------------------------------------------
@@ -66,7 +81,7 @@ static bool copy_message(const struct stored_message *stored, void *context) {
     reading->result = UNCHANGED;
     if (stored->id == reader->message.id && str_equal(stored->body, buf_str(&reader->body))) return false;
     buf_free(&reader->message.mentioned);
-    reader->message = push_message_of(stored);
+    reader->message = push_message_of(stored, reader->following);
     buf_truncate(&reader->body, 0);
     reading->result = buf_append_str(&reader->body, stored->body) == 0 ? COPIED : NO_MEMORY;
     return false;
@@ -110,8 +125,9 @@ static int parse_message(struct reading *reading) {
     const struct value *activity = value_read(reader->parser, buf_str(&reader->body), &why);
     bool parsed = why.code != ERR_MEMORY &&
                   activity_render(&reader->activity, reader->parser, activity, &reader->text) == 0 &&
-                  mentions_find(&search, activity, buf_str(&reader->text)) == 0 &&
-                  name_files(reading, activity) == 0;
+                  mentions_find_in_text(&search, activity, buf_str(&reader->text)) == 0;
+    reader->message.named = (unsigned)(reader->message.mentioned.len / sizeof(struct uuid));
+    parsed = parsed && mentions_find_in_tags(&search, activity) == 0 && name_files(reading, activity) == 0;
     reader->message.mentions_everyone = search.everyone;
     parser_forget(reader->parser);
     return parsed ? 0 : -1;
@@ -132,6 +148,7 @@ int push_message_find_mentions(struct push_message *message, struct push_reader 
     int found = push_reader_read(reader, store, message->id, err);
     if (found != 1) return found;
     message->mentions_everyone = reader->message.mentions_everyone;
+    message->named = reader->message.named;
     return buf_append_str(&message->mentioned, buf_str(&reader->message.mentioned)) == 0
                ? 0
                : err_set(err, ERR_MEMORY, "out of memory");
@@ -144,7 +161,7 @@ void push_reader_fini(struct push_reader *reader) {
     buf_free(&reader->body);
     buf_free(&reader->excerpt);
     buf_free(&reader->activity.scratch);
-    *reader = (struct push_reader){0};
+    *reader = (struct push_reader){.following = reader->following};
 }
 
 // --- recipients ---------------------------------------------------------------------------------------------
@@ -163,10 +180,23 @@ static void remove_repetitions(struct buf *list) {
     buf_truncate(list, kept * sizeof *uuids);
 }
 
+static int append_followers(struct store *store, const struct push_message *messages, size_t count,
+                            struct buf *accounts, struct err *err) {
+    uint64_t thread = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!messages[i].has_followers || messages[i].thread == thread) continue;
+        if (thread != 0) remove_repetitions(accounts); // A timeline can have replies of many threads.
+        thread = messages[i].thread;
+        if (store_thread_followers(store, messages->room, thread, accounts, err) != 0) return -1;
+    }
+    return 0;
+}
+
 int push_list_candidates(struct store *store, const struct push_audience *audience,
                          const struct push_message *messages, size_t count, struct buf *accounts,
                          struct err *err) {
     struct notify_default preset;
+    bool in_timeline = messages->conversation == 0;
     if (push_message_is_direct(messages))
         return buf_append(accounts, messages->pair, sizeof messages->pair) == 0
                    ? 0
@@ -174,12 +204,13 @@ int push_list_candidates(struct store *store, const struct push_audience *audien
     if (store_notify_default(store, &(struct room_ref){.uuid = messages->group}, &preset, err) != 0)
         return -1;
     for (size_t i = 0; i < count; i++)
-        if (preset.level == NOTIFY_ALL || messages[i].mentions_everyone)
+        if ((in_timeline && preset.level == NOTIFY_ALL) || messages[i].mentions_everyone)
             return audience->in_room(store, messages->room, accounts, err);
     for (size_t i = 0; i < count; i++)
         if (buf_append_str(accounts, buf_str(&messages[i].mentioned)) != 0)
             return err_set(err, ERR_MEMORY, "out of memory");
-    if (audience->wanting_all(store, &messages->group, accounts, err) != 0) return -1;
+    if (append_followers(store, messages, count, accounts, err) != 0) return -1;
+    if (in_timeline && audience->wanting_all(store, &messages->group, accounts, err) != 0) return -1;
     remove_repetitions(accounts);
     return 0;
 }
@@ -191,6 +222,7 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
     struct room_ref room = stored_message_room(&row, account);
     recipient->account = *account;
     recipient->level_since = 0;
+    recipient->thread = (struct thread_state){0};
     int overdue = account_is_overdue(store, account, err);
     if (overdue != 0) return overdue < 0 ? -1 : 0;
     int found = store_room_view(store, account, &room, &recipient->view, err);
@@ -207,13 +239,35 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
     return recipient->level != NOTIFY_NONE;
 }
 
-int push_recipient_wants(const struct push_recipient *recipient, struct store *store,
+static bool wants_in_timeline(const struct push_recipient *recipient, const struct push_message *message) {
+    bool wants_all = recipient->level == NOTIFY_ALL && message->clock >= recipient->level_since;
+    return wants_all || message->mentions_everyone || is_mentioned(message, &recipient->account);
+}
+
+static int wants_reply(struct push_recipient *recipient, struct store *store,
+                       const struct push_message *message, struct err *err) {
+    const struct uuid *account = &recipient->account;
+    struct thread_state *state = &recipient->thread;
+    if (state->thread != message->thread &&
+        store_thread_state(store, account, &recipient->view, message->thread, state, err) != 0)
+        return -1;
+    if (message->id <= state->read) return 0;
+    if (state->following) return state->unread > 0 && message->id >= state->first_unread;
+    if (message->conversation == 0) return wants_in_timeline(recipient, message);
+    // These users do not follow if the thread is full, or if the reply was edited or is older than the feature.
+    return message->mentions_everyone || push_message_names(message, account) ||
+           (!state->unfollowed && (push_message_is_direct(message) || is_mentioned(message, account)));
+}
+
+int push_recipient_wants(struct push_recipient *recipient, struct store *store,
                          const struct push_message *message, struct err *err) {
-    if (uuid_equal(&message->author, &recipient->account) || message->id <= recipient->read ||
+    if (uuid_equal(&message->author, &recipient->account) ||
+        (message->conversation == 0 && message->id <= recipient->read) ||
         message->id <= recipient->view.floor || message->clock < recipient->view.since)
         return 0;
-    bool wants_all = recipient->level == NOTIFY_ALL && message->clock >= recipient->level_since;
-    if (!wants_all && !message->mentions_everyone && !is_mentioned(message, &recipient->account)) return 0;
+    int wants = message->has_followers ? wants_reply(recipient, store, message, err)
+                                       : wants_in_timeline(recipient, message);
+    if (wants != 1) return wants;
     int blocks = store_blocks(store, &recipient->account, &message->author, err);
     return blocks < 0 ? -1 : !blocks;
 }
@@ -222,13 +276,13 @@ int push_recipient_wants(const struct push_recipient *recipient, struct store *s
 
 // The title and the body have no control characters, so each character needs at most four bytes in JSON.
 static int write_payload(struct push_payload *out, struct str title, struct str body, const char *url,
-                         uint64_t id) {
+                         const char *tag, uint64_t id) {
     buf_truncate(&out->json, 0);
     struct json_writer json = json_begin(&out->json);
     json_put_str(&json, "title", title);
     json_put_str(&json, "body", body);
     json_put_text(&json, "url", url);
-    json_put_text(&json, "tag", out->tag);
+    json_put_text(&json, "tag", tag);
     json_put_int(&json, "id", (int64_t)id);
     return json_end(&json);
 }
@@ -303,6 +357,12 @@ static int write_title(struct buf *title, const struct language *language, const
     const char *name = author->name[0] != '\0' ? author->name : author->login;
     const char *room =
         room_is_general(&view->ref.uuid) ? language_text(language, TRANSLATABLE("General")) : view->name;
+    char marked[sizeof view->name];
+    if (view->user_room) {
+        memcpy(marked, view->name, sizeof marked);
+        marked[0] = '#'; // It replaces the @ of the name in the API.
+        room = marked;
+    }
     const struct placeholder values[] = {
         {"author", str_of(name)}, {"room", str_of(room)}, {"names", participants}, {0}};
     const char *format = participants.len > 0 ? TRANSLATABLE("{author} to {names} and you")
@@ -320,21 +380,25 @@ int push_payload_of_message(struct push_payload *out, struct store *store, struc
     const struct room_ref *room = &recipient->view.ref;
     struct naming naming = {
         store, &reader->message, settings->private_directory, {.code = ERR_MEMORY, .text = "out of memory"}};
-    char uuid[UUID_TEXT_SIZE], url[URL_SIZE], reply[32] = "";
+    char uuid[UUID_TEXT_SIZE], url[URL_SIZE], reply[32] = "", thread[32] = "";
+    char tag[sizeof out->topic + sizeof thread];
     struct account author;
     struct buf title = {0}, participants = {0};
     const struct language *language = language_of_site(store);
     uuid_format(&room->uuid, uuid);
-    (void)snprintf(out->tag, sizeof out->tag, "%s=%s", room->direct ? "with" : "room", uuid);
+    (void)snprintf(out->topic, sizeof out->topic, "%s=%s", room->direct ? "with" : "room", uuid);
     if (reader->message.thread != 0)
         (void)snprintf(reply, sizeof reply, "&message=%" PRIu64, reader->message.id);
-    (void)snprintf(url, sizeof url, "%s/#stream?%s%s", settings->address, out->tag, reply);
+    (void)snprintf(url, sizeof url, "%s/#stream?%s%s", settings->address, out->topic, reply);
+    if (reader->message.conversation != 0)
+        (void)snprintf(thread, sizeof thread, "&thread=%" PRIu64, reader->message.conversation);
+    (void)snprintf(tag, sizeof tag, "%s%s", out->topic, thread);
     bool written =
         find_author(&naming, language, &author) == 0 &&
         name_participants(&naming, recipient, &participants) == 0 &&
         write_title(&title, language, &author, &recipient->view, buf_str(&participants)) == 0 &&
         update_excerpt(&naming, reader) == 0 &&
-        write_payload(out, buf_str(&title), buf_str(&reader->excerpt), url, reader->message.id) == 0;
+        write_payload(out, buf_str(&title), buf_str(&reader->excerpt), url, tag, reader->message.id) == 0;
     buf_free(&title);
     buf_free(&participants);
     return written ? 0 : err_set(err, naming.err.code, "%s", naming.err.text);
@@ -343,7 +407,8 @@ int push_payload_of_message(struct push_payload *out, struct store *store, struc
 int push_payload_of_notice(struct push_payload *out, struct store *store, const char *tag, const char *text,
                            const char *address) {
     char url[URL_SIZE];
-    str_copy(str_of(tag), out->tag, sizeof out->tag);
+    str_copy(str_of(tag), out->topic, sizeof out->topic);
     (void)snprintf(url, sizeof url, "%s/#stream", address);
-    return write_payload(out, STR("Herald"), str_of(language_text(language_of_site(store), text)), url, 0);
+    return write_payload(out, STR("Herald"), str_of(language_text(language_of_site(store), text)), url, tag,
+                         0);
 }

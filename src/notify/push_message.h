@@ -1,11 +1,15 @@
 // Decides whether a stored message concerns a user, and writes the notification. The sender asks both when it selects
 // the recipients and before each attempt, so a push never shows what the user can no longer read.
 //
+// A *conversation* is a room's timeline or one of its threads. Users read each separately, so a message never replaces
+// the notification of another conversation. A reply that is also in the timeline belongs to the timeline.
+//
 // Functions return 1 for yes or found, 0 for no, and -1 on error, unless their comment says otherwise.
 #pragma once
 
 #include "notify/push_settings.h"
 #include "render/activity.h"
+#include "store/messages/follows.h"
 #include "store/messages/messages.h"
 #include "store/messages/room_preferences.h"
 
@@ -15,16 +19,22 @@ struct push_message {
     uint64_t id, clock, thread; // These fields are as in struct stored_message.
     int64_t room, at_ms;
     struct uuid group, pair[2], author;
+    uint64_t conversation; // `thread`, or 0 for the timeline
+    bool has_followers;    // It is a reply, and the feature `following` is on.
     bool mentions_everyone;
+    unsigned named; // The text names this many of the first mentioned accounts. The others only have a tag.
     struct buf mentioned; // the UUIDs of the mentioned accounts
 };
-// Returns the message without its mentions.
-struct push_message push_message_of(const struct stored_message *stored);
+// Returns the message without its mentions. Without the feature `following`, a reply is an ordinary message.
+struct push_message push_message_of(const struct stored_message *stored, bool following);
 bool push_message_is_direct(const struct push_message *message);
-void push_messages_sort_by_room(struct push_message *messages, size_t count); // and then by ID
+bool push_message_names(const struct push_message *message, const struct uuid *account);
+bool push_messages_share_conversation(const struct push_message *a, const struct push_message *b);
+void push_messages_sort(struct push_message *messages, size_t count); // by conversation, and then by ID
 
 // Keeps the message that was read last, so that it is parsed only once for all of its recipients. It starts as zeros.
 struct push_reader {
+    bool following; // The owner sets this to sender_has_following.
     struct push_message message;
     uint64_t lookups; // the number of possible logins that it has looked up so far
     struct buf body, text;
@@ -47,7 +57,7 @@ struct push_audience {
     int (*in_room)(struct store *store, int64_t room, struct buf *accounts, struct err *err);
     int (*wanting_all)(struct store *store, const struct uuid *room, struct buf *accounts, struct err *err);
 };
-// Fills an empty buffer with the UUIDs of the accounts that one or more messages of a single room may concern.
+// Fills an empty buffer with the UUIDs of the accounts that one or more messages of one conversation may concern.
 // Returns 0 or -1.
 int push_list_candidates(struct store *store, const struct push_audience *audience,
                          const struct push_message *messages, size_t count, struct buf *accounts,
@@ -58,14 +68,15 @@ struct push_recipient {
     struct uuid account;
     struct room_view view;
     enum notify_level level;
-    uint64_t level_since; // A room's default does not apply to the messages from before this revision.
-    uint64_t read;        // the read marker
+    uint64_t level_since;       // A room's default does not apply to the messages from before this revision.
+    uint64_t read;              // the read marker
+    struct thread_state thread; // for the reply that push_recipient_wants has examined last
 };
 // Returns 0 if the account cannot read the message's room, or wants no notifications from it.
 int push_recipient_find(struct push_recipient *recipient, struct store *store, const struct uuid *account,
                         const struct push_message *message, struct err *err);
 // Returns whether a message of the recipient's room is readable, unread, and wanted at the recipient's level.
-int push_recipient_wants(const struct push_recipient *recipient, struct store *store,
+int push_recipient_wants(struct push_recipient *recipient, struct store *store,
                          const struct push_message *message, struct err *err);
 
 // An encrypted payload has fewer bytes than this. Mozilla refuses more than about 3,000 for Firefox on Android.
@@ -73,7 +84,9 @@ int push_recipient_wants(const struct push_recipient *recipient, struct store *s
 
 struct push_payload { // It starts as zeros, and its owner frees `json`.
     struct buf json;
-    char tag[sizeof "room=" + UUID_TEXT_SIZE]; // A push replaces earlier pushes with the same tag.
+    // A push service keeps only the newest push with this topic. Threads share the topic of their room, because Google
+    // keeps only four topics for a device.
+    char topic[sizeof "room=" + UUID_TEXT_SIZE];
 };
 // Replaces `out` with the payload for the reader's message. Returns 0 or -1.
 int push_payload_of_message(struct push_payload *out, struct store *store, struct push_reader *reader,

@@ -39,6 +39,7 @@ struct push_service {
 struct entry_key {
     struct uuid subscription;
     int64_t room;
+    uint64_t conversation;
 };
 
 struct push_entry {
@@ -113,7 +114,7 @@ static struct push_entry *add_entry(struct push_queue *queue, const struct entry
 // --- the result of an attempt -------------------------------------------------------------------------------
 
 static void throttle_device(const struct push_entry *entry, uint64_t until_ms) {
-    struct entry_key key = {entry->key.subscription, THROTTLE_ROOM};
+    struct entry_key key = {entry->key.subscription, THROTTLE_ROOM, 0};
     struct push_entry *throttle = find_entry(entry->queue, &key);
     if (throttle == NULL) throttle = add_entry(entry->queue, &key, str_of(entry->service->origin));
     if (throttle != NULL && throttle->due_ms < until_ms) throttle->due_ms = until_ms;
@@ -228,7 +229,7 @@ static bool prepare(struct http_post *post) {
     struct push_subscription subscription;
     struct err err = {0};
     const struct push_entry *throttle =
-        find_entry(queue, &(struct entry_key){entry->key.subscription, THROTTLE_ROOM});
+        find_entry(queue, &(struct entry_key){entry->key.subscription, THROTTLE_ROOM, 0});
     if (throttle != NULL && throttle->due_ms > clock_monotonic_ms()) {
         wait_until(entry, throttle->due_ms);
         return false;
@@ -299,7 +300,8 @@ static struct push_entry *add_entry(struct push_queue *queue, const struct entry
 void push_queue_offer(const struct push_offer *offer, void *context) {
     struct push_queue *queue = context;
     const struct push_subscription *subscription = offer->subscription;
-    struct entry_key key = {subscription->id, has_lapsed(subscription) ? REMINDER_ROOM : offer->room};
+    struct entry_key key = {subscription->id, offer->room, offer->conversation};
+    if (has_lapsed(subscription)) key = (struct entry_key){subscription->id, REMINDER_ROOM, 0};
     struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
     uint64_t now_ms = clock_monotonic_ms();
     struct push_entry *entry = find_entry(queue, &key);

@@ -4,7 +4,7 @@
 //              ▲   │ a temporary failure (push_health.h), or the device is throttled
 //              └─ WAITING (1 s, 2 s, 4 s and so on, but at least until Retry-After)
 //
-// A device has at most one entry for each room. An entry holds only a message ID, which a newer offer replaces. The
+// A device has at most one entry for each conversation. It holds only a message ID, which a newer offer replaces. The
 // checks, the payload and the encryption happen when its request starts. Everything here belongs to the sender's
 // thread, except for the counters.
 #pragma once

@@ -110,11 +110,11 @@ static const struct token *token_for(struct push_signer *signer, struct str orig
 
 // A service keeps only the newest push of each topic for an offline device (RFC 8030, 5.4). The service does not
 // know the device's secret, so it can neither identify the room nor see which devices share it.
-static int write_topic(struct buf *header, const struct push_device *device, const char *tag) {
+static int write_topic(struct buf *header, const struct push_device *device, const char *topic) {
     uint8_t mac[SIGNATURE_SHA256_SIZE];
     if (push_origins_match(ORIGINS_WITHOUT_TOPICS, str_of(device->endpoint)).len > 0) return 0;
     bool written = signature_hmac_sha256((struct str){(const char *)device->auth, sizeof device->auth},
-                                         str_of(tag), mac) &&
+                                         str_of(topic), mac) &&
                    buf_append_text(header, "Topic: ") == 0 &&
                    base64url_encode((struct str){(const char *)mac, TOPIC_BYTES}, header) == 0;
     return written ? buf_append(header, "", 1) : -1;
@@ -133,7 +133,7 @@ int push_request_build(struct push_request *request, struct http_post *post, str
     const struct token *token = token_for(signer, origin);
     if (token == NULL || buf_append_str(&request->authorization, buf_str(&token->header)) != 0 ||
         buf_append(&request->url, device->endpoint, strlen(device->endpoint) + 1) != 0 ||
-        write_topic(&request->topic, device, payload->tag) != 0 ||
+        write_topic(&request->topic, device, payload->topic) != 0 ||
         web_push_encrypt(signer->crypto, &recipient, buf_str(&payload->json), NULL, &request->body) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     const char *const headers[] = {request->authorization.data,

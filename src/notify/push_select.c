@@ -1,7 +1,7 @@
 // Selects the recipients of push notifications. See push_select.h.
 //
-// A page is examined room by room. A room's candidates are the users that its due messages mention and those who want
-// all of its messages, so an ordinary message in a large room costs no lookups for the other members.
+// A page is examined by conversation. The candidates are the users that its due messages mention, the followers of
+// their threads, and those who want all of a timeline. An ordinary message costs no lookups for the other members.
 // Every member with a subscription is a candidate after @all, or if the room notifies of all messages by default.
 #include "notify/push_select.h"
 
@@ -36,7 +36,7 @@ uint64_t push_selector_due_ms(const struct push_selector *selector) {
     return selector->slot_count > 0 ? selector->slots[0].due_ms : UINT64_MAX;
 }
 
-// --- one room -----------------------------------------------------------------------------------------------
+// --- one conversation ---------------------------------------------------------------------------------------
 
 struct selection {
     struct store *store;
@@ -51,7 +51,7 @@ struct selection {
     uint64_t lookups_end; // the value of reader->lookups at which the search for mentions ends
 };
 
-// The messages of one room, in the order of their IDs.
+// The messages of one conversation, in the order of their IDs.
 struct room_page {
     struct push_message *messages;
     size_t count;
@@ -63,7 +63,7 @@ static bool may_search(const struct selection *selection) {
 }
 
 // Sets *id to the newest of the messages from index `from` to `to` that the recipient wants. Returns 1, 0 or -1.
-static int find_newest(const struct selection *selection, const struct push_recipient *recipient,
+static int find_newest(const struct selection *selection, struct push_recipient *recipient,
                        const struct room_page *room, size_t from, size_t to, uint64_t *id) {
     int wants = 0;
     while (wants == 0 && to > from)
@@ -79,13 +79,24 @@ static bool make_offer(const struct push_subscription *subscription, void *conte
     return true;
 }
 
+static bool stop_at_first(const struct push_subscription *subscription, void *context) {
+    (void)subscription, (void)context;
+    return false;
+}
+
 static int select_account(struct selection *selection, struct room_page *room, const struct uuid *account) {
     struct push_offer *offer = &selection->offer;
     struct push_recipient recipient;
-    int found = push_recipient_find(&recipient, selection->store, account, room->messages, selection->err);
+    // Many followers may have no device, and their state in the thread costs more than this lookup.
+    int found = room->messages->conversation == 0
+                    ? 1
+                    : store_push_of_account(selection->store, account, stop_at_first, NULL, selection->err);
+    if (found == 1)
+        found = push_recipient_find(&recipient, selection->store, account, room->messages, selection->err);
     if (found == 1) found = find_newest(selection, &recipient, room, 0, room->due, &offer->due_id);
     if (found != 1) return found;
     offer->room = room->messages[0].room;
+    offer->conversation = room->messages[0].conversation;
     offer->newest_id = offer->due_id;
     while (room->parsed < room->count && may_search(selection))
         if (push_message_find_mentions(&room->messages[room->parsed++], selection->reader, selection->store,
@@ -113,7 +124,8 @@ static int select_room(struct selection *selection, struct room_page *room) {
 
 static bool add_to_page(const struct stored_message *stored, void *context) {
     struct selection *selection = context;
-    if (stored->at_ms >= selection->oldest_ms) selection->page[selection->count++] = push_message_of(stored);
+    if (stored->at_ms >= selection->oldest_ms)
+        selection->page[selection->count++] = push_message_of(stored, selection->reader->following);
     selection->bytes += stored->body.len;
     return selection->count < PAGE_ROWS && selection->bytes < PAGE_BYTES;
 }
@@ -130,10 +142,12 @@ static int search_due_messages(struct selection *selection, uint64_t *due_id) {
 }
 
 static int select_rooms(struct selection *selection, uint64_t due_id) {
-    push_messages_sort_by_room(selection->page, selection->count);
+    push_messages_sort(selection->page, selection->count);
     for (size_t next = 0; next < selection->count;) {
         struct room_page room = {.messages = &selection->page[next]};
-        for (; next < selection->count && selection->page[next].room == room.messages[0].room; next++) {
+        for (; next < selection->count &&
+               push_messages_share_conversation(&selection->page[next], room.messages);
+             next++) {
             room.count++;
             room.due += selection->page[next].id <= due_id;
         }

@@ -4,8 +4,8 @@
 //                 `position`                 `due_id`
 //
 // The table of messages is the only queue, so waiting costs no memory, and a restart loses nothing. If a due message
-// concerns a user, the push shows the room's newest such message, which may be younger. Ages come from this node's
-// monotonic clock, so a wrong wall clock cannot hold back the messages.
+// concerns a user, the push shows the conversation's newest such message, which may be younger. Ages come from this
+// node's monotonic clock, so a wrong wall clock cannot hold back the messages.
 //
 // Only `position` is saved. Even after a clean restart, a younger message that a push has already shown is therefore
 // sent again, unless the user has read it.
@@ -35,8 +35,9 @@ struct push_offer {
     const struct push_subscription *subscription;
     int64_t room;
     uint64_t due_id,
-        newest_id;   // Of the messages that concern the user, the newest due one and the newest of all.
-    uint64_t resume; // A selector that starts at this position makes the offer again.
+        newest_id;         // Of the messages that concern the user, the newest due one and the newest of all.
+    uint64_t resume;       // A selector that starts at this position makes the offer again.
+    uint64_t conversation; // as in struct push_message
 };
 typedef void push_offer_callback(const struct push_offer *offer, void *context);
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/log_backoff.h"
+#include "cluster/log/order_batch.h"
 #include "cluster/members/member.h"
 #include "net/thread.h"
 #include "notify/cursor_saver.h"
@@ -297,6 +298,10 @@ void sender_wake(struct sender *sender) {
 
 int sender_post(struct sender *sender, struct http_post *post) {
     return http_post_start(sender->poster, post);
+}
+
+bool sender_has_following(struct sender *sender) {
+    return proposer_level(sender->proposer) >= BATCH_FOLLOWING;
 }
 
 struct store *sender_store(struct sender *sender) {

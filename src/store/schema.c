@@ -388,6 +388,7 @@ static const struct {
     // The state behind batch level 26.
     {29, TIMELINE_MIGRATION},
     {29, FOLLOWS_MIGRATION},
+    {29, MISSED_EARLIER_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

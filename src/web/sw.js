@@ -50,11 +50,11 @@ function payloadOf(event) {
   }
 }
 
-// Returns the notifications that a new notification replaces. iOS is reported to ignore tags, so the room counts too.
-/** @param {string | undefined} tag @param {string} room */
-async function predecessors(tag, room) {
+// Returns the notifications that a new notification replaces. iOS is reported to ignore tags, so the data counts too.
+/** @param {string | undefined} tag @param {PushData} data */
+async function predecessors(tag, { room, thread }) {
   const all = await worker.registration.getNotifications().catch(() => []);
-  return all.filter((one) => (tag && one.tag === tag) || (room && one.data?.room === room));
+  return all.filter((one) => (tag && one.tag === tag) || (room && one.data?.room === room && (one.data.thread ?? 0) === thread));
 }
 
 // Shows every push, even an unreadable one, because Safari revokes a subscription whose pushes show nothing.
@@ -63,10 +63,11 @@ async function showPush(event) {
   const { title, body, url, tag, id = 0 } = payloadOf(event);
   // Only the fragment is used, because this device may reach the server under another address than the configured one.
   const hash = /#.*/.exec(url ?? "")?.[0] ?? "";
+  const thread = Number(new URLSearchParams(tag).get("thread"));
   /** @type {PushData} */
-  const data = { hash, room: /(room|with)=[^&]*/.exec(hash)?.[0] ?? "", id };
+  const data = { hash, room: /(room|with)=[^&]*/.exec(hash)?.[0] ?? "", thread, id };
   // The server can repeat a push, and an open page shows a message itself if the push is late.
-  const shown = await predecessors(tag, data.room),
+  const shown = await predecessors(tag, data),
     earlier = shown.find((one) => id > 0 && one.data?.id >= id),
     content = earlier ?? { title, body, data };
   // A repeated push stays silent only if it replaces a notification that is still open.
@@ -80,7 +81,7 @@ async function showPush(event) {
   });
   if (earlier) {
     // A device that ignores tags now shows the message twice.
-    const copies = (await predecessors(tag, data.room)).filter((one) => one.data?.id === earlier.data.id);
+    const copies = (await predecessors(tag, data)).filter((one) => one.data?.id === earlier.data.id);
     for (const one of copies.slice(1)) one.close();
   }
   for (const page of await openPages()) page.postMessage({ type: "shown", ...data });
@@ -140,7 +141,7 @@ async function subscriptionChanged() {
   // The user may have revoked the permission.
   await worker.registration.showNotification(await t("Notifications have stopped"), options).catch(() => {});
   for (const page of await openPages()) page.postMessage({ type: "stopped", ...data });
-  if (await renewal) for (const one of await predecessors(options.tag, "")) one.close();
+  if (await renewal) for (const one of await predecessors(options.tag, data)) one.close();
 }
 
 worker.addEventListener("install", () => worker.skipWaiting());

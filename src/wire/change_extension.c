@@ -113,6 +113,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->keeps_missed || change_can_keep_missed(change));
     coder_require(coder, !extension->remembers_ends || change_can_end_sessions(change));
     coder_require(coder, !extension->spans_days || change_can_sign_in(change));
+    coder_require(coder, !extension->after_visit || change->kind == CHANGE_MISSED_MAIL);
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

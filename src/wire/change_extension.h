@@ -38,6 +38,7 @@
 //             storage thread sets it once every node has the level.
 //   reads_timeline  A READ leaves the replies in threads unread.
 //   reads_thread  A READ moves the markers of the thread of the message `thread`, and not those of the room.
+//   after_visit  A MISSED_MAIL need not wait for a day if its user has read a message since the previous e-mail.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -54,7 +55,8 @@
     X(in_room, 26)                                                                                           \
     X(adds_followers, 26)                                                                                    \
     X(reads_timeline, 26)                                                                                    \
-    X(reads_thread, 26)
+    X(reads_thread, 26)                                                                                      \
+    X(after_visit, 26)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`

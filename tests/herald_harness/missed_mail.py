@@ -45,6 +45,13 @@ class MissedSite(Provider):
     def users(self, count: int) -> list[Any]:
         return [add_user(self) for _ in range(count)]
 
+    def import_users(self, count: int, verified: bool = True) -> None:
+        rows = "login,email,email_verified\n" + "".join(
+            f"user{number},user{number}@example.org,{'yes' if verified else 'no'}\n" for number in range(count))
+        query = ""
+        while (after := self.manage("POST", f"/v1/import{query}", rows.encode())["next"]) is not None:
+            query = f"?after={after}"
+
     def act(self, user: Any, method: str, path: str, body: Any = None) -> Any:
         response = self.request(method, path, body, user=user.basic)
         assert response.status < 300, response

@@ -13,7 +13,9 @@ import base64
 import json
 import os
 import re
+import sqlite3
 import subprocess
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +47,14 @@ def vapid_of(request: Request) -> tuple[str, dict[str, Any]]:
     assert match, request.headers
     key = ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), base64.urlsafe_b64decode(match[2] + "="))
     return match[2], dict(JsonWebToken(["ES256"]).decode(match[1], key))
+
+
+def settle(server: Server, message: int) -> None:
+    """Waits until each push for the messages up to this one has had its first response."""
+    def position() -> int:
+        with closing(sqlite3.connect(f"file:{server.directory}/state.db?mode=ro", uri=True)) as database:
+            return int(database.execute("SELECT max(position) FROM send_cursors").fetchone()[0])
+    eventually(lambda: position() >= message, "the cursor passes the message")
 
 
 class Device:

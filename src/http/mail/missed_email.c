@@ -5,6 +5,7 @@
 #include "http/ops/site_name.h"
 #include "wire/mime.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #define URL_SIZE 320 // for an address of 255 bytes, the path and the token
@@ -20,24 +21,31 @@ static int append_count(struct buf *body, const struct language *language, const
     return language_format(body, language, line, values, mime_append_line);
 }
 
+// The web UI finds the direct conversation itself, because its address would identify the author.
+static int append_room_link(struct buf *body, const struct missed_letter *letter) {
+    char room[UUID_TEXT_SIZE];
+    if (letter->direct.unread > 0) return buf_printf(body, "%s/#stream?unread=direct\n", letter->address);
+    if (letter->is_followed) return 0;
+    if (letter->room == NULL) return buf_printf(body, "%s/#stream\n", letter->address);
+    uuid_format(letter->room, room);
+    if (letter->reply == 0) return buf_printf(body, "%s/#stream?room=%s\n", letter->address, room);
+    return buf_printf(body, "%s/#stream?room=%s&message=%" PRIu64 "\n", letter->address, room, letter->reply);
+}
+
 int missed_email_write(struct mailer *mailer, struct store *store, const struct missed_letter *letter,
                        struct outgoing_email *email) {
     char name[SITE_NAME_MAX + 1], token[2 * sizeof letter->token + 1] = "";
-    char link[URL_SIZE], unsubscribe[URL_SIZE], room[UUID_TEXT_SIZE] = "";
+    char unsubscribe[URL_SIZE];
     struct buf subject = {0}, body = {0};
     const struct account *account = &letter->account;
     const char *site = site_name_read(store, name) ? name : "Herald";
     const struct language *language = language_of_text(language_of_site(store), opening);
     hex_write(&letter->token, sizeof letter->token, token);
-    if (letter->room != NULL) uuid_format(letter->room, room);
-    (void)snprintf(link, sizeof link, "%s/#stream%s%s", letter->address, letter->room != NULL ? "?room=" : "",
-                   room);
     (void)snprintf(unsubscribe, sizeof unsubscribe, "%s" UNSUBSCRIBE_PATH "%s", letter->address, token);
     const struct placeholder values[] = {
         {"site", str_of(site)},
         {"name", str_of(account->name[0] != '\0' ? account->name : account->login)},
         {"username", str_of(account->login)},
-        {"link", str_of(link)},
         {"unsubscribe", str_of(unsubscribe)},
         {0},
     };
@@ -46,11 +54,18 @@ int missed_email_write(struct mailer *mailer, struct store *store, const struct 
     rc |= language_format(&body, language, opening, values, mime_append_line);
     rc |= append_count(&body, language, TRANSLATABLE("Direct messages: {number}\n"), letter->direct);
     rc |= append_count(&body, language, TRANSLATABLE("Messages in rooms: {number}\n"), letter->rooms);
-    rc |= language_format(
-        &body, language,
-        TRANSLATABLE("\nRead them here:\n\n{link}\n\nYour username is: {username}\n\n"
-                     "You get at most one of these e-mails a day. To turn them off, open:\n{unsubscribe}\n"),
-        values, mime_append_line);
+    rc |=
+        append_count(&body, language, TRANSLATABLE("Threads with new replies: {number}\n"), letter->threads);
+    rc |= buf_append_text(&body, language_text(language, TRANSLATABLE("\nRead them here:\n\n")));
+    rc |= append_room_link(&body, letter);
+    if (letter->threads.unread > 0 || letter->is_followed)
+        rc |= buf_printf(&body, "%s/#stream?threads\n", letter->address);
+    rc |=
+        language_format(&body, language,
+                        TRANSLATABLE("\nYour username is: {username}\n\n"
+                                     "Until you read a message, you get at most one of these e-mails a day.\n"
+                                     "To turn them off, open:\n{unsubscribe}\n"),
+                        values, mime_append_line);
     if (letter->is_last)
         rc |= buf_append_text(
             &body,

@@ -1,5 +1,6 @@
 // Read markers and unread counts. See rooms.h.
 #include "store/messages/messages_private.h"
+#include "store/messages/missed_mail.h"
 #include "store/messages/threads.h"
 
 static int write_marker(struct store *store, const struct change_extension *extension, uint64_t account,
@@ -27,7 +28,7 @@ static int advance_marker(struct store *store, const struct change_extension *ex
     if (sqlite3_changes(store->db) == 0) return 0;
     store->history.markers++;
     store->history_changed = true;
-    return 0;
+    return extension->reads_thread ? missed_note_visit(store, &marker->account, err) : 0;
 }
 
 enum outcome apply_read(struct store *store, const struct change *change, struct answer *answer,

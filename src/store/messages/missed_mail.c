@@ -138,6 +138,18 @@ enum outcome apply_missed_switch(struct store *store, const struct change *chang
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
+int missed_note_visit(struct store *store, const struct uuid *account, struct err *err) {
+    return STORE_RUN(store, STATEMENT_MISSED_VISIT, err, AS_ID(account));
+}
+
+// A user's row has only the latest e-mail, but the previous e-mail still counts against the site's limit.
+static int keep_in_count(struct store *store, int64_t mailed_ms, int64_t now_ms, struct err *err) {
+    if (STORE_RUN(store, STATEMENT_MISSED_EARLIER_EXPIRE, err, AS_NUMBER(now_ms), AS_NUMBER(MISSED_DAY_MS)) !=
+        0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_MISSED_EARLIER_ADD, err, AS_NUMBER(mailed_ms));
+}
+
 enum outcome apply_missed_mail(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct missed_claim claim = {0};
@@ -148,10 +160,13 @@ enum outcome apply_missed_mail(struct store *store, const struct change *change,
     if (store_missed_user(store, &change->uuid, &user, err) < 0 ||
         store_missed_site(store, change->at_ms, &site, err) != 0)
         return OUTCOME_FAILED;
-    if (!missed_user_is_subscribed(&user) || missed_is_within_day(user.mailed_ms, change->at_ms) ||
-        claim.cause <= user.covered || (!uuid_is_nil(&user.token) && !uuid_equal(&user.token, &claim.token)))
+    bool is_early = missed_is_within_day(user.mailed_ms, change->at_ms);
+    if (is_early && !(change->extension.after_visit && user.unanswered == 0)) return OUTCOME_FORBIDDEN;
+    if (!missed_user_is_subscribed(&user) || claim.cause <= user.covered ||
+        (!uuid_is_nil(&user.token) && !uuid_equal(&user.token, &claim.token)))
         return OUTCOME_FORBIDDEN;
     if (!missed_site_has_room(&site, claim.direct)) return OUTCOME_FULL;
+    if (is_early && keep_in_count(store, user.mailed_ms, change->at_ms, err) != 0) return OUTCOME_FAILED;
     int rc = STORE_RUN(store, STATEMENT_MISSED_MAIL, err, AS_ID(&change->uuid), AS_ID_OR_NULL(&claim.token),
                        AS_NATURAL(claim.covered), AS_NUMBER(change->at_ms), AS_NATURAL(user.unanswered + 1),
                        AS_NATURAL(store->history.markers));

@@ -1,8 +1,8 @@
 // The replicated state of e-mails about missed messages: each user's switch, and the user's latest e-mail.
 // wire/missed_change.h describes the changes, and notify/missed.h the sender.
 //
-// A day is the last 24 hours, as it is for the quotas of most mail providers. A user gets at most one e-mail in that
-// time, so the site's count is the number of users with a recent e-mail. Applying MISSED_MAIL checks every limit, so
+// A day is the last 24 hours, as it is for the quotas of most mail providers. A user gets one e-mail in that time, and
+// with the flag `after_visit` another after each visit to the chat. Applying MISSED_MAIL checks every limit, so
 // two coordinators cannot exceed one. Changing a constant of this file therefore needs a new batch level.
 //
 // Lookups return 1 if found, 0 if not, and -1 on error. The other functions return 0 or -1.
@@ -30,7 +30,7 @@ struct missed_user {
     bool turned_off;
     uint64_t covered;              // The messages up to this ID cause no further e-mail.
     int64_t mailed_ms, dropped_ms; // Unix times, or 0
-    uint64_t unanswered;           // the e-mails since the user last read a message in any room
+    uint64_t unanswered;           // the e-mails since the user last read a message in any room or thread
     struct uuid token;             // It is nil before the first e-mail, and never changes.
 };
 // Finds every account, even if it has never had an e-mail.
@@ -57,6 +57,8 @@ enum outcome apply_missed_mail(struct store *store, const struct change *change,
                                struct err *err);
 enum outcome apply_missed_drop(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err);
+// Call it when a thread's marker advances. The markers of rooms need no call.
+int missed_note_visit(struct store *store, const struct uuid *account, struct err *err);
 // Keeps the messages of a restored backup from causing e-mails.
 int missed_skip_restored(struct store *store, struct err *err);
 // Call it before the setting is written. If e-mails are already on, missed_site.since then keeps its value.

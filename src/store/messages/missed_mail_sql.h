@@ -16,7 +16,12 @@
     "CREATE INDEX missed_mail_mailed ON missed_mail (mailed_ms);"                                            \
     "CREATE INDEX missed_mail_dropped ON missed_mail (dropped_ms);"
 
-#define MISSED_MAIL_DIGEST_QUERIES "SELECT * FROM missed_mail ORDER BY account"
+// The times that a user's next e-mail has replaced in missed_mail within a day.
+#define MISSED_EARLIER_MIGRATION                                                                             \
+    "CREATE TABLE missed_mail_earlier (mailed_ms INTEGER PRIMARY KEY, emails INTEGER NOT NULL) STRICT;"
+
+#define MISSED_MAIL_DIGEST_QUERIES                                                                           \
+    "SELECT * FROM missed_mail ORDER BY account", "SELECT * FROM missed_mail_earlier ORDER BY mailed_ms"
 
 #define MISSED_MAIL_STATEMENTS(X)                                                                            \
     X(MISSED_USER, true,                                                                                     \
@@ -26,7 +31,9 @@
       "FROM accounts a LEFT JOIN missed_mail m ON m.account = uuid WHERE uuid = ?1")                         \
     X(MISSED_TOKEN, true, "SELECT account FROM missed_mail WHERE token = ?1")                                \
     X(MISSED_COUNTS, true,                                                                                   \
-      "SELECT (SELECT count(*) FROM missed_mail WHERE mailed_ms > ?1 - ?2 AND mailed_ms < ?1 + ?2), "        \
+      "SELECT (SELECT count(*) FROM missed_mail WHERE mailed_ms > ?1 - ?2 AND mailed_ms < ?1 + ?2) + "       \
+      "(SELECT coalesce(sum(emails), 0) FROM missed_mail_earlier "                                           \
+      "WHERE mailed_ms > ?1 - ?2 AND mailed_ms < ?1 + ?2), "                                                 \
       "(SELECT count(*) FROM missed_mail WHERE dropped_ms > ?1 - ?2 AND dropped_ms < ?1 + ?2)")              \
     X(MISSED_ACCOUNTS, true, "SELECT uuid FROM accounts WHERE verified")                                     \
     X(MISSED_MEMBERS, true,                                                                                  \
@@ -42,6 +49,10 @@
       "INSERT INTO missed_mail (account, token, covered, mailed_ms, unanswered, markers) "                   \
       "VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO UPDATE SET token = ?2, covered = ?3, "                 \
       "mailed_ms = ?4, unanswered = ?5, markers = ?6")                                                       \
+    X(MISSED_EARLIER_ADD, false,                                                                             \
+      "INSERT INTO missed_mail_earlier VALUES (?1, 1) ON CONFLICT DO UPDATE SET emails = emails + 1")        \
+    X(MISSED_EARLIER_EXPIRE, false, "DELETE FROM missed_mail_earlier WHERE mailed_ms <= ?1 - ?2")            \
+    X(MISSED_VISIT, false, "UPDATE missed_mail SET unanswered = 0 WHERE account = ?1 AND unanswered > 0")    \
     X(MISSED_DROP, false,                                                                                    \
       "INSERT INTO missed_mail (account, covered, dropped_ms) SELECT ?1, ?2, ?3 FROM accounts "              \
       "WHERE uuid = ?1 ON CONFLICT DO UPDATE SET covered = ?2, dropped_ms = ?3 WHERE covered < ?2")          \

@@ -74,7 +74,7 @@ async function missedMessages(herald, email, verified) {
   };
   const input = make("input", { type: "checkbox", role: "switch", checked: saved.enabled, "aria-describedby": "missed-hint" });
   input.onchange = () => (saving = saving.then(save));
-  let hint = t("You get at most one e-mail a day, and only if none of your devices has push notifications.");
+  let hint = t("You get e-mails only if none of your devices has push notifications, and at most one a day while you are away.");
   if (!email) hint = t("You get no such e-mails, because your account has no address.");
   else if (!verified) hint = t("You get no such e-mails until your address is verified.");
   return make(

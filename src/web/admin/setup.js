@@ -81,7 +81,7 @@ async function missedStep({ herald }, next) {
       make(
         "p",
         "soft",
-        "Users without push notifications get at most one e-mail a day, without the text of any message. ",
+        "Absent users without push notifications get at most one e-mail a day, without the text of any message. ",
         `The site’s daily limit is ${limit || MISSED_PER_DAY}.`,
       ),
       limit > 0 ? make("p", {}, go("#health", "Change the limit")) : form([], "Turn on e-mails", turnOn, skip),

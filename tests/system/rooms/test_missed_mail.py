@@ -94,7 +94,7 @@ def test_the_email_has_counts_and_links_but_no_text_author_or_room(site, smtp):
     site.advance()
     email = smtp.wait(user.email)
     assert (email.message["Subject"], email.message["Content-Language"]) == ("Ungelesene Nachrichten bei Herald", "de")
-    assert {"Guten Tag Ida,", "Direktnachrichten: 1", "Nachrichten in Räumen: 2", f"{ADDRESS}/#stream",
+    assert {"Guten Tag Ida,", "Direktnachrichten: 1", "Nachrichten in Räumen: 2", f"{ADDRESS}/#stream?unread=direct",
             ADDRESS + unsubscribe_path(email)} <= set(email.text.splitlines())
     for private in "secret", site.author.login, site.author.uuid, group["name"], group["uuid"], room["uuid"]:
         assert private not in (email.text + email.raw.decode()).lower()
@@ -309,6 +309,45 @@ def test_a_user_gets_one_email_a_day_and_three_without_a_visit(site, smtp):
     site.write_to(user)
     site.advance()
     assert "last reminder" not in smtp.wait(user.email, 4).text
+
+
+@pytest.mark.long
+def test_a_visit_permits_the_next_email_only_for_a_direct_message_or_a_mention_by_name(site):
+    users = direct, named, named_in_reply, tagged, follower, absent = site.users(6)
+    root = site.post("to=@general")
+    site.settle()
+    for user in users[:-1]:
+        site.act(user, "PUT", "/v1/read?to=@general", {"id": root})
+    site.act(follower, "PUT", f"/v1/threads?to=@general&thread={root}", {"following": True})
+    for _ in range(2):  # One visit permits one e-mail.
+        site.write_to(direct)
+        site.write_to(absent)
+        site.act(site.author, "POST", "/v1/activities?to=@general",
+                 {"content": f"@{named.login}", "tag": [{"type": "Mention", "name": f"@{tagged.login}"}]})
+        site.post(f"to=@general&thread={root}", f"@{named_in_reply.login}")
+        site.post("to=@general")
+        site.settle()
+        assert site.received(*users) == [2, 2, 2, 1, 1, 1]
+    site.settle(NEXT_DAY)
+    assert site.received(*users) == [3, 3, 3, 2, 2, 2]
+
+
+@pytest.mark.long
+def test_emails_after_visits_count_against_the_limit_and_then_wait_for_the_next_day(site, smtp):
+    site.set_limit(3)
+    user, witness = site.users(2)
+    for count in 1, 2, 3:
+        message = site.write_to(user)
+        site.advance()
+        smtp.wait(user.email, count)
+        site.act(user, "PUT", f"/v1/read?with={site.author.login}", {"id": message})
+    site.write_to(user)
+    site.write_to(witness)
+    site.advance()
+    site.await_counts(sent=3, dropped=1)
+    site.advance(NEXT_DAY)
+    smtp.wait(user.email, 4)
+    site.await_counts(sent=1, dropped=0)
 
 
 @pytest.mark.long

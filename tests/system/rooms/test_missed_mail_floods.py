@@ -19,13 +19,6 @@ def smtp(start, tmp_path):
     return start.keep(MailServer(tmp_path))
 
 
-def import_users(site, count):
-    rows = "login,email,email_verified\n" + "".join(f"user{number},user{number}@example.org,yes\n" for number in range(count))
-    query = ""
-    while (after := site.manage("POST", f"/v1/import{query}", rows.encode())["next"]) is not None:
-        query = f"?after={after}"
-
-
 def has_no_repetition(smtp):
     return len({one.recipients[0] for one in smtp.received}) == len(smtp.received)
 
@@ -35,7 +28,7 @@ def test_a_reset_arrives_within_a_quota_of_500_after_an_all_to_5000_users_and_a_
     clock, smtp.quota = FakeTime(tmp_path), 500
     options = {"env": clock.env, "address": ADDRESS} | smtp.options()
     site = MissedSite(start(**options), smtp, clock.set)
-    import_users(site, 5000)
+    site.import_users(5000)
     site.post("to=@general")
     smtp.hang_at = "ACCEPT"
     site.advance()
@@ -61,7 +54,7 @@ def test_a_reset_arrives_within_a_quota_of_500_after_an_all_to_5000_users_and_a_
 def test_the_round_after_a_full_round_does_not_wait_for_a_minute(start, smtp, tmp_path):
     clock = WallClock(tmp_path)
     site = MissedSite(start(env=clock.env, address=ADDRESS, **smtp.options()), smtp, clock.jump)
-    import_users(site, 500)
+    site.import_users(500)
     room, user = site.add_group(site.author), add_user(site)
     for _ in range(550):  # The mentions of a message need 8 kB, and a round holds 4 MiB.
         site.post(f"to={room['name']}", " ".join(f"@user{number}" for number in range(500)))

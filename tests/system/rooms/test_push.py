@@ -14,7 +14,7 @@ from herald_harness.command import herald_run, url
 from herald_harness.http import Http, control
 from herald_harness.network import network
 from herald_harness.places import WallClock
-from herald_harness.push import PushService, vapid_of
+from herald_harness.push import PushService, settle, vapid_of
 from herald_harness.receiver import HANG, refusal
 from herald_harness.room_delivery import request
 from herald_harness.rooms import School
@@ -60,11 +60,6 @@ def metric(server, name):
 def query(server, sql):
     with contextlib.closing(sqlite3.connect(f"file:{server.directory}/state.db?mode=ro", uri=True)) as database:
         return database.execute(sql).fetchone()[0]
-
-
-def settle(server, message):
-    """Waits until each push for the messages up to this one has had its first response."""
-    eventually(lambda: query(server, "SELECT max(position) FROM send_cursors") >= message, "the cursor passes the message")
 
 
 def problems(server):
@@ -130,7 +125,7 @@ def test_the_default_level_of_a_room_applies_to_members_without_a_choice(start, 
         "undecided": ["Cancelled"], "returned": ["Cancelled"]}
 
 
-@pytest.mark.parametrize("directory, title", [("public", "Ann Lee to Cy Roe and you"), ("admin", "ann in @ann-bo-123456")])
+@pytest.mark.parametrize("directory, title", [("public", "Ann Lee to Cy Roe and you"), ("admin", "ann in #ann-bo-123456")])
 def test_a_conversation_is_named_by_its_members_unless_the_directory_is_private(start, service, directory, title):
     school = School(start("--directory", directory, push_origins=service.origin), {}, "ann", "bo", "cy")
     school.change("ann", name="Ann Lee")
@@ -173,7 +168,7 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
 
     assert [login for login, phone in phones.items() if phone.requests()] == ["member", "outsider", "long"]
     assert sorted((push["title"], push["body"], push["tag"]) for push in phones["member"].pushes()) == [
-        ("ann in @plans", "secret for @all", f"room={room}"), ("ann in General", "@channel lunch", f"room={GENERAL}")]
+        ("ann in #plans", "secret for @all", f"room={room}"), ("ann in General", "@channel lunch", f"room={GENERAL}")]
     assert phones["outsider"].texts() == ["@channel lunch"]
     longest = max(phones["long"].requests(), key=lambda one: len(one.body))
     assert len(longest.body) < 2000

@@ -215,6 +215,17 @@ def test_a_late_or_repeated_push_does_not_alert_again(team, ann):
 
 
 @pytest.mark.long
+def test_a_push_replaces_only_the_notification_of_its_own_thread_or_timeline(team, ann):
+    ann.visit("ann", "7b", keep=True).switch_on().press("Close")
+    team.post("bob", "ann", "timeline")
+    push, = ann.device.wait()
+    for later, thread, body in (1, 1, "replaced"), (3, 1, "one"), (2, 2, "two"):
+        ann.deliver(push | {"id": push["id"] + later, "tag": f"{push['tag']}&thread={thread}", "body": body})
+    ann.deliver(push)
+    ann.shows_notifications(["Bob Stone", "timeline"], ["Bob Stone", "one"], ["Bob Stone", "two"])
+
+
+@pytest.mark.long
 def test_the_page_does_not_notify_of_a_blocked_user_s_mention(team, ann):
     ann.visit("ann", "7b").run(RECORD_NOTIFICATIONS + "localStorage.setItem('notifications', 'on')")
     team.post("bob", "10a", "@ann, before")

@@ -20,6 +20,7 @@ static inline void undo_migrations_after_28(struct store *store) {
         "ALTER TABLE reads DROP COLUMN replies; ALTER TABLE history DROP COLUMN backfill;"
         "ALTER TABLE history DROP COLUMN backfill_room; ALTER TABLE history DROP COLUMN backfill_thread";
     assert_int_equal(store_exec(store, of_follows, NULL), 0);
+    assert_int_equal(store_exec(store, "DROP TABLE missed_mail_earlier", NULL), 0);
 }
 
 static inline void undo_migrations_after_27(struct store *store) {

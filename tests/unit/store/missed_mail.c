@@ -21,8 +21,8 @@ static struct store *prepare_site(void **state) {
     return store;
 }
 
-static void claim(struct store *store, unsigned user, int64_t after_ms, uint64_t cause, bool direct,
-                  enum outcome outcome) {
+static void apply_claim(struct store *store, unsigned user, int64_t after_ms, uint64_t cause, bool direct,
+                        bool after_visit, enum outcome outcome) {
     struct buf value = {0};
     struct answer answer;
     missed_claim_code(&(struct coder){.out = &value},
@@ -30,12 +30,32 @@ static void claim(struct store *store, unsigned user, int64_t after_ms, uint64_t
     struct change change = {.kind = CHANGE_MISSED_MAIL,
                             .at_ms = NOW_MS + after_ms,
                             .uuid = id_of(user),
-                            .value = buf_str(&value)};
+                            .value = buf_str(&value),
+                            .extension.after_visit = after_visit};
     if (outcome == OUTCOME_DONE)
         assert_done(store, &change, NULL);
     else
         assert_refused(store, &change, &answer, outcome);
     buf_free(&value);
+}
+
+static void claim(struct store *store, unsigned user, int64_t after_ms, uint64_t cause, bool direct,
+                  enum outcome outcome) {
+    apply_claim(store, user, after_ms, cause, direct, false, outcome);
+}
+
+static void a_further_email_needs_a_visit_and_the_flag_and_counts_for_a_day(void **state) {
+    struct store *store = prepare_site(state);
+    struct uuid account = id_of(FIRST);
+    claim(store, FIRST, 0, 1, true, OUTCOME_DONE);
+    for (unsigned cause = 2; cause <= 5; cause++) {
+        apply_claim(store, FIRST, 1, cause, true, true, OUTCOME_FORBIDDEN);
+        assert_int_equal(missed_note_visit(store, &account, NULL), 0);
+        claim(store, FIRST, 1, cause, true, OUTCOME_FORBIDDEN);
+        apply_claim(store, FIRST, 1, cause, true, true, cause <= 4 ? OUTCOME_DONE : OUTCOME_FULL);
+    }
+    apply_claim(store, FIRST, MISSED_DAY_MS, 5, true, true, OUTCOME_DONE);
+    claim(store, FIRST + 1, MISSED_DAY_MS, 1, true, OUTCOME_FULL);
 }
 
 static void a_user_gets_one_email_a_day_one_for_each_message_and_three_in_all(void **state) {
@@ -68,6 +88,7 @@ static void a_clock_that_was_far_ahead_holds_nothing_back(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        TEST(a_further_email_needs_a_visit_and_the_flag_and_counts_for_a_day),
         TEST(a_user_gets_one_email_a_day_one_for_each_message_and_three_in_all),
         TEST(only_direct_messages_use_the_last_quarter_of_the_limit),
         TEST(a_clock_that_was_far_ahead_holds_nothing_back),

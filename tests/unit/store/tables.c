@@ -162,6 +162,7 @@ static const char *const other_tables[] = {
     "keys",
     "last_active_start",
     "meta",
+    "missed_mail_earlier",
     "notify_defaults",
     "push_key",
     "reaction_counts",
