@@ -8650,6 +8650,9 @@ components:
         pinned: {type: boolean}
         thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
         in_room: {const: true, description: The reply is also in the timeline.}
+        deleted:
+          const: true
+          description: A deleted root under `replies=false`, with a nil author and an empty activity.
         replies: {$ref: '#/components/schemas/Replies'}
     Replies:
       type: object
@@ -8662,19 +8665,6 @@ components:
           description: With `replies=false`, up to three recent authors, newest first.
           type: array
           items: {$ref: '#/components/schemas/Uuid'}
-    DeletedRoot:
-      type: object
-      description: With `replies=false`, it stands for a deleted message that has replies.
-      required: [id, at, deleted, replies]
-      properties:
-        id: {type: integer, format: int64}
-        at: {type: integer, format: int64, description: Milliseconds since 1970.}
-        to: {type: string, description: "The name of the group or user room, or `@general`."}
-        group: {$ref: '#/components/schemas/Uuid'}
-        with: {type: string, description: "The other user's login, or the UUID if deleted."}
-        peer: {$ref: '#/components/schemas/Uuid'}
-        deleted: {const: true}
-        replies: {$ref: '#/components/schemas/Replies'}
     Authors:
       type: object
       description: The current names, by UUID, of the authors that the user may look up.
@@ -8690,12 +8680,7 @@ components:
       type: object
       required: [messages, authors, next]
       properties:
-        messages:
-          type: array
-          items:
-            oneOf:
-              - {$ref: '#/components/schemas/StoredMessage'}
-              - {$ref: '#/components/schemas/DeletedRoot'}
+        messages: {type: array, items: {$ref: '#/components/schemas/StoredMessage'}}
         authors: {$ref: '#/components/schemas/Authors'}
         next:
           type: [integer, 'null']

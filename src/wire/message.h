@@ -131,14 +131,13 @@ struct message {
     struct str room_uuid;     // the UUID of the group, or of the other user
     uint64_t read;            // the ID at which a read marker now stands, or 0
     struct str changed;       // what has changed for the user: "rooms"
-    bool heartbeat, stores;   // `stores`: the server stores room messages and honours keys
-    struct str subscription;  // the field `rooms` of a LOGIN
-    struct str key;           // the idempotency key of a room message
-    const struct uuid *files; // the IDs of the files that a ROOM_MESSAGE attaches
+    bool heartbeat, in_room, stores; // `stores`: the server stores room messages and honours keys
+    struct str subscription;         // the field `rooms` of a LOGIN
+    struct str key;                  // the idempotency key of a room message
+    const struct uuid *files;        // the IDs of the files that a ROOM_MESSAGE attaches
     size_t file_count;
     struct str author;           // the UUID of a room message's author
     uint64_t message_id, thread; // the IDs of a stored room message and of its thread's root, or 0
-    bool in_room;                // The reply also belongs to its room's timeline.
     uint64_t stored;             // the ID that acknowledges the message with `key`, or 0
     bool not_stored, typing;     // The message was only delivered live. For `typing`, see struct live_header.
     struct message_run edited;   // the name of the message whose new content is `activity`

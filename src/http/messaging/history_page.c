@@ -82,15 +82,16 @@ static int write_replies(struct page *page, const struct stored_message *message
     return 0;
 }
 
-// The placeholder of a deleted root does not name its author.
+// The placeholder of a deleted root has the required fields of a message, but does not name its author.
 static int write_fields(struct page *page, const struct stored_message *message) {
     struct err *err = &page->request->job.err;
     if (message->kind == MESSAGE_TOMBSTONE) {
-        json_put_int(&page->json, "id", (int64_t)message->id);
-        json_put_int(&page->json, "at", message->at_ms);
-        room_write_fields(&page->json, &page->view);
+        struct stored_message placeholder = *message;
+        placeholder.author = (struct uuid){0};
+        placeholder.edited_ms = 0;
         json_put_bool(&page->json, "deleted", true);
-        return 0;
+        json_put_raw(&page->json, "activity", STR("{}"));
+        return message_write_fields(page->store, &page->json, &placeholder, &page->view, NULL, err);
     }
     if (message->implicitly && page->request->timeline) json_put_bool(&page->json, "in_room", true);
     if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0) return -1;

@@ -1,6 +1,7 @@
 """Followed threads: who follows, unread counts, the timeline without replies, the event `thread`, and the rules of access."""
 
 import json
+from uuid import UUID
 
 import pytest
 from herald_harness import control
@@ -211,6 +212,7 @@ def test_the_timeline_has_replies_with_in_room_or_all_and_a_placeholder_for_a_de
     assert forum.timeline("dan", "&by=ann") == []
     page = forum.get("dan", "/v1/messages?to=7b&replies=false")
     assert page["messages"][1:] == [{"id": root, "at": at, "to": "7b", "group": forum.groups["7b"], "deleted": True,
+                                     "name": ["log.rooms", root], "author": str(UUID(int=0)), "activity": {},
                                      "replies": {"count": 3, "last": last, "authors": [forum["bob"].uuid, forum["ann"].uuid]}}]
     assert forum["ann"].uuid in page["authors"] and forum.state("dan", root)["root"] is None
 
