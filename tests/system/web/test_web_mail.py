@@ -236,6 +236,6 @@ def test_an_admin_limits_the_e_mails_about_missed_messages_and_sees_their_counts
         window.go("about:blank")
         window.tell("Network.clearBrowserCookies")
         show(Chat(window, team).visit("ann"), "account")
-        window.reads("höchstens eine E-Mail pro Tag")
+        window.reads("bei Abwesenheit höchstens eine pro Tag")
         window.run("document.querySelector('[role=switch]').focus()")
         check_screen(window, "missed-switch")
