@@ -298,7 +298,7 @@ static const struct {
 
 enum need { OPTIONAL, REQUIRED, NULLABLE }; // NULLABLE: it must be there, but may be null
 
-#define MOST_FIELDS 39
+#define MOST_FIELDS 40
 
 #define AT(member) offsetof(struct message, member)
 
@@ -351,6 +351,7 @@ static const struct field {
                                 {"with", AT(with), TEXT, OPTIONAL},
                                 {"id", AT(message_id), SEQUENCE, OPTIONAL},
                                 {"thread", AT(thread), SEQUENCE, OPTIONAL},
+                                {"in_room", AT(in_room), FLAG, OPTIONAL},
                                 {"author", AT(author), ORIGIN, OPTIONAL},
                                 {"stored", AT(stored), STORED, OPTIONAL},
                                 {"group", AT(room_uuid), ORIGIN, OPTIONAL},
@@ -413,6 +414,7 @@ static const struct field {
                         {"name", AT(name), NAME, OPTIONAL},
                         {"message", AT(message_id), SEQUENCE, OPTIONAL},
                         {"thread", AT(thread), SEQUENCE, OPTIONAL},
+                        {"in_room", AT(in_room), FLAG, OPTIONAL},
                         {"to", AT(to), ORIGIN, OPTIONAL},
                         {"with", AT(with), ORIGIN, OPTIONAL},
                         {"author", AT(author), ORIGIN, OPTIONAL},
