@@ -18,7 +18,7 @@
 
 // The times that a user's next e-mail has replaced in missed_mail within a day.
 #define MISSED_EARLIER_MIGRATION                                                                             \
-    "CREATE TABLE missed_mail_earlier (mailed_ms INTEGER PRIMARY KEY, emails INTEGER NOT NULL) STRICT;"
+    "CREATE TABLE missed_mail_earlier (mailed_ms INTEGER PRIMARY KEY, amount INTEGER NOT NULL) STRICT;"
 
 #define MISSED_MAIL_DIGEST_QUERIES                                                                           \
     "SELECT * FROM missed_mail ORDER BY account", "SELECT * FROM missed_mail_earlier ORDER BY mailed_ms"
@@ -32,7 +32,7 @@
     X(MISSED_TOKEN, true, "SELECT account FROM missed_mail WHERE token = ?1")                                \
     X(MISSED_COUNTS, true,                                                                                   \
       "SELECT (SELECT count(*) FROM missed_mail WHERE mailed_ms > ?1 - ?2 AND mailed_ms < ?1 + ?2) + "       \
-      "(SELECT coalesce(sum(emails), 0) FROM missed_mail_earlier "                                           \
+      "(SELECT coalesce(sum(amount), 0) FROM missed_mail_earlier "                                           \
       "WHERE mailed_ms > ?1 - ?2 AND mailed_ms < ?1 + ?2), "                                                 \
       "(SELECT count(*) FROM missed_mail WHERE dropped_ms > ?1 - ?2 AND dropped_ms < ?1 + ?2)")              \
     X(MISSED_ACCOUNTS, true, "SELECT uuid FROM accounts WHERE verified")                                     \
@@ -50,7 +50,7 @@
       "VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO UPDATE SET token = ?2, covered = ?3, "                 \
       "mailed_ms = ?4, unanswered = ?5, markers = ?6")                                                       \
     X(MISSED_EARLIER_ADD, false,                                                                             \
-      "INSERT INTO missed_mail_earlier VALUES (?1, 1) ON CONFLICT DO UPDATE SET emails = emails + 1")        \
+      "INSERT INTO missed_mail_earlier VALUES (?1, 1) ON CONFLICT DO UPDATE SET amount = amount + 1")        \
     X(MISSED_EARLIER_EXPIRE, false, "DELETE FROM missed_mail_earlier WHERE mailed_ms <= ?1 - ?2")            \
     X(MISSED_VISIT, false, "UPDATE missed_mail SET unanswered = 0 WHERE account = ?1 AND unanswered > 0")    \
     X(MISSED_DROP, false,                                                                                    \
