@@ -268,7 +268,7 @@ class ChatView {
   /** @param {number} [root] The thread that was just closed. */
   #focusMain(root) {
     this.#list?.focus(root);
-    if (!root || !this.#open?.timeline.focus(root)) this.#open?.focus();
+    this.#open?.focus(root);
   }
 
   // The conversation counts as available until the server responds, so that the user can write at once.

@@ -101,8 +101,9 @@ export class Conversation {
     if (this.available && !this.room.loading) this.timeline.open(id);
   }
 
-  focus() {
-    if (!hasTouchKeyboard()) this.composer?.focus();
+  // Focuses a visible message, or else the field. On a touch screen, their toolbar or the keyboard would cover other messages.
+  focus(id = 0) {
+    if (!hasTouchKeyboard() && !(id && this.timeline.focus(id))) this.composer?.focus();
   }
 
   /** @param {ChatMessage} message @param {boolean} isNews */

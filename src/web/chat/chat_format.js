@@ -238,7 +238,7 @@ export function mentionedLogins(text, exists) {
   return logins;
 }
 
-/** @param {ChatMessage} message */
+/** @param {Pick<ChatMessage, "text" | "mentioning">} message */
 export const mentionsEveryone = ({ text, mentioning }) => [...mentionedLogins(mentioning ?? text, isEveryone)].some(isEveryone);
 
 // Returns whether a message mentions a user: by name, with @all in a room, or with a Mention tag, which a reply has.

@@ -1,5 +1,5 @@
 // Reads the history of a room or thread in pages, and completes each page with the messages that arrived live.
-import { deletedRoot, merge, PUBLIC, roomKey, roomQuery, threadKey, toMessage } from "./chat_room.js";
+import { deletedRoot, merge, PUBLIC, roomKey, roomQuery, threadKey, toMessage, withEdit } from "./chat_room.js";
 
 // The number of messages that are requested before the room list has arrived.
 const PREFETCHED = 50;
@@ -40,7 +40,7 @@ export class Pages {
         message = toMessage(wire);
       state.marks.learn(wire, now);
       state.replies.learn(wire, version);
-      if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, edits.get(message.key), { at: message.at });
+      if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, withEdit(message, edits.get(message.key)));
       if (!state.deleted.has(message.key)) return { room, message };
       return wire.replies?.authors ? { room, message: deletedRoot(message) } : [];
     });

@@ -1,6 +1,7 @@
 // One conversation: General, a group's room, a user room, a direct conversation or the public stream. It knows its unread count
 // and its newest messages, but nothing about the DOM.
 import { isWordless, mentioningPart, read } from "./activity.js";
+import { mentionsEveryone } from "./chat_format.js";
 import { listNames } from "./chat_people.js";
 import { t } from "../language.js";
 
@@ -55,7 +56,8 @@ export function toMessage(wire) {
     key,
     id,
     thread,
-    inRoom: Boolean(wire.in_room),
+    // A reply that was sent with @all is in the timeline too, but only pages of the timeline say so.
+    inRoom: wire.in_room ?? (thread > 0 && !editedAt && mentionsEveryone({ text, mentioning })),
     order,
     at,
     editedAt,
@@ -82,6 +84,9 @@ export const deletedRoot = ({ id, at }) => ({
   editedAt: Infinity,
   isDeleted: true,
 });
+
+/** @param {ChatMessage} message @param {ChatMessage} edit */
+export const withEdit = ({ at, inRoom }, edit) => ({ ...edit, at, inRoom });
 
 // Merges lists of messages into one sorted list. Of two messages with the same key, the one with the later edit wins.
 /** @param {ChatMessage[][]} lists */

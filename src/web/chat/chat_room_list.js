@@ -101,6 +101,8 @@ export class RoomList {
     if (this.#state.loaded && !room.info && info.group) room.hasActivity = true;
     if (this.expectsUndelivered && (info.last > room.last || info.unread > room.unread))
       this.#state.mentions.searched.delete(room);
+    // Joining moves the marker and hides the messages. Nothing else shows that it happened while the page was offline.
+    if (room.info && (info.read > room.read || (room.info.last > 0 && info.last === 0))) this.#state.doubtPast(room);
     room.describe(info, requestedAt);
     for (const user of info.participants ?? []) this.#state.people.learn(user);
     if (info.peer && info.with && info.name)

@@ -126,8 +126,9 @@ export class Rows {
       const followsJoin = putJoins?.(message.at);
       if (isFirstNew) {
         // Two adjacent separators become one.
-        const label = (!followsJoin && this.#rows.delete(dayKey) ? `${day} · ` : "") + t("New messages");
-        put("new", [message.key, label], () => separator(label, "new"));
+        const hasDay = !followsJoin && this.#rows.delete(dayKey),
+          label = (hasDay ? `${day} · ` : "") + t("New messages");
+        put("new", [message.key, label], () => separator(label, hasDay ? "day new" : "new"));
       }
       const first =
         followsJoin ||

@@ -5,7 +5,7 @@ import { SharedConnection } from "./chat_connection.js";
 import { Delays } from "./chat_delays.js";
 import { draftKeys } from "./chat_drafts.js";
 import { FollowedThreads } from "./chat_followed_threads.js";
-import { mentions, mentionsEveryone } from "./chat_format.js";
+import { mentions } from "./chat_format.js";
 import { ReadMarkers } from "./chat_markers.js";
 import { Marks } from "./chat_marks.js";
 import { UnreadMentions } from "./chat_mentions.js";
@@ -14,7 +14,7 @@ import { Pages } from "./chat_pages.js";
 import { People } from "./chat_people.js";
 import { RecentKeys } from "./chat_recent_keys.js";
 import { ReplyCounts } from "./chat_reply_counts.js";
-import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, storedId, threadOf, toMessage } from "./chat_room.js";
+import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, storedId, threadOf, toMessage, withEdit } from "./chat_room.js";
 import { RoomList } from "./chat_room_list.js";
 import { Typing } from "./chat_typing.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
@@ -224,7 +224,7 @@ export class ChatState {
   // Returns whether the room's notification level asks for a notification, whichever threads the user follows.
   /** @param {Room} room @param {ChatMessage} message */
   notifies({ level }, message) {
-    if (!this.inTimeline(message)) return level !== "none" && mentionsEveryone(message) && message.at >= this.#startedAt;
+    if (!this.inTimeline(message)) return false;
     return level === "all" || (level === "mentions" && this.mentionsMe(message));
   }
 
@@ -382,6 +382,7 @@ export class ChatState {
       // A room without an unread mention cannot have lost one.
       this.mentions.searched = new Set([...this.mentions.searched].filter((room) => room.unreadMentions === 0));
       this.#reloadCountsAndMarks();
+      if (this.threads.open || this.threads.followed.length > 0) this.threads.reload();
       this.#observer.recover(true);
       this.#observer.purged();
     });
@@ -397,7 +398,6 @@ export class ChatState {
     for (const room of this.rooms.values()) room.mentions.clear();
     this.marks.distrust();
     this.replies.distrust();
-    this.threads.reload();
     this.outbox.forgetSent();
     this.refresh();
   }
@@ -421,6 +421,7 @@ export class ChatState {
       this.room(roomKey(details)).patch("members", members);
       this.room(roomKey(details)).patch("topic", topic);
     }
+    if (group && member !== undefined && user === this.herald.me?.uuid) this.doubtPast(this.room(roomKey(details)));
     if (this.#changesParticipants(details)) this.refresh();
     // The event does not say from which other rooms a deleted user is gone.
     if (deleted) for (const room of this.rooms.values()) room.isOutdated ||= !room.isGeneral && Boolean(room.info?.group);
@@ -432,6 +433,17 @@ export class ChatState {
     this.#observer.details(details);
     // Most events are about presence in rooms that are not open.
     if (details.online === undefined) this.#observer.changed();
+  }
+
+  // The user may have left and joined again between two room lists, and then cannot read the earlier messages.
+  /** @param {Room} room */
+  doubtPast(room) {
+    if (!room.hidesPast) return;
+    room.forgetStored();
+    room.mentions.clear();
+    this.mentions.searched.delete(room);
+    this.refresh();
+    this.#observer.recover(true);
   }
 
   /** @param {DetailsEvent} details */
@@ -462,7 +474,11 @@ export class ChatState {
       gap = !resumed && !(isFirst && since <= this.#lastAtStart);
     herald.hasSubscribed = true;
     if (!gap) this.refresh();
-    if (!gap && !isFirst) this.threads.reconnected();
+    if (!gap && !isFirst) {
+      this.threads.reconnected();
+      // The user may have left a room and joined it again.
+      for (const room of this.rooms.values()) if (room.hidesPast) room.forgetStored();
+    }
     herald.recover(gap);
     if (!isFirst || this.#wasOffline) this.#catchUp("all", false);
     if (gap || (session && (session.login !== herald.me?.login || session.admin !== herald.me?.admin))) this.#accountChanged();
@@ -475,6 +491,7 @@ export class ChatState {
       this.#forgetStored();
       this.mentions.searched = new Set();
       this.#reloadCountsAndMarks();
+      this.threads.reload();
     }
     this.people.retry();
     this.#observer.recover(gap);
@@ -528,10 +545,10 @@ export class ChatState {
   #edit(wire) {
     const room = this.room(roomKey(wire)),
       edit = toMessage({ ...wire, at: Math.floor((wire.id ?? 0) / 1000), edited_at: wire.at });
-    room.revise((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
+    room.revise((message) => (message.key === edit.key ? withEdit(message, edit) : message));
     this.pages.edit(edit);
     this.threads.edit(edit);
-    room.mentions.delete(edit.id);
+    if (room.mentions.delete(edit.id) && edit.thread) edit.inRoom = true;
     this.mentions.note(room, edit);
     this.#observer.edited(edit);
   }

@@ -4,6 +4,7 @@
 // The read marker never passes a message that has not been on the screen, unless the user asks for that, or goes to the end of
 // the room and posts there. A thread has a marker of its own.
 import { isAttended } from "../attention.js";
+import { mentionsEveryone } from "./chat_format.js";
 import { Receipt } from "./chat_message.js";
 import { fold } from "./chat_people.js";
 import { storedId, threadKey, UNREAD_MAX } from "./chat_room.js";
@@ -162,7 +163,8 @@ export class Timeline {
       if ("following" in this.#place && !this.#window.isReady) await state.threads.lookUp(this.#place);
       const mayBeReply = id && !this.#thread && hasThreads(state, this.#room) && !this.#window.find(id),
         linked = mayBeReply && (await state.pages.find(this.#room, id));
-      if (linked && !state.inTimeline(linked)) {
+      // The timeline lacks the replies with @all that earlier releases have stored.
+      if (linked && linked.thread && (!linked.inRoom || mentionsEveryone(linked))) {
         this.#redirect(linked.thread, id);
         if (this.#window.isReady) return;
         id = 0;

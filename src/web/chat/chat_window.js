@@ -1,7 +1,7 @@
 // The part of a room's or a thread's history that its timeline holds. It moves as the user scrolls:
 //
 //   older pages ◄── hasOlder ──[ at most SIZE messages ]── hasNewer ──► newer pages, then live messages
-import { deletedRoot, merge } from "./chat_room.js";
+import { deletedRoot, merge, withEdit } from "./chat_room.js";
 
 const SIZE = 400;
 const PAGE = 50;
@@ -100,7 +100,7 @@ export class MessageWindow {
   /** @param {ChatMessage} edit */
   edit(edit) {
     this.messages = this.messages.map((message) =>
-      message.key === edit.key && !message.isDeleted ? { ...edit, at: message.at } : message,
+      message.key === edit.key && !message.isDeleted ? withEdit(message, edit) : message,
     );
   }
 

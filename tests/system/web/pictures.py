@@ -27,7 +27,7 @@ REPLY = 2
 WITH_PICTURE = 4
 # Replies, each with the number of its root.
 IN_THREADS = [(0, "carl", "Do we need a calculator?"), (0, "harbour", "No, a pencil will do."),
-              (4, "carl", "Can we land on the sandbank?"), (4, "emil", "Only at low water."), (4, "ada", "On the way back, then.")]
+              (4, "carl", "Can we land on the sandbank?"), (4, "emil", "Only at low water."), (4, "ada", "On the way back, then")]
 # These are drawn on a canvas: a width, a height, and pairs of a colour and an SVG path.
 BOAT = [("#fff", "M47 14v46H20z"), ("#ffd166", "M52 24l24 36H52z"), ("#16324f", "M16 65h64L68 80H28z")]
 WAVE = "M0 60q12-18 24 0t24 0t24 0t24 0v36H0z"

@@ -99,7 +99,7 @@ def test_a_week_of_two_users_and_a_moderator(start, tmp_path, browse):
     phone.click(".search-results a")
     phone.shows(*said)
     assert phone.wait("document.querySelector('.highlighted .message-text').innerText") == "The exam is on Friday."
-    days = phone.run("return Array.from(document.querySelectorAll('.separator.day'), (one) => one.innerText)")
+    days = phone.run("return Array.from(document.querySelectorAll('.day'), (one) => one.innerText.split(' · ')[0])")
     assert len(set(days)) >= 4 and days[-1] == "Today"
     assert [text for _, text in team.history("ann", "7b")] == said
     mara.type(".chat [type=search]", "secret\ue007")

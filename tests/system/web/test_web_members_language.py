@@ -109,7 +109,7 @@ def test_general_is_translated_and_no_user_room_passes_for_it(team, chat):
     chat.visit("ann", "Allgemein").is_in("@Allgemein")
     chat.find(".chat-title [aria-label=Benutzerraum]")
     chat.check_screen("signs-de")
-    for typed, title in ("allgemein", "Allgemein"), ("dev", "@dev"), ("@general", "Allgemein"):
+    for typed, title in ("allgemein", "Allgemein"), ("dev", "#dev"), ("@general", "Allgemein"):
         chat.click(".sidebar-find")
         chat.type("dialog input", typed)
         chat.keys("Enter")

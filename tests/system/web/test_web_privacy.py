@@ -192,7 +192,7 @@ def test_a_claim_for_an_unlisted_group_is_not_widened_to_all_users(call):
 def test_a_user_room_is_marked_and_is_addressed_by_its_uuid(call):
     assert call("chat_room", """const info = { name: "General", to: "General", group: "1234", user_room: true };
         const room = Object.assign(new chat_room.Room(chat_room.roomKey(info)), { info });
-        return [room.title, chat_room.roomQuery(room.key)];""") == ["@General", "to=1234"]
+        return [room.title, chat_room.roomQuery(room.key)];""") == ["#General", "to=1234"]
 
 
 def test_a_name_in_a_translated_text_is_neither_markup_nor_a_placeholder(call):

@@ -81,7 +81,8 @@ def read_everything(chat, story):
             if id in reached or "thread" not in one:
                 continue
             if one["thread"] in [row[0] for row in chat.run(ROWS, ".chat-main")]:
-                chat.click(f"[data-key$='/{one['thread']}'] .replies")
+                # The toolbar of the focused message can cover this button.
+                chat.run("document.querySelector(arguments[0]).click()", f"[data-key$='/{one['thread']}'] .replies")
                 reached |= shows_thread(chat, story, one["thread"])
             else:
                 chat.type(".chat [type=search]", f'"{bare(one["text"])}"\n')

@@ -117,7 +117,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
     allowed = {
         "load": {"GET /about": 2, "GET /features": 3, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
-                 "GET /read": 2, "GET /activities": 1, "GET /messages": 2, "GET /groups/members": 2},
+                 "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 2, "GET /groups/members": 2},
         "mention": {"GET /groups/members": 1},
         "changes": {},
         "reactions of unknown users": {},

@@ -208,6 +208,7 @@ def test_only_followed_threads_notify_and_count(team, chat):
     chat.press("Following")
     has(chat, ".thread-follow", "Follow")
     leave_thread(chat)
+    chat.enter("General")
     post(team, "mara", "unfollowed", thread=root)
     post(team, "mara", "silent", thread=silent, room="10a")
     post(team, "root", "blocked", thread=own)
@@ -254,6 +255,8 @@ def test_a_reply_can_be_sent_to_the_room_too_which_an_announcement_preselects(te
     awaits_unread(team, 0, 0)
     post(team, "bob", "Seen in the room", thread=root, in_room=True)
     awaits_unread(team, 0, 0)
+    post(team, "bob", "@all Now", thread=root)
+    has(chat, ".chat-main .message:last-child .message-text", "@all Now")
     team.ask("PATCH", f"/v1/groups/{team.groups['7b']}", {"speakers": team.groups["10a"]})
     chat.find(".in-room :checked")
 
@@ -600,7 +603,7 @@ def test_a_long_thread_opens_at_its_first_unread_reply_and_reads_only_what_was_s
     chat.click(".thread-panel .jump")
     chat.receives("reply 449")
     awaits_unread(team, 0, 100)
-    chat.press("Mark as read")
+    chat.click(".thread-panel .unread-above button + button")
     awaits_unread(team, 0, 0)
 
 
@@ -608,8 +611,9 @@ def test_a_long_thread_opens_at_its_first_unread_reply_and_reads_only_what_was_s
 def test_replies_cause_no_request_and_deletions_only_after_a_random_delay(team, chat):
     own, root = post(team, "ann", "Tea?"), post(team, "bob", "Lunch?")
     counted = [post(team, "mara", text, thread=root) for text in "abc"]
-    post(team, "mara", "Green", thread=own)
     open_at_end(chat)
+    await_list(team)
+    post(team, "mara", "Green", thread=own)
     has_badge(chat, 1)
     chat.run(RECORD_HISTORY)
     post(team, "mara", "Black", thread=own)

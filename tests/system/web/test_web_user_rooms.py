@@ -124,11 +124,11 @@ def test_a_link_offers_to_join_an_open_room_and_reveals_nothing_of_a_private_roo
 def test_leaving_opens_another_room(team, chat):
     team.set("herald.general", "off")
     team.create("bob", "0 first", "ann")
-    chat.visit("ann", "0 first").is_in("@0 first")
+    chat.visit("ann", "0 first").is_in("#0 first")
     chat.choose("Leave room…")
     chat.confirm()
     chat.is_in("7b")
-    chat.lists("@0 first", False)
+    chat.lists("#0 first", False)
     assert list(team.members("0 first")) == ["bob"]
 
 
