@@ -14,6 +14,7 @@ The HTML page gets a digest of all files, by which an open tab notices an upgrad
 
 Each language of src/languages becomes a catalog such as /web/de.json. OUT.d gets the rule that rebuilds OUT for them."""
 
+import contextlib
 import ctypes
 import functools
 import gzip
@@ -24,6 +25,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "languages"))
 import catalogs  # noqa: E402
@@ -40,7 +42,6 @@ UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest", "sw.js")
 # Each of these modules is joined with the modules that it imports, except for those that an earlier one already holds.
 APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"
-WAITING_MODULES = ("language.js",)  # These use `await` outside a function.
 # Without a target, esbuild would shorten the code with any syntax that it knows. Without --format, it keeps global names.
 ESBUILD_OPTIONS = ("--minify", "--target=es2022", "--charset=utf8", "--log-level=warning")
 
@@ -65,13 +66,19 @@ def read_sources(paths: list[pathlib.Path]) -> Files:
     return {path.name: read(path) for path in paths}
 
 
-def minified(esbuild: str, files: Files) -> Files:
-    """Minifies the scripts and styles with one process."""
-    names = [name for name in files if name.endswith((".js", ".css"))]
+@contextlib.contextmanager
+def folder_of(files: Files) -> Iterator[str]:
     with tempfile.TemporaryDirectory() as folder:
         # esbuild would otherwise take settings from files with these two names in any parent folder.
         for name, data in (files | {"package.json": b"{}", "tsconfig.json": b"{}"}).items():
             pathlib.Path(folder, name).write_bytes(data)
+        yield folder
+
+
+def minified(esbuild: str, files: Files) -> Files:
+    """Minifies the scripts and styles with one process."""
+    names = [name for name in files if name.endswith((".js", ".css"))]
+    with folder_of(files) as folder:
         if subprocess.run([esbuild, *ESBUILD_OPTIONS, "--outdir=out", *names], cwd=folder, check=False).returncode:
             sys.exit("pack.py: esbuild could not minify the web UI; correct the errors above")
         return files | {name: pathlib.Path(folder, "out", name).read_bytes() for name in names}
@@ -95,9 +102,10 @@ def digest(data: bytes) -> str:
 
 
 class Joiner:
-    """Puts modules into one file, each in a function of its own. The file exports `make` of dom.js as `dom$make`."""
+    """Puts modules into one file. If other files need `make` of dom.js, the file exports it as `dom$make`."""
 
-    def __init__(self, files: Files) -> None:
+    def __init__(self, esbuild: str, files: Files) -> None:
+        self.esbuild = esbuild
         self.sources = {name: code.decode() for name, code in files.items() if name.endswith(".js")}
         self.holders: dict[str, str] = {}  # The file that holds each joined module.
 
@@ -112,38 +120,45 @@ class Joiner:
 
     def join(self, entry: str) -> bytes:
         """Returns a file with the module `entry`, and with the modules that it needs and no other file holds."""
-        parts: list[str] = []
-        foreign: dict[str, set[str]] = {}
+        parts: Files = {}
 
         def add(module: str, importers: list[str]) -> None:
             if module in importers:
                 sys.exit("pack.py: cannot join modules that import each other; "
                          f"break the cycle {' > '.join([*importers, module])}")
             for statement in IMPORT.finditer(self.sources[module]):
-                if statement[2] not in self.holders:
+                if statement[2] not in self.holders and statement[2] not in parts:
                     add(statement[2], [*importers, module])
-                elif (holder := self.holders[statement[2]]) != entry:
-                    foreign.setdefault(holder, set()).update(alias for _, alias in self.imported(statement))
-            self.holders[module] = entry
-            parts.append(self.wrap(module))
+                self.imported(statement)
+            if other := re.search(r"(?m)^(import|export) .*", EXPORT.sub("", IMPORT.sub("", self.sources[module]))):
+                sys.exit(f"pack.py: cannot join {module}; "
+                         f"use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
+            parts[module] = self.sources[module].encode()
 
         add(entry, [])
-        imports = [f'import {{ {", ".join(sorted(aliases))} }} from "./{holder}";\n' for holder, aliases in foreign.items()]
-        exports = [f"export {{ {self.alias(entry, name)} as {name} }};\n" for name in EXPORT.findall(self.sources[entry])]
-        return "".join(imports + parts + exports).encode()
+        shared = {f'export {{ {name} as {alias} }} from "./{statement[2]}";\n'
+                  for module, code in self.sources.items() if module not in parts
+                  for statement in IMPORT.finditer(code) if statement[2] in parts for name, alias in self.imported(statement)}
+        stubs = {module: self.stub(module, parts) for module in self.holders if module not in self.holders.values()}
+        self.holders |= dict.fromkeys(parts, entry)
+        return self.bundle(f'export * from "./{entry}";\n' + "".join(sorted(shared)), parts | stubs)
 
-    def wrap(self, module: str) -> str:
-        def constants(statement: re.Match[str]) -> str:
-            return f"const {', '.join(f'{name} = {alias}' for name, alias in self.imported(statement))};"
+    def stub(self, module: str, importers: Files) -> bytes:
+        """Returns a stand-in for a module that another file holds, so that each of its names is imported only once."""
+        names = {f"{alias} as {name}" for importer in importers for statement in IMPORT.finditer(self.sources[importer])
+                 if statement[2] == module for name, alias in self.imported(statement)}
+        return f'export {{ {", ".join(sorted(names))} }} from "./{self.holders[module]}";'.encode()
 
-        names = EXPORT.findall(self.sources[module])
-        code = EXPORT.sub("", IMPORT.sub(constants, self.sources[module]))
-        if other := re.search(r"(?m)^(import|export) .*", code):
-            sys.exit(f"pack.py: cannot join {module}; "
-                     f"use `import {{ NAME }}` and `export const`, `function` or `class`: {other[0]}")
-        aliases = ", ".join(self.alias(module, name) for name in names)
-        start = "await (async " if module in WAITING_MODULES else "("
-        return f"export const [{aliases}] = {start}() => {{\n{code}return [{', '.join(names)}];\n}})();\n"
+    def bundle(self, start: str, modules: Files) -> bytes:
+        external = [f"--external:./{name}" for name in self.sources if name not in modules]
+        with folder_of(modules | {"_start.js": start.encode()}) as folder:
+            # esbuild takes import("./name" + suffix) for a pattern of files to join. Such an import needs `new URL`.
+            command = [self.esbuild, *ESBUILD_OPTIONS, "--bundle", "--format=esm", "--log-override:empty-glob=error",
+                       *external, "_start.js"]
+            run = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, check=False)
+        if run.returncode:
+            sys.exit("pack.py: esbuild could not join the web UI; correct the errors above")
+        return run.stdout
 
     def redirect(self, module: str) -> bytes:
         """Returns a module that stays a file of its own. It imports the joined modules from the files that hold them."""
@@ -156,10 +171,10 @@ class Joiner:
         return IMPORT.sub(rewrite, self.sources[module]).encode()
 
 
-def joined(files: Files) -> Files:
+def joined(esbuild: str, files: Files) -> Files:
     """Returns the files that the pages load."""
-    app = Joiner(files)
-    result = {entry: app.join(entry) for entry in APP_ENTRIES} | {LOGIN_ENTRY: Joiner(files).join(LOGIN_ENTRY)}
+    app = Joiner(esbuild, files)
+    result = {entry: app.join(entry) for entry in APP_ENTRIES} | {LOGIN_ENTRY: Joiner(esbuild, files).join(LOGIN_ENTRY)}
     for name, data in files.items():
         if name not in result and name not in app.holders:
             result[name] = app.redirect(name) if name in app.sources else data
@@ -258,7 +273,7 @@ def main() -> None:
     if clashes := [str(path) for path in paths if names.count(path.name) > 1]:
         sys.exit(f"pack.py: files with the same name would have the same address; rename one: {', '.join(clashes)}")
     sources = with_languages(read_sources(paths))
-    files, loaded = minified(esbuild, sources), minified(esbuild, joined(sources))
+    files, loaded = minified(esbuild, sources), minified(esbuild, joined(esbuild, sources))
     if APP_ENTRIES[0] in reachable(loaded, LOGIN_PAGE):
         sys.exit("pack.py: a module that the login page loads later would start the web UI; remove that module's imports")
     loaded = versioned(loaded)

@@ -108,7 +108,7 @@ let emojiFragment = "";
 
 /** @returns {Promise<typeof import("./chat_emoji.js")>} */
 export const importEmoji = () =>
-  import("./chat_emoji.js" + emojiFragment).catch((why) => {
+  import(new URL("./chat_emoji.js" + emojiFragment, import.meta.url).href).catch((why) => {
     emojiFragment = `#${Date.now()}`;
     throw why;
   });

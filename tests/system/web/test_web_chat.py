@@ -281,10 +281,8 @@ def test_a_retried_message_appears_once_and_unsent_messages_survive_a_kill_and_a
     team.post("bob", "7b", "connected")
     ann.shows("connected")
     # The outbox is made to miss the delivery, so that only the idempotency key can prevent a second copy.
-    ann.run("""return import(document.querySelector('[rel=modulepreload]').href).then(({ chat_outbox$Outbox: Outbox }) => {
-        const { remove } = Outbox.prototype;
-        Outbox.prototype.remove = function (id) { if (window.posts > 1) remove.call(this, id); };
-    })""")
+    ann.run("""const { parse } = JSON;
+        JSON.parse = (text) => parse(window.posts > 1 ? text : text.replaceAll("urn:uuid:", "urn:other:"));""")
     ann.run(LOSE_ONE_RESPONSE)
     ann.send("once")
     ann.wait("posts === 2")
