@@ -107,7 +107,7 @@ def test_general_is_translated_and_no_user_room_passes_for_it(team, chat):
     team.post("bob", "general news", "Hier")
     chat.prefer_language("de")
     chat.visit("ann", "Allgemein").is_in("#Allgemein")
-    chat.find(".chat-title [aria-label=Benutzerraum]")
+    chat.find(".chat-title [aria-label=Privat]")
     chat.check_screen("signs-de")
     for typed, title in ("allgemein", "Allgemein"), ("dev", "#dev"), ("@general", "Allgemein"):
         chat.click(".sidebar-find")
