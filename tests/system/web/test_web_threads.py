@@ -312,7 +312,6 @@ def test_back_restores_the_position_and_the_focus(team, chat, width):
     chat.counts(_7b=3)
 
 
-@pytest.mark.long
 def test_a_thread_that_covers_its_room_reads_only_its_own_replies(team, chat):
     root = post(team, "ann", "Lunch?")
     first = post(team, "mara", "Pizza", thread=root)
@@ -364,8 +363,11 @@ def test_only_a_kept_session_shares_its_drafts_with_later_tabs_until_the_sign_ou
     has_drafts("private note" * keep, "private reply" * keep)
     if keep:
         chat.send()
+        has_drafts("", "private reply")
+        chat.wait("!JSON.stringify(localStorage).includes('private note')")  # An unsent message would delay the sign-out.
         chat.switch(first)
         has_drafts("", "private reply")
+        has(chat, ".pending")
         chat.click("#me > button")
         chat.press("Sign out")
         chat.find("[name=password]")
