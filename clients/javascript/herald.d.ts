@@ -455,7 +455,7 @@ export type Reaction = {
     me?: boolean;
 };
 /**
- * Only the query `replies: false` returns `deleted` roots, which have no `activity`, `author` or `name`.
+ * Only the query `replies: false` returns `deleted` roots, which have an empty `activity`.
  */
 export type StoredMessage = RoomMessage & {
     id: number;

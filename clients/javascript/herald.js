@@ -41,7 +41,7 @@
 /** @typedef {{emoji: string, count: number, users: string[], me?: boolean}} Reaction `users` has up to 20 UUIDs. */
 /**
  * @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean, replies?: Replies, deleted?: true}}
- *   StoredMessage Only the query `replies: false` returns `deleted` roots, which have no `activity`, `author` or `name`.
+ *   StoredMessage Only the query `replies: false` returns `deleted` roots, which have an empty `activity`.
  */
 /** @typedef {RoomMessage | Receipt | Receipt["id" | "name"]} MessageRef A message, its receipt, its `id` or its `name`. */
 /** @typedef {Blob | ArrayBuffer | ArrayBufferView} Bytes It includes a File, a Uint8Array and Node's Buffer. */

@@ -912,7 +912,7 @@ class _Requests(_Client):
 
         `thread` selects one thread, and `fold` omits replies up to an ID. A reply has its root's ID in "thread", and a root has
         "replies", with "count" and "last". `replies=False` leaves out the replies that were not also sent to the room. A deleted
-        root with replies then has "deleted" instead of "activity", "author" and "name"."""
+        root with replies then has "deleted" and an empty "activity"."""
         if query.get("thread") is not None or query.get("fold") is not None:
             yield from _require(self, "threads")
         query["replies"] = yield from _replies_parameter(self, query.get("replies"))
