@@ -310,7 +310,7 @@ def test_herald_1_has_every_option_and_no_other(helps, kind):
 
 def test_herald_1_has_every_name_of_a_column_and_no_other(helps):
     rows = re.sub(r",\n +", ", ", helps["import"].partition("\nColumns ")[2])  # a row may go on in the next line
-    listed = re.findall(r"(?m)^  (\w*) +(.*)$", rows)
+    listed = re.findall(r"(?m)^  (?:(\w+)|\(if no login\)) +(.*)$", rows)
     written = re.findall(r"(?m)^ {6}(\w+) {2,}(.*)$", "\n".join(parts("herald.1")["IMPORT FILES"]))
     names = {what: names.replace("; otherwise:", ",") for what, names in written}
     assert names == {what: names for what, names in listed if what} | {"login": f"{listed[0][1]}, {listed[-1][1]}"}
