@@ -122,6 +122,12 @@ static int is_direct_message(struct store *store, const struct uuid *account,
     return found == 1 ? missed_is_direct(store, account, &view, err) : found;
 }
 
+// Only followers have a marker in a thread. For other users, the timeline's marker covers a reply unless it names them.
+static bool room_marker_applies(const struct push_recipient *recipient, const struct push_message *message) {
+    if (message->conversation == 0 || message->clock < recipient->thread.joined) return true;
+    return !recipient->thread.following && !push_message_names(message, &recipient->account);
+}
+
 // Finds the newest of one conversation's messages that the user has missed. Returns 1, 0 or -1.
 static int find_cause(const struct missed_selector *selector, struct store *store,
                       const struct missed_user *user, const struct push_message *messages, size_t count,
@@ -144,7 +150,7 @@ static int find_cause(const struct missed_selector *selector, struct store *stor
     candidate->place = messages->conversation == 0  ? MISSED_IN_TIMELINE
                        : recipient.thread.following ? MISSED_IN_FOLLOWED_THREAD
                                                     : MISSED_IN_OTHER_THREAD;
-    if (candidate->place != MISSED_IN_FOLLOWED_THREAD) {
+    if (room_marker_applies(&recipient, &messages[count])) {
         // Unlike the stored marker, this one also passes the messages from before the user joined.
         if (store_unread(store, &candidate->account, &recipient.view, &unread, err) != 0) return -1;
         if (candidate->cause <= unread.read) return 0;

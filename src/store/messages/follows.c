@@ -39,6 +39,7 @@ static int scan_unread(struct store *store, enum statement which, const struct r
 static int count_unread(struct store *store, const struct room_user *user, const struct followed_room *room,
                         struct thread_state *state, struct err *err) {
     state->read = larger(state->read, room->read);
+    state->joined = room->joined;
     if (!state->following) return 0;
     int count = scan_unread(store, STATEMENT_UNREAD_REPLIES_NEWEST, user, room, UNREAD_MAX, state, err);
     if (count < 0) return -1;

@@ -25,6 +25,7 @@ struct thread_state {
     uint64_t thread;
     bool following, unfollowed; // Both are false for a user who has never followed or unfollowed.
     uint64_t read;              // the higher of the thread's marker and the room's marker for replies
+    uint64_t joined;            // the revision at which the user joined the room, or 0
     // A follower's readable replies after `read`, within UNREAD_MAX and UNREAD_SCAN. The replies of the user and of blocked
     // users do not count, nor do those from before the user joined the room.
     unsigned unread;

@@ -63,26 +63,28 @@ def subscribe(site, service, users):
 
 
 def test_nobody_is_notified_of_a_reply_that_they_cannot_read_or_do_not_want(site, service):
-    pushed, mailed = site.users(9), site.users(9)
+    pushed, mailed = site.users(11), site.users(11)
     phones = subscribe(site, service, pushed)
-    for follower, removed, rejoined, blocker, muter, reader, of_deleted, late, outsider in mailed, pushed:
+    for follower, removed, rejoined, blocker, muter, reader, of_deleted, late, outsider, quitter, shunner in mailed, pushed:
         followers = follower, removed, rejoined, blocker, muter, reader
-        group = site.add_group(site.author, *followers, of_deleted)
+        group = site.add_group(site.author, *followers, of_deleted, quitter, shunner)
         site.room, members = f"to={group['name']}", f"/v1/groups/{group['uuid']}/members"
         root, other = site.start_thread(*followers), site.start_thread(of_deleted)
         site.act(muter, "PUT", f"/v1/notify?{site.room}", {"notify": "none"})
-        site.act(blocker, "PUT", f"/v1/blocks/{site.author.uuid}")
+        site.mark(quitter, root, following=False)
+        for user in blocker, shunner:  # Only the first of them follows.
+            site.act(user, "PUT", f"/v1/blocks/{site.author.uuid}")
         site.manage("DELETE", f"{members}/{rejoined.uuid}")
         site.act(site.author, "DELETE", f"/v1/activities/log.rooms/{site.say('regretted', other)}")
-        reply = site.say(f"@{late.login} @{outsider.login} @{blocker.login} @{muter.login}", root)
+        reply = site.say(" ".join(f"@{user.login}" for user in (late, outsider, blocker, shunner, muter)), root, tags=[quitter])
         site.manage("DELETE", f"{members}/{removed.uuid}")
         site.mark(reader, root, read=reply)
         for user in late, rejoined:
             site.manage("PUT", f"{members}/{user.uuid}", {})
     settle(site.server, reply)
-    assert [len(phone.requests()) for phone in phones] == [1] + [0] * 8
+    assert [len(phone.requests()) for phone in phones] == [1] + [0] * 10
     site.settle()
-    assert site.received(*mailed, *pushed) == [1] + [0] * 17
+    assert site.received(*mailed, *pushed) == [1] + [0] * 21
     assert site.lines(mailed[0]) == ["Messages in rooms: 2", "Threads with new replies: 1", THREADS]
 
     # An e-mail with another cause does not count these replies either.
@@ -90,6 +92,24 @@ def test_nobody_is_notified_of_a_reply_that_they_cannot_read_or_do_not_want(site
     site.advance()
     for user in mailed[1:]:
         assert not [line for line in site.lines(user) if "threads" in line.lower()]
+
+
+def test_reading_the_timeline_leaves_the_email_for_a_named_user_who_does_not_follow(site):
+    users = in_timeline, in_terminal, unnamed, late = site.users(4)
+    room = site.act(site.author, "POST", "/v1/rooms", {"name": "plans", "private": True})["uuid"]
+    site.room, members = f"to={room}", f"/v1/rooms/{room}/members"
+    for user in in_timeline, in_terminal, unnamed:
+        site.act(site.author, "PUT", f"{members}/{user.uuid}", {})
+    reply = site.say("reply", site.start_thread())
+    site.act(site.author, "PUT", f"/v1/activities/log.rooms/{reply}",  # An edit makes nobody follow.
+             {"content": f"@all @{in_timeline.login} @{in_terminal.login} @{late.login}"})
+    last = site.say("later")
+    site.act(site.author, "PUT", f"{members}/{late.uuid}", {})
+    for user in in_timeline, in_terminal, unnamed:
+        site.act(user, "PUT", f"/v1/read?{site.room}" + "&replies=false" * (user is not in_terminal), {"id": last})
+    site.settle()
+    assert site.received(*users) == [1, 0, 0, 0]
+    assert site.lines(in_timeline) == ["Messages in rooms: 1", f"{ADDRESS}/#stream"]  # The link identifies no private room.
 
 
 @pytest.mark.long
