@@ -6,6 +6,10 @@
 #include "store/messages/messages.h"
 #include "store/messages/room_preferences.h"
 
+// Only the tags of a larger message are searched. A worker renders the root again for each reply, and 1 MiB of HTML would
+// delay all of its other clients.
+#define RENDERED_BYTES_MAX ((size_t)64 * 1024)
+
 struct finder {
     struct store *store;
     struct parser *parser;
@@ -48,9 +52,10 @@ static void search_message(struct finder *finder, struct str body, const struct 
     struct err why = {0};
     finder->author = author;
     const struct value *activity = value_read(finder->parser, body, &why);
-    finder->failed |= why.code == ERR_MEMORY ||
-                      activity_render(&finder->reader, finder->parser, activity, &finder->text) != 0 ||
-                      mentions_find_in_text(&search, activity, buf_str(&finder->text)) != 0;
+    finder->failed |= why.code == ERR_MEMORY;
+    if (body.len <= RENDERED_BYTES_MAX)
+        finder->failed |= activity_render(&finder->reader, finder->parser, activity, &finder->text) != 0 ||
+                          mentions_find_in_text(&search, activity, buf_str(&finder->text)) != 0;
     if (finder->in_text && search.everyone) finder->failed |= add_everyone(finder->found) != 0;
     finder->in_text = false;
     finder->failed |= mentions_find_in_tags(&search, activity) != 0;

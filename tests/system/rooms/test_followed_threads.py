@@ -88,6 +88,17 @@ def test_reading_neither_follows_nor_unfollows(forum):
     assert forum.unread("cem") == {root: 1}
 
 
+def test_a_message_of_more_than_64_kib_adds_followers_only_by_its_tags(forum):
+    def post(size, query=""):
+        note = {"type": "Note", "content": "@cem", "tag": [{"type": "Mention", "name": "@dan"}], "data": "x" * size}
+        return forum.expect(202, "ann", "POST", f"/v1/activities?to=7b{query}", note).json["id"]
+    for size, expected in (65_000, {"ann", "cem", "dan"}), (66_000, {"ann", "dan"}):
+        large_root, small_root = post(size), forum.post("ann", "root")
+        forum.post("ann", "reply", large_root)
+        post(size, f"&thread={small_root}")
+        assert forum.followers(large_root) == forum.followers(small_root) == expected
+
+
 @pytest.mark.long
 def test_a_reply_adds_100_mentioned_users_and_a_page_has_100_threads(forum):
     logins = [f"user{number}" for number in range(101)]
@@ -140,6 +151,23 @@ def test_a_removed_member_learns_nothing_and_a_late_joiner_only_of_later_replies
     assert (entry["root"], entry["reply"]["id"], entry["replies"]["count"]) == (None, late, 1)
     forum.delete("ann", root)
     assert forum.timeline("ann") == []
+
+
+def test_a_position_in_the_list_does_not_reveal_a_reply_to_a_removed_member(forum):
+    root = forum.post("ann", "root")
+    early = forum.post("bob", "early", root)
+    forum.take_out("ann", "7b")
+    hidden = forum.post("bob", "hidden", root)
+    assert sorted(tables_of(forum.server)["follows"]["last"]) == [early, hidden]  # `next` can be any row's value.
+
+
+def test_a_private_directory_hides_the_current_name_of_an_author_who_has_left(start):
+    forum = Forum(start("--directory", "admin"))
+    root = forum.post("ann", "root")
+    forum.post("bob", "reply", root)
+    forum.take_out("bob", "7b")
+    for path in "threads", f"threads?to=7b&thread={root}", "messages?to=7b&replies=false":
+        assert list(forum.get("ann", f"/v1/{path}")["authors"]) == [forum["ann"].uuid]
 
 
 def test_the_replies_from_before_a_return_to_a_room_count_as_read(forum):
