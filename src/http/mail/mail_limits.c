@@ -12,6 +12,7 @@
 
 #define RESET_PERIOD_US 600000000u
 #define HOUR_US         3600000000u
+#define DAY_US          (UINT64_C(24) * HOUR_US)
 
 struct bucket {
     uint64_t hash;
@@ -83,15 +84,20 @@ uint64_t mail_limits_verification(struct mail_limits *limits, const char *recipi
 }
 
 // These keys share the table of clients, and differ in length from the keys of resets.
-bool mail_limits_signup(struct mail_limits *limits, const struct address *client, unsigned count,
-                        uint64_t now_ms) {
+uint64_t mail_limits_signup(struct mail_limits *limits, const struct address *client, unsigned count,
+                            const struct uuid *account, uint64_t now_ms) {
     struct address_key from = address_key(client);
     char key[sizeof from + 1] = {0};
+    uint64_t wait_ms = 0;
     memcpy(key, &from, sizeof from);
-    if (count > 0 &&
-        take(limits, limits->clients, (struct str){key, sizeof key}, count, RESET_PERIOD_US, now_ms) > 0)
-        return false;
-    return take(limits, limits->clients, STR(""), SIGNUP_EMAILS_PER_DAY, UINT64_C(24) * HOUR_US, now_ms) == 0;
+    if (count > 0)
+        wait_ms =
+            take(limits, limits->clients, (struct str){key, sizeof key}, count, RESET_PERIOD_US, now_ms);
+    if (wait_ms == 0 && account != NULL)
+        wait_ms = take(limits, limits->clients, (struct str){(const char *)account, sizeof *account},
+                       CORRECTIONS_PER_DAY, DAY_US, now_ms);
+    if (wait_ms > 0) return wait_ms;
+    return take(limits, limits->clients, STR(""), SIGNUP_EMAILS_PER_DAY, DAY_US, now_ms);
 }
 
 // The limits of notices share one table. Each key starts with the limit that it belongs to.

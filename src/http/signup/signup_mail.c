@@ -49,7 +49,7 @@ static const char *find_obstacle(const struct call *call, const char *address) {
     if (!mailer_has_room(worker->server->mailer)) return "the mail queue is full";
     if (mail_limits_verification(limits, address, now_ms) > 0) return "too many e-mails to this mailbox";
     if (!is_approval(call) &&
-        !mail_limits_signup(limits, &call->conn->from, worker->settings.resets_per_client, now_ms))
+        mail_limits_signup(limits, &call->conn->from, worker->settings.resets_per_client, NULL, now_ms) > 0)
         return "too many e-mails for sign-ups";
     return NULL;
 }

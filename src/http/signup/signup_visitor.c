@@ -18,8 +18,6 @@
     "support sysadmin system webmaster"
 #define LOGIN_IS_PRIVILEGED TRANSLATABLE("only admins can assign this login; choose another login")
 
-#define ADDRESS_RETRY_MS (15 * 60 * 1000) // By then, both limits of mail_limits_signup allow another e-mail.
-
 static const struct {
     const char *name, *refusal;
 } states[] = {
@@ -292,11 +290,17 @@ bool signup_corrects_address(const struct call *call) {
 
 bool signup_permit_address(struct call *call) {
     const struct http_worker *worker = call->worker;
-    if (call->edit->proposal.change.email.text[0] == '\0' || !mailer_is_enabled(worker->server->mailer) ||
-        mail_limits_signup(worker->server->mail_limits, &call->conn->from, worker->settings.resets_per_client,
-                           clock_monotonic_ms()))
+    const struct change *change = &call->edit->proposal.change;
+    struct account account;
+    if (change->email.text[0] == '\0' || !mailer_is_enabled(worker->server->mailer)) return true;
+    if (store_find_uuid(worker_store(call->worker), &change->uuid, &account, NULL, NULL) == 1 &&
+        str_equal_text(str_of(account.email), change->email.text))
         return true;
+    uint64_t wait_ms =
+        mail_limits_signup(worker->server->mail_limits, &call->conn->from, worker->settings.resets_per_client,
+                           &change->uuid, clock_monotonic_ms());
+    if (wait_ms == 0) return true;
     return call_refuse_wait(call, PROBLEM_WAIT,
                             TRANSLATABLE("too many new e-mail addresses; try again later, or ask an admin"),
-                            ADDRESS_RETRY_MS);
+                            wait_ms);
 }

@@ -6,10 +6,11 @@ from contextlib import closing
 from uuid import UUID
 
 import pytest
-from herald_harness import eventually, new_name
+from herald_harness import eventually, frozen, new_name
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.http import Http, encode_request
 from herald_harness.mail_requests import add_user, reset, use
 from herald_harness.mail_server import MailServer
 from herald_harness.openid import SAME_ORIGIN, Provider, User
@@ -300,4 +301,33 @@ def test_the_option_self_service_also_fixes_the_address_of_a_sign_up(start):
 def test_corrected_addresses_share_the_limit_for_the_e_mails_of_sign_ups(start, smtp):
     site = Provider(start(private="yes", registers_per_minute=2, **smtp.options()))
     nina = join(Link(site))
-    assert [edit_own(site, nina, email=email).status for email in ("a@example.org", "b@example.org", None)] == [200, 429, 200]
+    addresses = nina["email"], "a@example.org", "b@example.org", "a@example.org", None
+    assert [edit_own(site, nina, email=email).status for email in addresses] == [200, 200, 429, 200, 200]
+
+
+def test_one_account_cannot_use_up_the_e_mails_of_sign_ups(start, smtp):
+    site = Provider(start(private="yes", **smtp.options()))
+    link = Link(site, uses=2)
+    nina = join(link)
+    responses = [edit_own(site, nina, email=f"nina{number}@example.org") for number in range(101)]
+    assert [one.status for one in responses] == [200] * 5 + [429] * 96
+    assert HOUR < int(responses[-1].header("Retry-After")) <= DAY / 5
+    paul = join(link)
+    smtp.wait(paul["email"])
+    assert edit_own(site, paul, email="paul@example.org").status == 200
+
+
+def test_a_correction_is_refused_if_the_address_is_verified_while_it_waits(start):
+    site = Provider(start(private="yes", shards=1))
+    nina = Link(site).use(email="nina@example.org").json
+    path, cookie = f"/v1/identities/{nina['uuid']}", sign_in(site, nina["login"]).header("Set-Cookie").partition(";")[0]
+    verified = {"email": "nina@example.org", "email_verified": True}
+    with Http(site.server) as admin, Http(site.server) as user:
+        with frozen(site.server, "storage"):
+            for http, body, headers in ((admin, verified, {"Authorization": f"Bearer {site.admin}"}),
+                                        (user, {"email": "other@example.org"}, SAME_ORIGIN | {"Cookie": cookie})):
+                assert http.get(path, headers=headers).status == 200
+                http.send(encode_request("PATCH", path, body, headers))
+                site.request("GET", "/health/live")  # The only worker has now queued the change.
+        assert (admin.answer().status, user.answer().status) == (200, 403)
+    assert site.manage("GET", path).items() >= verified.items()
