@@ -211,17 +211,17 @@ export class Herald {
     threads(query?: {
         before?: number | undefined;
     } | undefined): Promise<ThreadPage>;
-    /** @param {Room} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
-    getThread(room: Room, thread: number): Promise<Thread & Pick<Page, "authors">>;
-    /** @param {Room} room @param {number} thread */
-    followThread(room: Room, thread: number): Promise<any>;
-    /** @param {Room} room @param {number} thread */
-    unfollowThread(room: Room, thread: number): Promise<any>;
+    /** @param {Room | string} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
+    getThread(room: Room | string, thread: number): Promise<Thread & Pick<Page, "authors">>;
+    /** @param {Room | string} room @param {number} thread */
+    followThread(room: Room | string, thread: number): Promise<any>;
+    /** @param {Room | string} room @param {number} thread */
+    unfollowThread(room: Room | string, thread: number): Promise<any>;
     /**
      * Moves the user's read marker of one thread forwards to a reply.
-     * @param {Room} room @param {number} thread @param {number} id
+     * @param {Room | string} room @param {number} thread @param {number} id
      */
-    markThreadRead(room: Room, thread: number, id: number): Promise<any>;
+    markThreadRead(room: Room | string, thread: number, id: number): Promise<any>;
     /**
      * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
      * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.
@@ -577,7 +577,7 @@ export type PublishOptions = {
      */
     files?: (string | StoredFile)[] | undefined;
     /**
-     * Replies in the thread of the room message with this ID. Text notifies the thread's recent authors.
+     * Replies in the thread of the room message with this ID. It notifies the thread's followers.
      */
     thread?: number | undefined;
     /**

@@ -76,7 +76,7 @@
  * @property {string} [as] Publishes for this user, with a token that may act for them.
  * @property {AbortSignal} [signal] Gives up, such as `AbortSignal.timeout(5000)`. The message may have been published anyway.
  * @property {(StoredFile | string)[]} [files] Attaches results of upload(), or their IDs, to a room message.
- * @property {number} [thread] Replies in the thread of the room message with this ID. Text notifies the thread's recent authors.
+ * @property {number} [thread] Replies in the thread of the room message with this ID. It notifies the thread's followers.
  * @property {boolean} [inRoom] Also sends a reply in a thread to the room, where it counts and notifies like any message.
  */
 /**
@@ -448,8 +448,8 @@ async function requestFollowing(herald, method, path, body) {
   }
 }
 
-/** @param {Room} room @param {number} thread */
-const threadPath = (room, thread) => `/v1/threads?${roomQuery(room)}&thread=${encodeURIComponent(thread)}`;
+/** @param {Room | string} room @param {number} thread */
+const threadPath = (room, thread) => `/v1/threads?${roomQuery(asQuery(room))}&thread=${encodeURIComponent(thread)}`;
 
 /**
  * Returns the root of a thread and its latest replies, newest first, each with its author. The list is empty if the credential
@@ -969,8 +969,8 @@ class Stream {
     const on = this.#on;
     const transport = this.#transport;
     if (transport.login && !this.#herald.me) await this.#herald.identify(signal);
-    const rooms = Boolean(on.room) && !this.#guest;
     const { events, warnings } = await this.#optionalEvents(signal);
+    const rooms = Boolean(on.room || (events && !this.#hasOneRoom)) && !this.#guest;
     if (this.#hasOneRoom && on.message && !on.room)
       warnings.push("A room's messages go to the callback `room`, not to `message`.");
     const resumes = this.#recent.message.size + this.#recent.room.size > 0;
@@ -2207,24 +2207,24 @@ export class Herald {
     return requestFollowing(this, "GET", before === undefined ? "/v1/threads" : `/v1/threads?${queryOf({ before })}`);
   }
 
-  /** @param {Room} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
+  /** @param {Room | string} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
   getThread(room, thread) {
     return requestFollowing(this, "GET", threadPath(room, thread));
   }
 
-  /** @param {Room} room @param {number} thread */
+  /** @param {Room | string} room @param {number} thread */
   followThread(room, thread) {
     return requestFollowing(this, "PUT", threadPath(room, thread), { following: true });
   }
 
-  /** @param {Room} room @param {number} thread */
+  /** @param {Room | string} room @param {number} thread */
   unfollowThread(room, thread) {
     return requestFollowing(this, "PUT", threadPath(room, thread), { following: false });
   }
 
   /**
    * Moves the user's read marker of one thread forwards to a reply.
-   * @param {Room} room @param {number} thread @param {number} id
+   * @param {Room | string} room @param {number} thread @param {number} id
    */
   markThreadRead(room, thread, id) {
     return requestFollowing(this, "PUT", threadPath(room, thread), { read: id });

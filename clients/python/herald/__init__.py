@@ -1301,7 +1301,7 @@ class Herald(_Client):
         if its response is lost. For a public message, a lost response raises OSError, and it may have been published.
         `as_` publishes for that user, with a token that may act for them. With a `key`, it is safe to repeat the call.
         `files` attaches results of upload(), or their IDs, to a room message.
-        `thread` replies in the thread of the message with this ID. Text then notifies the thread's recent authors.
+        `thread` replies in the thread of the message with this ID. That notifies the thread's followers.
         `in_room` also sends such a reply to the room, where it counts and notifies like any message."""
         room = {"to": to, "with_": with_, "as_": as_}
         return self._publish(_Publication(self, what, room, key, timeout, files, thread, in_room))

@@ -295,6 +295,17 @@ def test_javascript_follows_threads(site, websocket):
         """, websocket=websocket, thread=site.root, token=site.access_token("bob"))
 
 
+def test_javascript_needs_only_the_callback_thread_and_the_name_of_a_room(site):
+    site.node("""
+        const bob = await signedIn("bob");
+        let state;
+        await bob.unfollowThread("7b", thread);
+        await bob.subscribe({ rooms: "all", thread: (now) => (state = now) }).ready;
+        await bob.followThread("7b", thread);
+        await until(() => state?.following);
+        assert.deepEqual(errors, []);""", thread=site.root)
+
+
 def test_the_command_also_sends_a_reply_to_the_room(site):
     post = "post", "--to", "7b", "--in-room", "text"
     site.run(*post, "--thread", site.root)
