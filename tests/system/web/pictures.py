@@ -3,7 +3,7 @@
 
 import base64
 
-from herald_harness import Http, admin, control
+from herald_harness import Http, control
 from herald_harness.admin_page import PAGE_HEIGHT, signed_in, with_admin
 from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster
@@ -61,7 +61,7 @@ def test_the_pictures_of_the_page(start, tmp_path):
     first = cluster.found(name="Harbour School")
     cluster.grow(3)
     cluster.await_voters(3)
-    token, uuids = admin(first), {}
+    token, uuids = control(first, command="token_add", label="hr")["token"], {}
 
     def ask(method, path, body=None, **who):
         with Http(first) as http:
@@ -120,7 +120,7 @@ def test_the_pictures_of_the_page(start, tmp_path):
         window.wait("document.querySelectorAll('.new-replies').length === 1")
         window.type(".thread-panel textarea", "I will bring a flag")
         save(window, "stream")
-        window = sign_in("harbour", width=1280, height=870)
+        window = sign_in("harbour", width=1280, height=850)
         window.press("Users")
         window.click("tbody tr:nth-child(3) a")
         window.find("aside .form")
