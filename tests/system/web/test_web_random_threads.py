@@ -8,7 +8,8 @@ import pytest
 from herald_harness import eventually
 from herald_harness.chat_page import RECORD_NOTIFICATIONS, Chat, Team
 from herald_harness.dice import new_dice
-from herald_harness.thread_story import DIRECT, GROUP, ThreadStory
+from herald_harness.follow_story import FollowStory
+from herald_harness.thread_story import DIRECT, GROUP
 from herald_harness.unreliable_proxy import UnreliableProxy
 from herald_harness.user_room_page import driver
 
@@ -36,11 +37,19 @@ def followed(story):
     return story.team.request("ann", "GET", "/v1/threads")["threads"]
 
 
+def agrees_with_server(window, story):
+    """This is cheap enough to follow single steps, before a reload of the list can hide a mishandled event."""
+    gone = {bare(one.text) for one in story.messages if one.is_gone}
+    agree(lambda: window.run("return parseInt(document.querySelector('.sidebar-threads .badge')?.innerText)"),
+          lambda: sum(one["unread"] > 0 for one in followed(story)) or None)
+    agree(lambda: gone & set(window.run(r"return document.body.innerText.match(/text \d+/g) ?? []")), set)
+
+
 def use_third_device(story):
     room = story.dice.choice((GROUP, DIRECT))
     if not (replies := [one for one in story.readable("ann", room) if one.thread]):
         return
-    reply, query = story.dice.choice(replies), story.query("ann", room)
+    reply, query = story.dice.choice(replies[-3:]), story.query("ann", room)
     thread = f"/v1/threads?{query}&thread={reply.thread}"
     path, body = story.dice.choice([(thread, {"following": True}), (thread, {"following": False}), (thread, {"read": reply.id}),
                                     (f"/v1/read?{query}", {"id": reply.id})])
@@ -76,9 +85,9 @@ def read_everything(chat, story):
         entries = story.expected("ann", room)
         agree(lambda: [row for row in chat.run(ROWS, ".chat-main") if row[1]],
               lambda: [[id, bare(one["text"]), one.get("replies", {"count": 0})["count"]]
-                       for id, one in entries.items() if "thread" not in one])
+                       for id, one in entries.items() if "thread" not in one or id in story.in_room])
         for id, one in entries.items():
-            if id in reached or "thread" not in one:
+            if id in reached or id in story.in_room or "thread" not in one:
                 continue
             if one["thread"] in [row[0] for row in chat.run(ROWS, ".chat-main")]:
                 # The toolbar of the focused message can cover this button.
@@ -102,7 +111,7 @@ def test_a_page_that_applied_events_agrees_with_a_fresh_one_and_reaches_every_me
         address = f"{team.address}#stream?{query}"
         Chat(second, team).visit("ann", "10a", keep=True).go("about:blank")
         team.address = proxy.address + "/"
-        story = ThreadStory(team, new_dice(seed), proxy.cut_streams)
+        story = FollowStory(team, new_dice(seed), proxy.cut_streams)
         list(story.round())
         for window in first, second:
             window.look(width, HEIGHT)
@@ -120,10 +129,12 @@ def test_a_page_that_applied_events_agrees_with_a_fresh_one_and_reaches_every_me
             for number, step in enumerate(story.round()):
                 if story.dice.random() < 0.2:
                     use_third_device(story)
+                    agrees_with_server(first, story)
+                elif step.startswith("delete"):
+                    agrees_with_server(first, story)
                 if step == "expire" or number % 12 == 11:
                     second.go(address)
-                    agree(lambda: second.run("return parseInt(document.querySelector('.sidebar-threads .badge')?.innerText)"),
-                          lambda: sum(one["unread"] > 0 for one in followed(story)) or None)
+                    agrees_with_server(second, story)
                     agree(lambda: first.run(SCREEN), lambda: second.run(SCREEN))
                     second.go("about:blank")
             read_everything(chat, story)
