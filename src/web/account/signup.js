@@ -54,9 +54,12 @@ const explainVerification = (isSent, address) =>
   inform(
     t("Verify your e-mail address"),
     isSent
-      ? t("A verification link is on its way to {address}. If none arrives, request another in your account settings.", {
-          address,
-        })
+      ? t(
+          "A verification link is on its way to {address}. If none arrives, check the address and request another in your account settings.",
+          {
+            address,
+          },
+        )
       : t("The verification e-mail could not be sent. Request it later in your account settings."),
     t("Until you open the link, you cannot reset a forgotten password or sign in with your address."),
   );

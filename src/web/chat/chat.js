@@ -499,6 +499,7 @@ class ChatView {
       list = this.#panel.kind === "members" && this.#panel.members,
       [first] = this.#conversations;
     if (document.hidden || !(herald.hasSubscribed || herald.offline)) return;
+    state.checkPast((room) => room === first?.room || this.#panel.search !== undefined);
     if (!first) return void (directory && state.people.lookUpWanted(directory.path));
     const { room, members } = first;
     if (room.isDirect && room.info && directory) members.update(isWatched(this.#header.element), () => [room.uuid]);

@@ -25,6 +25,7 @@ export const hasTouchKeyboard = () => matchMedia("(pointer: coarse)").matches;
  * @property {Members} members
  * @property {AbortSignal} closed
  * @property {() => ChatMessage | undefined} lastOwn
+ * @property {(id: number) => ChatMessage | undefined} find Returns a message if the timeline has loaded it.
  * @property {() => boolean} suggestsInRoom Whether "Also send to the room" is preselected.
  * @property {(activity: Activity) => void} address Adds the fields of a reply.
  * @property {() => void} sent
@@ -185,6 +186,7 @@ export class Composer {
   // Messages that are not stored cannot be referenced, so their text is quoted instead, with a mention of the author.
   /** @param {ChatMessage} message */
   quote(message) {
+    if (this.#keepsEdit()) return;
     const { people } = this.#state,
       user = people.authorOf(message),
       author = displayName(user),
@@ -197,10 +199,19 @@ export class Composer {
 
   /** @param {ChatMessage} message */
   edit(message) {
+    if (this.#keepsEdit()) return;
     // An edit can be saved after a reload, when the message's files are no longer known.
     this.#editing = { ...message, activity: withoutDeletedFiles(message.activity, this.#state.marks.files(message.id)) };
     this.#show(message.caption);
     this.focus();
+  }
+
+  // Returns whether the field holds a changed edit, and then asks the user to finish it.
+  #keepsEdit() {
+    if (!this.#editing || this.#field.value === this.#editing.caption) return false;
+    this.#report(t("Save or cancel your edit first."));
+    this.focus();
+    return true;
   }
 
   // Puts an unsent message back, before anything typed since. An unfinished edit stays in the field.
@@ -378,11 +389,15 @@ export class Composer {
     const edited = activity.object ? { ...activity, object: { ...activity.object, ...content } } : { ...activity, ...content };
     const version = ++this.#version,
       isWanted = () => version === this.#version && this.element.isConnected;
-    let hasFailed = false;
+    let mayBeOutdated = this.#host.find(message.id)?.caption !== message.caption;
     const attempt = async () => {
-      const isOutdated = hasFailed && (await this.#wasEditedElsewhere(message, text));
+      const stored = mayBeOutdated && (await this.#state.pages.find(this.#room, message.id));
       if (!isWanted()) return;
-      if (isOutdated) return this.#report(t("Not saved: The message was edited elsewhere. Choose Save to replace that edit."));
+      if (stored && ![message.caption, text].includes(stored.caption)) {
+        // The next Save then finds no conflict.
+        message.caption = stored.caption;
+        return this.#report(t("Not saved: The message was edited elsewhere. Choose Save to replace that edit."));
+      }
       this.#saving = true;
       await herald
         .attempt("PUT", `/v1/activities/${message.key}`, { ...edited, authenticated_user: undefined })
@@ -391,7 +406,7 @@ export class Composer {
     };
     /** @param {Error} why */
     const failed = (why) => {
-      hasFailed = true;
+      mayBeOutdated = true;
       if (isWanted())
         this.#report(
           why.message + " " + t("The edit will be saved when the connection is back, if you stay in this conversation."),
@@ -401,13 +416,6 @@ export class Composer {
     await herald
       .persist(async () => isWanted() && attempt().catch(failed))
       .catch((why) => this.#report(t("Not saved: {reason}", { reason: why.message })));
-  }
-
-  // Returns whether the server has a text that is neither the original nor this edit.
-  /** @param {ChatMessage} message @param {string} text */
-  async #wasEditedElsewhere({ id, caption: original }, text) {
-    const stored = await this.#state.pages.find(this.#room, id);
-    return stored !== null && ![original, text].includes(stored.caption);
   }
 
   // Screen readers would announce the same text again at each retry.

@@ -69,6 +69,7 @@ export class Conversation {
         members: this.members,
         closed: this.#closed.signal,
         lastOwn: () => this.timeline.messages.filter((message) => message.id && !message.kind && state.isOwn(message)).at(-1),
+        find: (id) => this.timeline.messages.find((message) => message.id === id),
         suggestsInRoom: () => this.#suggestsInRoom,
         address: (activity) => thread && this.#address(activity),
         sent: () => this.timeline.posted(),
@@ -185,7 +186,8 @@ export class Conversation {
 
   /** @param {ChatMessage} message */
   quote(message) {
-    this.composer?.quote(message);
+    const isElsewhere = message.thread && !this.thread && this.#state.herald.hasThreads;
+    (isElsewhere ? this.openThread(message.thread, message.id) : this)?.composer?.quote(message);
   }
 
   /** @param {number} root */

@@ -76,6 +76,15 @@ export class FollowedThreads {
     await this.lookUp(thread);
   }
 
+  // Resolves to the message by which a new reply names its thread: the root if the user can read it, or else the latest reply.
+  /** @param {Room} room @param {number} id */
+  async via(room, id) {
+    if (this.find(id)?.root || !this.#state.herald.hasThreads) return id;
+    /** @type {ThreadEntry} */
+    const { root, replies } = await this.#request(this.get(room, id).path);
+    return root ? id : replies.last;
+  }
+
   // --- events ---
 
   /** @param {ThreadState} event */

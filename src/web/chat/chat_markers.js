@@ -48,6 +48,11 @@ export class ReadMarkers {
     return this.#sent.delete(`${id}`);
   }
 
+  // A new connection does not replay `read` events.
+  forgetEchoes() {
+    this.#sent.clear();
+  }
+
   // Works like markRead(), unless a room may have a mention that the user has not seen.
   /** @param {Room | ChatThread} place @param {number} id */
   skipTo(place, id) {

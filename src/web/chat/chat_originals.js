@@ -18,19 +18,19 @@ export class Originals {
   // Returns undefined while the message loads.
   /** @param {number} id */
   get(id) {
-    this.load(id);
+    this.#load(id);
     return this.#found.get(id);
   }
 
   // Works like get(), but leaves the time of the request to `schedule`.
   /** @param {number} id @param {(load: () => void) => void} schedule */
   getLater(id, schedule) {
-    if (!this.#requests.has(id)) schedule(() => this.load(id));
+    if (!this.#requests.has(id)) schedule(() => this.#load(id));
     return this.#found.get(id);
   }
 
   /** @param {number} id */
-  load(id) {
+  #load(id) {
     /** @type {Promise<unknown>} */
     const request =
       this.#requests.get(id) ??
@@ -40,7 +40,6 @@ export class Originals {
         .then((found) => found !== undefined && this.#requests.get(id) === request && this.#found.set(id, found))
         .then(this.#changed);
     this.#requests.set(id, request);
-    return request;
   }
 
   /** @param {ChatMessage} edit */

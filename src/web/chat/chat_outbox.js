@@ -31,7 +31,7 @@ export const isUploading = ({ files }) => files?.length === 0;
  * @property {() => void} changed
  * @property {(room: string) => number} lastId Returns the ID of the newest message that a room is known to have.
  * @property {(room: string) => boolean} hasHistory
- * @property {(thread: string) => number} via Returns the ID of a message of the thread that the user can read.
+ * @property {(thread: string) => Promise<number>} via Resolves to the ID of a message of the thread that the user can read.
  * @property {(pending: PendingMessage) => void} refused The server has refused to post the message, or to delete it if it is cancelled.
  * @property {() => void} overdue An accepted message has not been delivered.
  */
@@ -191,7 +191,7 @@ export class Outbox {
 
   /** @param {PendingMessage} pending */
   async #post(pending) {
-    if (threadOf(pending.room)) pending.via ??= this.#host.via(pending.room);
+    if (threadOf(pending.room)) pending.via ??= await this.#host.via(pending.room);
     const { room, activity, files } = pending,
       { clock } = this.#herald,
       target = roomQuery(room).replace(/thread=\d+/, `thread=${pending.via}${pending.inRoom ? "&in_room=true" : ""}`),

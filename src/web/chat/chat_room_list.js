@@ -13,6 +13,8 @@ export class RoomList {
   #refreshAgain = false;
   // Whether a room list may count messages that the subscription will not deliver, such as imported ones.
   expectsUndelivered = false;
+  /** @type {Map<Room, number>} For each room that hides its past, a message that was readable before a reconnect. */
+  #readable = new Map();
   #state;
   #listed;
   #changed;
@@ -35,6 +37,31 @@ export class RoomList {
       await pause(REFRESH_MS);
     }
     this.isRefreshing = false;
+    if (this.#readable.size > 0) this.#changed();
+  }
+
+  // Nothing reports that the user has left a room and joined it again while the page missed events.
+  rememberPast() {
+    const { rooms, threads } = this.#state;
+    for (const room of rooms.values()) {
+      if (!room.hidesPast) continue;
+      const id = this.#readable.get(room) || room.last || (threads.open?.room === room && threads.open.last);
+      if (id) this.#readable.set(room, id);
+      room.forgetStored();
+    }
+  }
+
+  // Finds out whether those messages are still readable. The room list proves it for a room without a newer message.
+  /** @param {(room: Room) => boolean} isShown */
+  checkPast(isShown) {
+    const state = this.#state;
+    if (this.isRefreshing || state.herald.offline) return;
+    for (const [room, id] of this.#readable) {
+      const check = async () => (await state.pages.find(room, id)) ?? state.doubtPast(room);
+      if (room.info && room.info.last !== id && (isShown(room) || room.unreadMentions > 0))
+        state.delays.soon(`past ${id}`, () => state.persist(check));
+    }
+    this.#readable.clear();
   }
 
   async #loadRooms() {
@@ -101,8 +128,6 @@ export class RoomList {
     if (this.#state.loaded && !room.info && info.group) room.hasActivity = true;
     if (this.expectsUndelivered && (info.last > room.last || info.unread > room.unread))
       this.#state.mentions.searched.delete(room);
-    // Joining moves the marker and hides the messages. Nothing else shows that it happened while the page was offline.
-    if (room.info && (info.read > room.read || (room.info.last > 0 && info.last === 0))) this.#state.doubtPast(room);
     room.describe(info, requestedAt);
     for (const user of info.participants ?? []) this.#state.people.learn(user);
     if (info.peer && info.with && info.name)

@@ -25,7 +25,7 @@ export const countLabel = (count) => (count >= UNREAD_MAX ? "99+" : `${count}`);
 
 // Returns the content of a badge. Only screen readers get the words around the number.
 /** @param {number} count */
-export const unreadCount = (count) => {
+const unreadCount = (count) => {
   const [before, after] = tn("{count} unread", "{count} unread", count, { count: "\n" }).split("\n");
   return [before && make("span", "unseen", before), countLabel(count), after && make("span", "unseen", after)];
 };
@@ -324,6 +324,9 @@ export function findConversation(state, usersOnly) {
       ...users,
       ...rooms.filter((room) => room.followsUsers),
       ...(finder?.openRooms(go) ?? []),
+      ...(!usersOnly && herald.hasThreads && text && fold(t("Threads")).startsWith(fold(text))
+        ? [{ exact: false, content: [icon("stream"), make("b", {}, t("Threads"))], choose: go(THREADS_HREF) }]
+        : []),
     ].sort((a, b) => Number(b.exact) - Number(a.exact));
     suggestions.show(choices.slice(0, CHOICES_MAX));
     field.ariaExpanded = `${choices.length > 0}`;

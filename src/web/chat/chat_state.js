@@ -109,7 +109,7 @@ export class ChatState {
         changed: observer.changed,
         lastId: (key) => Math.max(this.room(key).last, this.room(key).lastReply),
         hasHistory: (key) => Boolean(this.room(key).info?.history),
-        via: (key) => this.threads.get(this.room(key), threadOf(key)).via,
+        via: (key) => this.threads.via(this.room(key), threadOf(key)),
         refused: (pending) => {
           this.refresh();
           observer.refused(pending);
@@ -382,7 +382,6 @@ export class ChatState {
       // A room without an unread mention cannot have lost one.
       this.mentions.searched = new Set([...this.mentions.searched].filter((room) => room.unreadMentions === 0));
       this.#reloadCountsAndMarks();
-      if (this.threads.open || this.threads.followed.length > 0) this.threads.reload();
       this.#observer.recover(true);
       this.#observer.purged();
     });
@@ -399,6 +398,7 @@ export class ChatState {
     this.marks.distrust();
     this.replies.distrust();
     this.outbox.forgetSent();
+    this.threads.reload();
     this.refresh();
   }
 
@@ -442,8 +442,15 @@ export class ChatState {
     room.forgetStored();
     room.mentions.clear();
     this.mentions.searched.delete(room);
+    this.marks.distrust();
     this.refresh();
     this.#observer.recover(true);
+    this.#observer.purged();
+  }
+
+  /** @param {(room: Room) => boolean} isShown */
+  checkPast(isShown) {
+    this.#list.checkPast(isShown);
   }
 
   /** @param {DetailsEvent} details */
@@ -460,7 +467,10 @@ export class ChatState {
   /** @param {"presence" | "all"} missed @param {boolean} withRooms Whether "all" includes the room list. */
   #catchUp(missed, withRooms) {
     this.delays.spread(`${missed} ${withRooms}`, 1, () => {
-      if (missed === "all" && withRooms) this.refresh();
+      if (missed === "all" && withRooms) {
+        this.#list.rememberPast();
+        this.refresh();
+      }
       this.#applyDetails({ missed });
     });
   }
@@ -473,11 +483,11 @@ export class ChatState {
       isFirst = !herald.hasSubscribed,
       gap = !resumed && !(isFirst && since <= this.#lastAtStart);
     herald.hasSubscribed = true;
+    this.markers.forgetEchoes();
     if (!gap) this.refresh();
     if (!gap && !isFirst) {
       this.threads.reconnected();
-      // The user may have left a room and joined it again.
-      for (const room of this.rooms.values()) if (room.hidesPast) room.forgetStored();
+      this.#list.rememberPast();
     }
     herald.recover(gap);
     if (!isFirst || this.#wasOffline) this.#catchUp("all", false);
@@ -491,7 +501,6 @@ export class ChatState {
       this.#forgetStored();
       this.mentions.searched = new Set();
       this.#reloadCountsAndMarks();
-      this.threads.reload();
     }
     this.people.retry();
     this.#observer.recover(gap);

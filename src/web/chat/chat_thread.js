@@ -50,11 +50,6 @@ export class Thread {
     return this.last > 0 && this.#sent >= this.last ? 0 : this.#unread;
   }
 
-  // The message by which a new reply names the thread.
-  get via() {
-    return (this.root === null && this.last) || this.id;
-  }
-
   // Moves the read marker forwards, and returns whether the server must be told. It stores only the markers of followers.
   /** @param {number} id */
   advance(id) {

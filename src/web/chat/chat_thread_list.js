@@ -1,5 +1,6 @@
 // "Threads": the threads that the user follows, each with its root and its first unread reply, or else its latest.
 import { avatarOf } from "../avatar.js";
+import { draftOf } from "./chat_drafts.js";
 import { messageExcerpt } from "./chat_format.js";
 import { shortTime } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
@@ -79,11 +80,12 @@ export class ThreadList {
 
   /** @param {ChatThread} thread */
   #entry(thread) {
-    const { people, threads } = this.#state,
+    const { herald, people, threads } = this.#state,
       { id, room, root, reply, count, last, unread } = thread,
       link = this.#entries.get(id)?.link ?? make("a", { href: threadKey(`${THREADS_HREF}&${room.key}`, id), "data-thread": id }),
       entry = this.#entries.get(id) ?? { link, item: make("li", {}, link), inputs: [] },
-      inputs = [root, reply, count, last, unread, room.title, people.version, new Date().getDate()];
+      hasDraft = thread !== threads.open && draftOf(herald, { key: threadKey(room.key, id) }).get() !== null,
+      inputs = [hasDraft, root, reply, count, last, unread, room.title, people.version, new Date().getDate()];
     link.onclick = (event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
@@ -91,12 +93,12 @@ export class ThreadList {
     };
     link.className = unread > 0 ? "unread" : "";
     link.ariaCurrent = thread === threads.open ? "true" : null;
-    if (inputs.some((input, index) => input !== entry.inputs[index])) fill(link, ...this.#content(thread));
+    if (inputs.some((input, index) => input !== entry.inputs[index])) fill(link, ...this.#content(thread, hasDraft));
     return { ...entry, inputs };
   }
 
-  /** @param {ChatThread} thread */
-  #content({ room, root, reply, count, last, unread }) {
+  /** @param {ChatThread} thread @param {boolean} hasDraft */
+  #content({ room, root, reply, count, last, unread }, hasDraft) {
     const state = this.#state,
       { people } = state,
       author = root && people.authorOf(root),
@@ -104,16 +106,16 @@ export class ThreadList {
     let origin = room.isDirect ? t("With {name}") : t("In {name}");
     if (root && !room.isDirect) origin = t("{author} in {room}");
     else if (root && !state.isOwn(root)) origin = t("{author} to you");
-    const writer = reply && (state.isOwn(reply) ? t("You") : name(displayName(people.authorOf(reply))));
+    const writer = reply && !state.isOwn(reply) ? [name(displayName(people.authorOf(reply))), ":"] : [t("You:")];
     return [
       author ? avatarOf(author) : icon("stream"),
       make("span", "cut-short", ...withNodes(origin, names)),
-      make("time", {}, shortTime(last / 1000)),
+      make("time", {}, hasDraft && make("b", {}, t("Draft"), " · "), shortTime(last / 1000)),
       make("span", "thread-root", root ? name(messageExcerpt(root, people)) : t("The original message is not available.")),
       make(
         "span",
         "thread-reply cut-short",
-        ...(reply ? [make("b", {}, writer, ": "), name(messageExcerpt(reply, people))] : []),
+        ...(reply ? [make("b", {}, ...writer, " "), name(messageExcerpt(reply, people))] : []),
       ),
       unread > 0 ? newReplies(unread) : make("span", "thread-count", repliesLabel(count)),
     ];

@@ -178,7 +178,7 @@ def test_a_purge_reloads_once_what_the_page_shows(team, chat, erases):
     request = ("POST", f"/v1/identities/{team['bob'].uuid}/erasure") if erases else ("DELETE", "/v1/messages?by=bob")
     # The page reads the room, its pins, the quoted message, and the mentions of the two rooms with a badge.
     # After an erasure, it also reads the room's number of members.
-    assert reload_after(team, chat, *request) == {"GET /read": 2 if erases else 1, "GET /messages": 5}
+    assert reload_after(team, chat, *request) == {"GET /read": 2 if erases else 1, "GET /threads": 1, "GET /messages": 5}
     assert "spam" not in chat.run("return document.body.textContent") and mention_badges(chat) == ["choir"]
     chat.counts(_10a=1, choir=1, General=1)
     chat.enter("10a")
@@ -195,7 +195,8 @@ def test_clearing_a_room_also_removes_its_search_results(team, chat):
     chat.keys("Enter")
     chat.reads("2 results")
     # A search also looks for users with that name.
-    assert reload_after(team, chat, "DELETE", "/v1/messages?to=10a") == {"GET /read": 1, "GET /messages": 2, "GET /identities": 1}
+    assert reload_after(team, chat, "DELETE", "/v1/messages?to=10a") == {
+        "GET /read": 1, "GET /threads": 1, "GET /messages": 2, "GET /identities": 1}
     assert "cleared" not in chat.text() and "a kept word" in chat.text()
     chat.counts(General=1)
 
@@ -210,7 +211,7 @@ def test_continuing_purges_postpone_the_reload_for_a_limited_time(team, chat):
         for purge in range(2):
             team.ask("DELETE", "/v1/messages?to=10a")
             set_topic(team, chat, "7b", f"Period {period}.{purge}")
-        assert sent(chat) + during(chat, 30) == ({"GET /read": 1, "GET /messages": 1} if period == 5 else {})
+        assert sent(chat) + during(chat, 30) == ({"GET /read": 1, "GET /threads": 1, "GET /messages": 1} if period == 5 else {})
     chat.counts()
 
 
@@ -247,7 +248,7 @@ def drop_imported_events(chat):
         const transform = (text, output) => {
             const events = (rest + text).split("\n\n");
             rest = events.pop();
-            for (const event of events) if (!event.includes("imported")) output.enqueue(`${event}\n\n`);
+            for (const event of events) if (!/imported|event: thread/.test(event)) output.enqueue(`${event}\n\n`);
         };
         window.fetch = async (address, how) => {
             const response = await real(address, how);
@@ -258,14 +259,17 @@ def drop_imported_events(chat):
 
 
 @pytest.mark.long
-def test_the_reload_finds_a_mention_that_the_subscription_did_not_deliver(team, chat):
+def test_the_reload_finds_a_mention_and_a_first_thread_that_the_subscription_did_not_deliver(team, chat):
+    root = team.post("ann", "10a", "Lunch?")["id"]
     drop_imported_events(chat)
     visit(chat, "ann", "7b")
     team.post("mara", "10a", "imported, @ann")
+    team.post("mara", "10a", "imported", thread=root)
     team.post("bob", "General", "spam")
     chat.counts(General=1)
     reload_after(team, chat, "DELETE", "/v1/messages?by=bob")
     assert mention_badges(chat) == ["10a"]
+    chat.find(".sidebar-threads .badge")
 
 
 @pytest.mark.long

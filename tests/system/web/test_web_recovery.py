@@ -592,6 +592,36 @@ def test_an_edit_is_kept_like_a_draft(team, chat):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("reloads", [False, True])
+def test_an_unfinished_edit_replaces_a_newer_edit_only_after_a_warning(team, chat, reloads):
+    message = team.post("ann", "7b", "a tpyo")
+    chat.visit("ann", "7b").act("tpyo", "Edit")
+    chat.keys("Control+a", "a typo")
+    team.request("ann", "PUT", f"/v1/activities/log.rooms/{message['id']}", {"object": {"type": "Note", "content": "newer"}})
+    if reloads:
+        chat.reload()
+    chat.shows("newer (edited)")
+    chat.send()
+    chat.reads("Not saved: The message was edited elsewhere.")
+    assert team.history("bob", "7b") == [("ann", "newer")]
+    chat.send()
+    chat.shows("a typo (edited)")
+
+
+@pytest.mark.long
+def test_a_quote_or_another_edit_does_not_discard_a_changed_edit(team, chat):
+    team.post("ann", "7b", "first", "second")
+    chat.visit("ann", "7b").act("first", "Edit")
+    chat.act("second", "Edit")
+    for action in "Quote", "Edit":
+        chat.keys("!")
+        chat.act("first", action)
+        chat.reads("Save or cancel your edit first.")
+    chat.send()
+    chat.shows("first", "second!! (edited)")
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("meanwhile", ["nothing", "typing", "another room", "another device"])
 def test_an_edit_during_an_outage_is_saved_afterwards_unless_it_is_outdated(team, chat, meanwhile):
     message = team.post("ann", "7b", "a tpyo")

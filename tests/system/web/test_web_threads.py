@@ -156,6 +156,32 @@ def test_threads_shows_nothing_of_a_room_that_the_user_has_left_or_from_before_t
     assert "secret" not in chat.text()
 
 
+@pytest.mark.parametrize("shown", ["thread", *(pytest.param(one, marks=pytest.mark.long) for one in ("pins", "search", "badge"))])
+def test_a_user_who_left_and_joined_while_offline_loses_the_earlier_messages(team, chat, shown):
+    root = post(team, "bob", "secret" if shown == "search" else "secret, @ann")
+    post(team, "mara", "secret too", thread=root)
+    team.request("mara", "PUT", f"/v1/activities/log.rooms/{root}/pin")
+    chat.visit("ann", "7b" if shown in ("thread", "pins") else "10a")
+    await_list(team)
+    if shown == "thread":
+        chat.click(".replies")
+    elif shown == "pins":
+        chat.choose("Pinned messages")
+    elif shown == "search":
+        chat.type(".chat-header [type=search]", "secret\n")
+    chat.find({"thread": ".thread-panel .message", "badge": ".sidebar-mentions .badge"}.get(shown, ".search-results a"))
+    team.proxy.rule = lambda request: "502"
+    team.proxy.cut_streams()
+    chat.reads("Reconnecting…")
+    team.take_out("ann", "7b")
+    team.put("ann", "7b")
+    post(team, "bob", "Welcome back")
+    team.proxy.rule = lambda request: "pass"
+    chat.wait("!document.body.textContent.includes('secret') && !document.querySelector('.sidebar .urgent')")
+    chat.enter("7b")
+    chat.shows("Welcome back")
+
+
 @pytest.mark.long
 def test_threads_lists_the_first_unread_reply_and_works_by_keyboard(team, chat):
     roots = [post(team, "ann", text) for text in ("Lunch?", "Tea?", "Cake?")]
@@ -178,6 +204,29 @@ def test_threads_lists_the_first_unread_reply_and_works_by_keyboard(team, chat):
     chat.press("Mark all as read")
     has_badge(chat, 0)
     awaits_unread(team, 0, 0, 0, 0)
+
+
+@pytest.mark.long
+def test_threads_drops_the_texts_of_deleted_messages(team, chat):
+    root = post(team, "ann", "Lunch?")
+    latest = post(team, "ann", "Pizza", "Soup", thread=root)
+    chat.visit("ann", "10a").click(".sidebar-threads")
+    chat.look(360)
+    has(chat, ".thread-reply", "You: Soup")
+    delete(team, latest)
+    has(chat, ".thread-reply", "You: Pizza")
+    delete(team, root)
+    has(chat, ".thread-root", "The original message is not available.")
+
+
+@pytest.mark.long
+def test_go_to_finds_threads_which_marks_a_draft(team, chat):
+    post(team, "bob", "Pizza", thread=post(team, "ann", "Lunch?"))
+    chat.visit("ann", "10a").keys("Control+k", "thre", "Enter")
+    chat.click(".thread-list a")
+    chat.type(REPLY, "Soup")
+    leave_thread(chat)
+    has(chat, ".thread-list time b", "Draft · ")
 
 
 @pytest.mark.long
@@ -235,6 +284,34 @@ def test_the_badge_follows_deletions_clients_without_threads_and_reconnects(team
     post(team, "bob", "Soup", thread=root)
     team.proxy.cut_streams()
     has_badge(chat, 1)
+
+
+@pytest.mark.long
+def test_a_client_without_threads_clears_the_badge_after_the_page_missed_its_own_marker(team, chat):
+    post(team, "bob", "Pizza", thread=post(team, "ann", "Lunch?"))
+    post(team, "bob", "Tea?")
+    has_badge(chat.visit("ann", "10a"), 1)
+    team.proxy.stall_streams()
+    chat.enter("7b")
+    awaits_unread(team, 0, 1)
+    other = post(team, "ann", "Cake?", room="10a")
+    post(team, "bob", "Gladly", thread=other, room="10a")
+    team.proxy.cut_streams()
+    has_badge(chat, 2)
+    post(team, "bob", "subscribed", room="10a")
+    chat.counts(_10a=1)
+    read_all(team)
+    has_badge(chat, 1)
+
+
+@pytest.mark.long
+def test_a_quote_of_a_reply_in_the_room_stays_in_its_thread(team, chat):
+    root = post(team, "bob", "Lunch?")
+    quoted = post(team, "mara", "Pizza", thread=root, in_room=True)
+    chat.visit("ann", "7b").act("Pizza", "Quote")
+    chat.keys("Yes", "Enter")
+    thread_shows(chat, "Lunch?", "Pizza", "Yes")
+    assert newest(team)["activity"]["object"]["inReplyTo"] == f"log.rooms/{quoted}"
 
 
 @pytest.mark.long
@@ -390,6 +467,9 @@ def test_stray_keys_and_files_go_to_the_composer_that_had_the_focus_last(team, c
         chat.keys(key)
         chat.wait("document.querySelector(a[0]).value === a[1]", f"{part} textarea", key)
     chat.click(".in-room")
+    has(chat, ".tray progress:not([hidden])")
+    chat.reload()
+    has(chat, ".thread-panel .tray .file-name", "pasted.txt", "dropped.txt")
     reply(chat)
     room_shows(chat, "Lunch?", "b")
     assert len(newest(team)["files"]) == 2
@@ -443,6 +523,71 @@ def test_an_unsent_reply_survives_a_reload_a_refusal_and_the_deletion_of_its_roo
     reply(chat)
     thread_shows(chat, "Pizza", "Soup")
     assert newest(team)["thread"] == root and team.history("ann", "7b") == [("mara", "Pizza"), ("ann", "Soup")]
+
+
+@pytest.mark.long
+def test_a_reply_arrives_after_the_latest_reply_and_then_the_root_were_deleted(team, chat):
+    root = post(team, "bob", "Lunch?")
+    latest = post(team, "mara", "Pizza", "Salad", thread=root)
+    visit_link(chat, f"thread={root}").receives("Salad")
+    chat.press("Follow")
+    chat.reads("Following")
+    chat.run(RECORD_HISTORY)
+    delete(team, latest)
+    delete(team, root)
+    thread_shows(chat, "Pizza")
+    reply(chat, "Soup")
+    thread_shows(chat, "Pizza", "Soup")
+
+
+@pytest.mark.long
+def test_retry_sends_a_reply_whose_root_was_deleted_while_the_page_was_closed(team, chat):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", "Pizza", thread=root)
+    team.proxy.rule = lambda request: "502" if request.startswith("POST /v1/activities") else "pass"
+    reply(visit_link(chat, f"thread={root}"), "Soup")
+    leave_thread(chat)
+    chat.go("about:blank")
+    delete(team, root)
+    team.proxy.rule = lambda request: "pass"
+    chat.go(team.address)
+    chat.press("Retry")
+    has_replies(chat, 2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("width", [360, 1440])
+def test_a_search_result_names_its_thread_and_escape_returns_to_the_results(team, chat, width):
+    root = post(team, "bob", "Lunch?")
+    post(team, "mara", *numbered("reply", 110), "Pizza", thread=root)
+    chat.look(width)
+    chat.visit("ann", "10a").type(".chat-header [type=search]", "Pizza\n")
+    chat.reads(" · Thread")
+    chat.click(".search-results a")
+    is_in_thread(chat, root, "Pizza")
+    chat.keys("Escape")
+    chat.find(".search-results a:focus")
+    chat.keys("Escape")
+    chat.find("[type=search]:focus")
+    has(chat, ".thread-panel, .search-results")
+
+
+@pytest.mark.long
+def test_a_link_from_one_thread_to_another_leaves_the_covered_room_unread(team, chat):
+    root = post(team, "bob", "Lunch?")
+    linked, other = post(team, "mara", "Pizza", thread=root), post(team, "bob", "Tea?")
+    read_all(team)
+    chat.look(360)
+    thread_shows(visit_link(chat, f"thread={other}"), "Tea?")
+    post(team, "bob", "unseen")
+    chat.counts(_7b=1)
+    chat.run(HOLD_HISTORY + "location.hash = arguments[0]", f"stream?{team.key('7b')}&message={linked}")
+    chat.receives("unseen")
+    chat.run("""document.querySelector('.timeline-scroller').onscroll();
+        requestAnimationFrame(() => requestAnimationFrame(release));""")
+    is_in_thread(chat, root, "Pizza")
+    post(team, "bob", "also unseen")
+    chat.counts(_7b=2)
 
 
 @pytest.mark.long
@@ -575,6 +720,12 @@ def test_a_reply_mentions_a_bot_only_if_it_answers_that_bot(team, chat):
     post(team, "mara", "Pizza", thread=root)
     chat.receives("Pizza")
     assert tags_after("Soup") == []
+    with Http(team.server) as http:
+        assert http.request("POST", f"/hooks/{secret}", {"text": "Disk full"}, check=False).status == 200
+    post(team, "mara", "Again?", thread=newest(team)["id"])
+    chat.act("Disk full", "'Reply in thread'")
+    chat.receives("Again?")
+    assert tags_after("Silence") == ["@robot"]
 
 
 @pytest.mark.long
@@ -595,7 +746,7 @@ def test_a_deleted_root_remains_as_a_placeholder_until_its_last_reply_is_deleted
 def test_a_long_thread_opens_at_its_first_unread_reply_and_reads_only_what_was_seen(team, chat):
     root = post(team, "ann", "Log")
     chat.visit("ann", "10a")
-    post(team, "bob", "Tea?")
+    quiet = post(team, "bob", "Tea?")
     post(team, "mara", *numbered("reply", 450), thread=root)
     has_badge(chat, 1)
     chat.counts(_7b=1)
@@ -607,6 +758,12 @@ def test_a_long_thread_opens_at_its_first_unread_reply_and_reads_only_what_was_s
     awaits_unread(team, 0, 100)
     chat.click(".thread-panel .unread-above button + button")
     awaits_unread(team, 0, 0)
+    # The page has dropped some of its live replies, which leaves no hole in another thread.
+    chat.act("Tea?", "'Reply in thread'")
+    thread_shows(chat, "Tea?")
+    has(chat, ".thread-panel .timeline-edge", "", "")
+    post(team, "mara", "Gladly", thread=quiet)
+    thread_shows(chat, "Tea?", "Gladly")
 
 
 @pytest.mark.long
@@ -627,6 +784,19 @@ def test_replies_cause_no_request_and_deletions_only_after_a_random_delay(team, 
     chat.run("endDelays()")
     assert requests_until(chat, "waited") == 1
     has(chat, ".replies b", "2 replies", "1 reply")
+
+
+@pytest.mark.long
+def test_a_reply_in_the_room_requests_its_distant_root_only_after_a_random_delay(team, chat):
+    root = post(team, "bob", "Tea?")
+    post(team, "bob", *numbered("line", 70))
+    open_at_end(chat)
+    await_list(team)
+    chat.run(RECORD_HISTORY)
+    post(team, "mara", "Gladly", thread=root, in_room=True)
+    assert requests_until(chat, "replied") == 0
+    chat.run("endDelays()")
+    chat.reads("In thread: Tea?")
 
 
 @pytest.mark.long
