@@ -50,7 +50,9 @@
          "stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing "      \
          "second factor.")                                                                                   \
     NEXT(following, BATCH_FOLLOWING,                                                                         \
-         "stands for followed threads, their event, and the parameters `replies` and `in_room`.")
+         "stands for followed threads, their event, and the parameters `replies` and `in_room`.")            \
+    NEXT(program_rooms, BATCH_PROGRAM_ROOMS,                                                                 \
+         "stands for the `rooms` of applications, the default level `none`, and temporary rooms.")
 
 #define FEATURE_ROW(name, level, about)        {#name, level},
 #define FEATURE_SENTENCE(name, level, about)   " `" #name "` " about

@@ -43,7 +43,7 @@ pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
                      "erasure", "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins", "leavers",
-                     "notifications", "threads", "merged_sign_outs", "complete_logouts", "following"]
+                     "notifications", "threads", "merged_sign_outs", "complete_logouts", "following", "program_rooms"]
 EMPTY_TABLES = {"reserved",  # It has rows only while a federated server is being asked for a login.
                 "missed_mail_earlier"}  # It needs a clock that jumps, as in rooms/test_thread_notifications.py.
 
