@@ -4049,7 +4049,11 @@ paths:
         - name: members
           in: query
           schema: {type: string}
-          description: "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the client's user, except for archived rooms."
+          description: "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the client's user, except for archived rooms. Temporary rooms match only with `temporary=true`."
+        - name: temporary
+          in: query
+          schema: {type: boolean}
+          description: "Return only temporary rooms, or only other rooms. It needs the feature `program_rooms`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4258,7 +4262,7 @@ paths:
       tags: [rooms]
       summary: Delete a user room
       description: >-
-        Deletes a room and its messages. Only admins can. The name stays reserved.
+        Deletes a room and its messages. Admins can delete any room. Moderators can delete a temporary room, unless an admin has moderated there. The name stays reserved, unless the room was temporary.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
@@ -4982,7 +4986,7 @@ paths:
       tags: [activities]
       summary: Choose the notification level of a room
       description: >-
-        `notify` selects which messages of the room notify the user, and null returns to the room's default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a moderator or an admin sets `default`.
+        `notify` selects which messages of the room notify the user, and null returns to the room's default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a moderator or an admin sets `default`. The default `none` needs the feature `program_rooms`.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -5175,7 +5179,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor. `following` stands for followed threads, their event, and the parameters `replies` and `in_room`.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor. `following` stands for followed threads, their event, and the parameters `replies` and `in_room`. `program_rooms` stands for the `rooms` of applications, the default level `none`, and temporary rooms.
       security: []
       responses:
         "200":
@@ -8694,6 +8698,9 @@ components:
         name: {type: string, description: "Up to 63 characters. A leading `@` is ignored."}
         private: {type: boolean, default: false}
         topic: {type: string, description: One line of at most 255 bytes.}
+        temporary:
+          type: boolean
+          description: Moderators can delete the room. It needs the feature `program_rooms`.
     RoomChange:
       type: object
       additionalProperties: false
@@ -8712,6 +8719,7 @@ components:
         private: {type: boolean}
         topic: {type: string}
         archived: {type: boolean}
+        temporary: {type: boolean, description: Present only for a temporary room.}
         members: {type: integer, format: int32}
         joined: {type: boolean, description: Whether the user who asks is a member.}
         creator: {$ref: '#/components/schemas/RoomUser'}
@@ -8782,9 +8790,10 @@ components:
         user_room: {type: boolean, description: "Present only for a user room, like the next two."}
         private: {type: boolean}
         archived: {type: boolean}
+        temporary: {type: boolean, description: Present only for a temporary room.}
         topic: {type: string, description: Present only if the room has a topic.}
         notify: {enum: [all, mentions, none], description: Present only if the user has set it.}
-        notify_default: {enum: [all, mentions], description: Present only if it has been set.}
+        notify_default: {enum: [all, mentions, none], description: Present only if it has been set.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
         participants:
           description: The other members of a conversation of several users, if `Prefer` asks for them.
@@ -8867,12 +8876,12 @@ components:
       oneOf: [{required: [notify]}, {required: [default]}]
       properties:
         notify: {enum: [all, mentions, none, null]}
-        default: {enum: [all, mentions]}
+        default: {enum: [all, mentions, none]}
     NotificationDefault:
       type: object
       required: [default]
       properties:
-        default: {enum: [all, mentions]}
+        default: {enum: [all, mentions, none]}
     Blocks:
       type: object
       required: [blocks]
@@ -8893,7 +8902,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object

@@ -191,6 +191,7 @@ static void audit_user_room(enum audit_event event, const struct change *change,
     add_detail(&what, L_STR("room", answer->account.name));
     if (!uuid_is_nil(&change->uuid)) add_detail(&what, uuid_field("room_uuid", &change->uuid, room));
     if (fields.sets & USER_ROOM_SETS_PRIVATE) add_detail(&what, flag_field("private", fields.is_private));
+    if (fields.temporary) add_detail(&what, flag_field("temporary", true));
     if (fields.sets & USER_ROOM_SETS_ARCHIVED) add_detail(&what, flag_field("archived", fields.archived));
     if (event == AUDIT_room_changed && fields.sets & USER_ROOM_SETS_NAME)
         add_detail(&what, flag_field("renamed", true));

@@ -90,7 +90,8 @@ CLI_COMMANDS(CLI_COMMAND_DECLARE, CLI_COMMAND_SKIP)
 // The commands that take --yes: those that ask before they erase a message history or files (cli/confirm.h), and
 // `cluster recover`.
 #define CLI_IN_CONFIRMING                                                                                    \
-    (CLI_IN(group) | CLI_IN(settings) | CLI_IN(cluster) | CLI_IN(message) | CLI_IN(file) | CLI_IN(user))
+    (CLI_IN(group) | CLI_IN(settings) | CLI_IN(cluster) | CLI_IN(message) | CLI_IN(file) | CLI_IN(user) |    \
+     CLI_IN(room))
 
 const struct cli_row *cli_command(enum cli_command command);
 bool cli_is_user_subcommand(enum cli_command command); // true for the USER entries of CLI_COMMANDS

@@ -155,6 +155,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_limit] = "They are the latest messages or, when reading forwards, the first.",
     [CLI_OPTION_by] = "Name a deleted account by its UUID.",
     [CLI_OPTION_private_room] = "The room can never become open.",
+    [CLI_OPTION_temporary] = "The room starts with the default notification level none. It never expires.",
+    [CLI_OPTION_notify] = "With none, the chat also folds the room away, which suits the data of programs.",
     [CLI_OPTION_online] =
         "They are the members who are connected to their rooms. Only a member can see this.",
     [CLI_OPTION_max_age] = "`default` follows the setting `herald.history.age`.",

@@ -205,6 +205,7 @@
     X(conversations, "--conversations", NULL, NULL, NONE, CLI_IN(user),                                      \
       "also erase the direct messages that the user received")                                               \
     X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "only members can see the room")            \
+    X(temporary, "--temporary", NULL, NULL, NONE, CLI_IN(room), "its moderators can delete the room")        \
     X(online, "--online", NULL, NULL, NONE, CLI_IN(group), "only the members who are online")                \
     X(keep_history, "--history", NULL, "yes|no", ONE, CLI_IN(group),                                         \
       "store messages, or only deliver them live")                                                           \
@@ -212,7 +213,7 @@
       "whether members see messages from before they joined")                                                \
     X(max_age, "--max-age", NULL, "TIME", ONE, CLI_IN(group),                                                \
       "delete messages after TIME, such as 90d, or default")                                                 \
-    X(notify, "--notify", NULL, "all|mentions", ONE, CLI_IN(group), "the default notification level")        \
+    X(notify, "--notify", NULL, "all|mentions|none", ONE, CLI_IN(group), "the default notification level")   \
     X(mail, "--mail", NULL, NULL, NONE, CLI_IN(link), "send the link to the user's e-mail address")          \
     X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail), "skip members who have a valid invitation")        \
     X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook), "a group, @general, or @NAME for a user room") \

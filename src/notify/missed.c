@@ -87,6 +87,18 @@ static struct room_view without_old_messages(const struct counting *counting, co
     return view;
 }
 
+// Reads the user's own level, or else the room's default. Returns 0 or -1.
+static int find_level(const struct counting *counting, const struct room_ref *room,
+                      enum notify_level *level) {
+    struct notify_default preset;
+    if (store_notify_level(counting->store, &counting->letter->account.uuid, room, level, counting->err) !=
+            0 ||
+        store_notify_default(counting->store, room, &preset, counting->err) != 0)
+        return -1;
+    if (*level == NOTIFY_DEFAULT) *level = preset.level;
+    return 0;
+}
+
 // Counts as the list of rooms does, but leaves out muted rooms and the conversations with blocked users.
 static bool count_room(const struct room_view *room, void *context) {
     struct counting *counting = context;
@@ -100,10 +112,9 @@ static bool count_room(const struct room_view *room, void *context) {
     enum notify_level level;
     if (count->unread >= UNREAD_TOTAL_MAX) return !view.ref.direct;
     int blocks = view.ref.direct ? store_blocks(counting->store, account, &view.ref.uuid, counting->err) : 0;
-    counting->failed =
-        blocks < 0 || store_notify_level(counting->store, account, &view.ref, &level, counting->err) != 0 ||
-        (counting->following ? store_timeline_unread : store_unread)(counting->store, account, &view, &unread,
-                                                                     counting->err) != 0;
+    counting->failed = blocks < 0 || find_level(counting, &view.ref, &level) != 0 ||
+                       (counting->following ? store_timeline_unread : store_unread)(
+                           counting->store, account, &view, &unread, counting->err) != 0;
     if (counting->failed || blocks == 1 || level == NOTIFY_NONE) return !counting->failed;
     count->unread += unread.unread;
     count->more |= unread.unread >= UNREAD_MAX || count->unread >= UNREAD_TOTAL_MAX;
@@ -118,8 +129,7 @@ static bool count_thread(const struct room_view *room, const struct thread_state
     enum notify_level level;
     if (state->unread == 0) return true;
     counting->failed =
-        store_notify_level(counting->store, &counting->letter->account.uuid, &view.ref, &level,
-                           counting->err) != 0 ||
+        find_level(counting, &view.ref, &level) != 0 ||
         store_count_replies(counting->store, &view, state->thread, &replies, counting->err) != 0;
     if (!counting->failed && level != NOTIFY_NONE && replies.last > state->read)
         counting->letter->threads.unread++;

@@ -389,6 +389,8 @@ static const struct {
     {29, TIMELINE_MIGRATION},
     {29, FOLLOWS_MIGRATION},
     {29, MISSED_EARLIER_MIGRATION},
+    // The column behind batch level 27.
+    {30, TEMPORARY_ROOMS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

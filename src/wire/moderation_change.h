@@ -26,9 +26,10 @@ enum {
     LOCK_DEMOTED = 4,
     LOCK_PROMOTED = 8, // Other moderators cannot mute, demote or remove this moderator, who can still resign.
     LOCKS_AGAINST_MEMBER = LOCK_MUTED | LOCK_REMOVED | LOCK_DEMOTED,
-    LOCK_ARCHIVED = 16, // The last two bits belong to a user room.
+    LOCK_ARCHIVED = 16, // The last three bits belong to a user room.
     LOCK_RENAMED = 32,
-    LOCKS_ALL = 63,
+    LOCK_MODERATED = 64, // An admin has moderated in this temporary room. The lock never ends.
+    LOCKS_ALL = 127,
 };
 
 // The database stores these numbers.

@@ -38,8 +38,7 @@ bool notify_choice_decode(struct str value, struct notify_choice *choice) {
 static bool has_valid_choice(const struct change *change) {
     struct notify_choice choice;
     if (!notify_choice_decode(change->value, &choice)) return false;
-    if (change->kind == CHANGE_ROOM_NOTIFY_PUT && (choice.direct || choice.level == NOTIFY_NONE))
-        return false;
+    if (change->kind == CHANGE_ROOM_NOTIFY_PUT && choice.direct) return false;
     return (choice.level == NOTIFY_DEFAULT) == (change->kind == CHANGE_NOTIFY_DELETE);
 }
 

@@ -18,8 +18,8 @@ bool user_room_name_parse(struct str raw, struct login *name) {
 }
 
 static void code_flags(struct coder *coder, struct user_room_change *fields) {
-    bool *const flags[] = {&fields->is_private, &fields->archived,  &fields->muted,
-                           &fields->moderator,  &fields->open_only, &fields->contacts_only};
+    bool *const flags[] = {&fields->is_private, &fields->archived,      &fields->muted,    &fields->moderator,
+                           &fields->open_only,  &fields->contacts_only, &fields->temporary};
     const unsigned count = sizeof flags / sizeof *flags;
     uint64_t bits = 0;
     for (unsigned i = 0; i < count; i++) bits |= (uint64_t)*flags[i] << i;

@@ -15,7 +15,8 @@
 //                       member with USER_ROOM_JOINS. TAKEN: the name is in use or reserved. FULL.
 //   USER_ROOM_MODIFY    Sets .name, .is_private or .archived, for a moderator. The former name stays reserved. TAKEN,
 //                       FULL. VERSION: the change clears .is_private, but the room is private.
-//   USER_ROOM_DELETE    Deletes the room and its messages, for an admin. Its name stays reserved.
+//   USER_ROOM_DELETE    Deletes the room and its messages, for an admin. Its name stays reserved. A moderator can delete
+//                       a temporary room without LOCK_MODERATED. A temporary room leaves no reserved names.
 //   ROOM_NAME_RELEASE   Ends the reservation of .name, for an admin. ABSENT: the name is not reserved.
 //   ROOM_MEMBER_SET     Sets .muted and .moderator, for a moderator. With USER_ROOM_JOINS, the account also becomes a
 //                       member. MUTED: the account has blocked the actor. FULL.
@@ -45,6 +46,7 @@ struct user_room_change {
     struct login name; // Only with USER_ROOM_SETS_NAME. It starts with "@".
     char topic[TOPIC_MAX + 1];
     bool is_private, archived, muted, moderator;
+    bool temporary; // Only USER_ROOM_ADD reads this flag, which needs batch level 27.
 
     struct uuid actor; // It is nil for an admin token and for a merge.
     uint64_t credential;

@@ -37,7 +37,7 @@ class UserRoom:
 
     @classmethod
     def create(cls, school: School, creator: str, name: str, *members: str, **fields: Any) -> "UserRoom":
-        """Creates the room and adds the members. `fields` are `private` and `topic`."""
+        """Creates the room and adds the members. `fields` are `private`, `temporary` and `topic`."""
         answer = ask_as(school, creator, "POST", "/v1/rooms", {"name": name} | fields)
         assert answer.status == 201, answer
         room = cls(school, name, answer.json["uuid"])

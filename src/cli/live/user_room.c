@@ -1,5 +1,6 @@
-// `herald room`: creates, lists, joins and leaves user rooms, adds members to them, and shows who was added.
+// `herald room`: creates, lists, joins, leaves and deletes user rooms, adds members to them, and shows who was added.
 #include "base/clock.h"
+#include "cli/confirm.h"
 #include "cli/live/display.h"
 #include "cli/live/room_messages.h"
 #include "cli/manage/exchange.h"
@@ -53,9 +54,14 @@ static enum exits create(struct api *api) {
     struct intent intent;
     struct ask ask;
     if (!read_name(api->args->words[0], &name)) return EXIT_USAGE;
+    bool temporary = args_listed(api->args, CLI_OPTION_temporary) != NULL;
+    enum exits outcome =
+        temporary ? server_features_require(api, "program_rooms", "temporary rooms") : EXIT_DONE;
+    if (outcome != EXIT_DONE) return outcome;
     struct json_writer json = json_begin(&body);
     json_put_text(&json, "name", name.name);
     json_put_bool(&json, "private", args_listed(api->args, CLI_OPTION_private_room) != NULL);
+    if (temporary) json_put_bool(&json, "temporary", true);
     if (json_end(&json) != 0) {
         buf_free(&body);
         return output_out_of_memory();
@@ -64,7 +70,7 @@ static enum exits create(struct api *api) {
     api_fill(api, &ask, "POST", ROOMS, STR(""));
     ask.body = buf_str(&body);
     ask.type = JSON_TYPE;
-    enum exits outcome = api_change(api, &ask, &intent, STR(""));
+    outcome = api_change(api, &ask, &intent, STR(""));
     if (outcome == EXIT_DONE) outcome = print_created(api, api_value(api, &ask));
     ask_fini(&ask);
     buf_free(&body);
@@ -73,7 +79,7 @@ static enum exits create(struct api *api) {
 
 // Appends a row such as "@lunch: 3 members, private, joined - Where do we eat?".
 static int add_row(void *context, struct buf *out, const struct value *room) {
-    static const char *const flags[] = {"private", "archived", "joined"};
+    static const char *const flags[] = {"private", "temporary", "archived", "joined"};
     const struct room_command *command = context;
     struct str members = value_member_text(room, "members"), topic = value_member_text(room, "topic");
     if (command->api->args->json)
@@ -162,6 +168,11 @@ static enum exits find_self(struct api *api, char uuid[UUID_TEXT_SIZE]) {
     return outcome == EXIT_DONE && !found ? EXIT_REFUSED : outcome;
 }
 
+static int append_room(struct buf *out, const struct room_command *command) {
+    bool is_uuid = strcasecmp(command->api->args->words[0], command->uuid) == 0;
+    return plain_append_after(out, is_uuid ? "" : "@", str_of(command->name.name));
+}
+
 // Prints a result such as "@lunch: joined" or "@lunch: bob is a member".
 static enum exits print_membership(struct room_command *command, const char *login, const char *user,
                                    bool joined) {
@@ -173,8 +184,7 @@ static enum exits print_membership(struct room_command *command, const char *log
         json_put_bool(&json, "joined", joined);
         return output_line(&line, json_end(&json));
     }
-    bool is_uuid = strcasecmp(command->api->args->words[0], command->uuid) == 0;
-    int status = plain_append_after(&line, is_uuid ? "" : "@", str_of(command->name.name));
+    int status = append_room(&line, command);
     if (login == NULL)
         return output_line(&line, status || buf_printf(&line, ": %s", joined ? "joined" : "left"));
     return output_line(&line, status || plain_append_after(&line, ": ", str_of(login)) ||
@@ -261,6 +271,34 @@ static enum exits list_joins(struct api *api) {
     return pages_visit(api, path, NULL, "joins", add_join, api);
 }
 
+// --- delete -----------------------------------------------------------------------------------------------
+
+static enum exits print_deleted(const struct room_command *command) {
+    struct buf line = {0};
+    if (!command->api->args->json)
+        return output_line(&line, append_room(&line, command) || buf_append_text(&line, ": deleted"));
+    struct json_writer json = json_begin(&line);
+    json_put_text(&json, "room", command->uuid);
+    json_put_bool(&json, "deleted", true);
+    return output_line(&line, json_end(&json));
+}
+
+static enum exits delete_room(struct api *api) {
+    struct room_command command = {.api = api};
+    struct intent intent;
+    struct ask ask;
+    enum exits outcome = find_room(&command);
+    if (outcome != EXIT_DONE) return outcome;
+    if (!confirm(api->args, api->signals, "this permanently deletes the room %s and all its messages",
+                 command.name.name))
+        return EXIT_REFUSED;
+    intent_begin(&intent, str_of(command.uuid));
+    api_fill(api, &ask, "DELETE", ROOMS "/", str_of(command.uuid));
+    outcome = api_change(api, &ask, &intent, STR(""));
+    ask_fini(&ask);
+    return outcome == EXIT_DONE ? print_deleted(&command) : outcome;
+}
+
 // --- the command ------------------------------------------------------------------------------------------
 
 static enum exits run_action(struct api *api) {
@@ -276,7 +314,7 @@ static enum exits user_room_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"create", "NAME", 1, 1, "create a room, and become its moderator", .action = create,
-     .options = "--private",
+     .options = "--private --temporary",
      .more = "Every user can find and join the room, unless it is private.\n" NEEDS_USER,
      .manual = "With an admin token, the room has no members and no moderator."},
     {"list", "", 0, 0, "list the open rooms and your private rooms", .action = list,
@@ -291,6 +329,9 @@ static const struct cli_row subcommands[] = {
     {"joins", "NAME", 1, 1, "show who was added to a room, and by whom", .action = list_joins,
      .more = "The list also has the admins who joined a private room. The newest entry comes first.\n"
              "The command needs a member of the room or an admin."},
+    {"delete", "NAME", 1, 1, "delete a room and its messages", .action = delete_room, .options = "--yes",
+     .more = "The command needs an admin, or a moderator of a temporary room.\n"
+             "The name stays reserved, unless the room was temporary."},
     {0},
 };
 
@@ -302,5 +343,5 @@ const struct cli_row room_command = {
     .run = user_room_run,
     .subcommands = subcommands,
     .more = "Other commands name such a room with an @: herald chat -u USER --to @lunch\n"
-            "To archive or delete a room, or to mute or remove a member, use the web UI or the HTTP API.",
+            "To archive a room, or to mute or remove a member, use the web UI or the HTTP API.",
 };

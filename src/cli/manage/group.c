@@ -16,6 +16,7 @@
 #include "render/plain.h"
 #include "wire/json_writer.h"
 #include "wire/message_change.h"
+#include "wire/preference_change.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -259,16 +260,17 @@ static enum exits demote(struct api *api) {
         api, &(struct deed){"{\"moderator\":false}", true, "is not a moderator", "\"moderator\":false"});
 }
 
-// Sets *level only if the default is "all". A server may have no default levels, or hide them from this user.
+// Sets *level unless the default is "mentions". A server may have no default levels, or hide them from this user.
 static enum exits read_default_level(struct talk *talk, const char **level) {
     struct ask ask;
     enum exits outcome = EXIT_DONE;
+    enum notify_level found = NOTIFY_DEFAULT;
     api_fill(talk->api, &ask, "GET", NOTIFY, str_of(talk->uuid));
     if (!api_wait(talk->api, &ask) || ask.end != ASK_ANSWERED || ask.status >= 429)
         outcome = refusal_say(talk->api, &ask);
-    else if (ask.status == 200 &&
-             str_equal_text(value_member_text(api_value(talk->api, &ask), "default"), "all"))
-        *level = "all";
+    else if (ask.status == 200)
+        found = notify_level_named(value_member_text(api_value(talk->api, &ask), "default"));
+    if (found == NOTIFY_ALL || found == NOTIFY_NONE) *level = notify_level_name(found);
     ask_fini(&ask);
     return outcome;
 }
@@ -276,7 +278,10 @@ static enum exits read_default_level(struct talk *talk, const char **level) {
 static enum exits set_default_level(struct talk *talk, const char *level) {
     char body[32];
     (void)snprintf(body, sizeof body, "{\"default\":\"%s\"}", level);
-    enum exits outcome = server_features_require(talk->api, "notifications", "default notification levels");
+    enum exits outcome =
+        strcmp(level, "none") == 0
+            ? server_features_require(talk->api, "program_rooms", "quiet rooms")
+            : server_features_require(talk->api, "notifications", "default notification levels");
     return outcome == EXIT_DONE ? exchange_write(talk->api, "PUT", NOTIFY, talk->uuid, body, NULL) : outcome;
 }
 
@@ -318,8 +323,8 @@ static enum exits options(struct api *api) {
         say("--history: must be yes or no");
         return EXIT_USAGE;
     }
-    if (level != NULL && strcmp(level, "all") != 0 && strcmp(level, "mentions") != 0) {
-        say("--notify: must be all or mentions");
+    if (level != NULL && notify_level_named(str_of(level)) == NOTIFY_DEFAULT) {
+        say("--notify: must be all, mentions or none");
         return EXIT_USAGE;
     }
     enum exits outcome = need_group(&talk);

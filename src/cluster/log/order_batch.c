@@ -3,6 +3,7 @@
 
 #include "base/imported_hash.h"
 #include "wire/app.h"
+#include "wire/user_room_change.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -88,9 +89,19 @@ static bool uses_ssh_keys(const struct change *change) {
     return change->kind == CHANGE_CREDENTIAL_ADD && change->signin.credential_kind == CREDENTIAL_SSH_KEY;
 }
 
+static bool makes_room_quiet_or_temporary(const struct change *change) {
+    struct notify_choice choice;
+    struct user_room_change room;
+    if (change->kind == CHANGE_ROOM_NOTIFY_PUT)
+        return notify_choice_decode(change->value, &choice) && choice.level == NOTIFY_NONE;
+    return change->kind == CHANGE_USER_ROOM_ADD && user_room_change_decode(change->value, &room) == 0 &&
+           room.temporary;
+}
+
 // Returns the level that introduced the newest optional field that the change uses.
 static uint8_t level_of_fields(const struct change *change) {
     static_assert(USER_ATTRIBUTE_COUNT == 2, "a list with the new user attribute needs a new batch level");
+    if (makes_room_quiet_or_temporary(change)) return BATCH_PROGRAM_ROOMS;
     uint8_t of_extension = change_extension_level(&change->extension);
     if (of_extension > 0) return of_extension;
     bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;

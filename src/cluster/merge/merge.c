@@ -426,8 +426,10 @@ static int advise_notify_default(const struct merge *merge, const struct logged 
     if (store_notify_default(merge->had, &room, &had, err) != 0 ||
         store_notify_default(merge->has, &room, &has, err) != 0)
         return -1;
-    if (had.version != logged->clock || had.level == has.level || has.version > merge->shared)
-        return MERGE_NOTHING;
+    if (had.version != logged->clock || has.version > merge->shared) return MERGE_NOTHING;
+    // Without a version, the room may be a temporary one whose creation has not been applied yet.
+    if (had.level == has.level && has.version != 0) return MERGE_NOTHING;
+    if (had.level == NOTIFY_NONE && merge_lacks(merge, BATCH_PROGRAM_ROOMS)) return MERGE_NOTHING;
     if (buf_append_str(value, notify_choice_encode(&(struct notify_choice){.level = had.level}, bytes)) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     *change = (struct change){

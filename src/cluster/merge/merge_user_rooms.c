@@ -1,6 +1,7 @@
 // Merges user rooms and their members. Rule numbers refer to merge_user_rooms.h.
 #include "cluster/merge/merge_user_rooms.h"
 
+#include "cluster/log/order_batch.h"
 #include "store/messages/room_joins.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
@@ -49,7 +50,9 @@ static int advise_creation(struct comparison *room) {
     memcpy(fields->topic, topic.text, sizeof fields->topic);
     room->moderation.locks = room->had.locks | room->had_member.locks;
     set_name(room);
-    return MERGE_PROPOSE;
+    fields->temporary = room->had.temporary && !merge_lacks(room->merge, BATCH_PROGRAM_ROOMS);
+    if (!fields->temporary) room->moderation.locks &= ~(unsigned)LOCK_MODERATED;
+    return fields->temporary == room->had.temporary ? MERGE_PROPOSE : MERGE_PARTLY;
 }
 
 // Returns 1 if the cluster would accept the room's name from the abandoned side, 0 if not, or -1.
@@ -66,7 +69,7 @@ static int may_rename(struct comparison *room) {
 static int advise_modification(struct comparison *room) {
     const struct user_room *had = &room->had, *has = &room->has;
     bool undisputed = has->version <= room->merge->shared;
-    unsigned locks = had->locks & ~has->locks;
+    unsigned locks = had->locks & ~has->locks & (LOCK_ARCHIVED | LOCK_RENAMED);
     bool renames = strcmp(had->name, has->name) != 0 || locks & LOCK_RENAMED;
     bool archives = had->archived != has->archived || locks & LOCK_ARCHIVED;
     bool may_archive = undisputed || locks & LOCK_ARCHIVED;
@@ -160,7 +163,8 @@ static int advise(struct comparison *room) {
     const struct logged *logged = room->logged;
     if (room->had.created == 0) {
         room->kind = CHANGE_USER_ROOM_DELETE;
-        return logged->kind == room->kind && room->has.created != 0 ? MERGE_PROPOSE : MERGE_NOTHING;
+        if (logged->kind != room->kind || room->has.created == 0) return MERGE_NOTHING;
+        return room->has.locks & LOCK_MODERATED ? MERGE_CONFLICT : MERGE_PROPOSE;
     }
     // The creation of a new room may have been proposed without being applied yet.
     bool deleted =
@@ -194,7 +198,7 @@ int merge_advise_user_room(const struct merge *merge, const struct logged *logge
     return advice;
 }
 
-// --- rooms that the abandoned side made private --------------------------------------------------------------
+// --- rooms that the abandoned side made private or protected -------------------------------------------------
 
 struct private_room_step {
     const struct merge *merge;
@@ -207,10 +211,14 @@ struct private_room_step {
     struct user_room had, has; // `had` stays zero until the step has found such a room.
 };
 
+static bool became_private(const struct merge *merge, const struct user_room *room) {
+    return room->created <= merge->shared && room->private_since > merge->shared;
+}
+
 static bool find_private_room(const struct user_room *room, const struct room_member *member, void *context) {
     struct private_room_step *step = context;
     (void)member;
-    if (room->created <= step->merge->shared && room->private_since > step->merge->shared)
+    if (became_private(step->merge, room) || room->locks & LOCK_MODERATED)
         step->had = *room;
     else
         step->scan->room = room->created;
@@ -223,6 +231,7 @@ static bool emit_change(struct private_room_step *step, enum change_kind kind, s
     struct buf value = {0};
     struct change change = {
         .kind = kind, .at_ms = step->now_ms, .machine = true, .uuid = step->had.uuid, .member = member};
+    if (step->has.temporary) change.moderation.locks = step->had.locks & LOCK_MODERATED;
     if (user_room_change_encode(fields, &value) != 0)
         step->rc = err_set(step->err, ERR_MEMORY, "out of memory");
     change.value = buf_str(&value);
@@ -250,8 +259,12 @@ int merge_private_rooms_step(const struct merge *merge, struct private_room_scan
     int count = store_user_rooms(merge->had, &query, find_private_room, &step, err);
     if (count <= 0 || step.had.created == 0) return count < 0 ? -1 : count > 0;
     count = store_user_room(merge->has, &step.had.uuid, &step.has, err);
-    if (count == 1 &&
-        step.has.private_since == 0) // The cluster has refused the change along with a new name.
+    if (count == 1 && step.has.temporary && step.had.locks & ~step.has.locks & LOCK_MODERATED)
+        (void)emit_change(&step, CHANGE_USER_ROOM_MODIFY, (struct uuid){0}, &(struct user_room_change){0});
+    else if (count == 1 && !became_private(merge, &step.had))
+        count = 0;
+    else if (count == 1 &&
+             step.has.private_since == 0) // The cluster has refused the change along with a new name.
         (void)emit_change(&step, CHANGE_USER_ROOM_MODIFY, (struct uuid){0},
                           &(struct user_room_change){.sets = USER_ROOM_SETS_PRIVATE, .is_private = true});
     else if (count == 1)

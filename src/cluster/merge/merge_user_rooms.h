@@ -10,6 +10,9 @@
 //  5. What an admin has decided (wire/moderation_change.h) stays locked, and wins over what a moderator did on the other
 //     side. What a moderator has decided does not become locked.
 //  6. The record of a joining (store/messages/room_joins.h) is merged even if the membership has ended.
+//  7. A temporary room in which an admin has moderated on either side stays protected from its moderators. If the cluster
+//     protects it, its deletion is a conflict, because the change log does not say whether an admin deleted it.
+//     In a cluster that is too old, a temporary room becomes an ordinary room.
 #pragma once
 
 #include "cluster/merge/merge.h"
@@ -24,6 +27,7 @@ struct private_room_scan {
     uint64_t member; // The `joined` of the last examined member of the next room in the cluster, or 0.
 };
 // Applies rule 3 to the rooms that the abandoned side made private. Members read the whole past of a room, so this must
-// finish after the change log and before the first message. It works like message_merge_step.
+// finish after the change log and before the first message. It also carries over the protection of rule 7, which an
+// admin can cause without an event. It works like message_merge_step.
 int merge_private_rooms_step(const struct merge *merge, struct private_room_scan *scan, int64_t now_ms,
                              merge_emit *emit, void *context, struct err *err);

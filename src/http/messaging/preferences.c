@@ -81,8 +81,9 @@ static bool put_default_level(struct call *call, const struct value *level) {
             call, PROBLEM_FIELD,
             "the default of a direct conversation cannot be changed; choose your own level with notify",
             "default");
-    if (choice.level != NOTIFY_ALL && choice.level != NOTIFY_MENTIONS)
-        return call_refuse(call, PROBLEM_FIELD, "default must be \"all\" or \"mentions\"", "default");
+    if (choice.level == NOTIFY_DEFAULT)
+        return call_refuse(call, PROBLEM_FIELD, "default must be \"all\", \"mentions\" or \"none\"",
+                           "default");
     return begin_change(call, CHANGE_ROOM_NOTIFY_PUT, &view.ref.uuid, notify_choice_encode(&choice, bytes));
 }
 
@@ -192,7 +193,7 @@ static const struct route routes[] = {
      .summary = "Choose the notification level of a room",
      .about = "`notify` selects which messages of the room notify the user, and null returns to the room's "
               "default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a "
-              "moderator or an admin sets `default`.",
+              "moderator or an admin sets `default`. The default `none` needs the feature `program_rooms`.",
      .body = "NotificationLevel", .gives = "204,403,404,409"},
     {METHOD_GET, "/v1/blocks", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_blocks, .limited = true,
      .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",
@@ -221,12 +222,12 @@ static const char *const schemas[] = {
     "      oneOf: [{required: [notify]}, {required: [default]}]",
     "      properties:",
     "        notify: {enum: [all, mentions, none, null]}",
-    "        default: {enum: [all, mentions]}",
+    "        default: {enum: [all, mentions, none]}",
     "    NotificationDefault:",
     "      type: object",
     "      required: [default]",
     "      properties:",
-    "        default: {enum: [all, mentions]}",
+    "        default: {enum: [all, mentions, none]}",
     "    Blocks:",
     "      type: object",
     "      required: [blocks]",

@@ -68,7 +68,8 @@ static int write_preferences(struct room_list *list, const struct room_ref *room
     if (store_notify_default(list->store, room, &preset, err) != 0) return -1;
     if (topic.text[0] != '\0') json_put_text(&list->json, "topic", topic.text);
     if (level != NOTIFY_DEFAULT) json_put_text(&list->json, "notify", notify_level_name(level));
-    if (preset.version != 0) json_put_text(&list->json, "notify_default", notify_level_name(preset.level));
+    if (preset.version != 0 || preset.level == NOTIFY_NONE)
+        json_put_text(&list->json, "notify_default", notify_level_name(preset.level));
     if (blocked == 1) json_put_bool(&list->json, "blocked", true);
     return 0;
 }
@@ -154,6 +155,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
         json_put_bool(json, "user_room", true);
         json_put_bool(json, "private", view->is_private);
         json_put_bool(json, "archived", view->archived);
+        if (view->temporary) json_put_bool(json, "temporary", true);
     }
     room_options_write(json, &view->options);
     if (write_webhooks(list, view) != 0 || write_participants(list, view) != 0) return -1;
@@ -299,9 +301,10 @@ static const char *const schemas[] = {
     "        user_room: {type: boolean, description: \"Present only for a user room, like the next two.\"}",
     "        private: {type: boolean}",
     "        archived: {type: boolean}",
+    "        temporary: {type: boolean, description: Present only for a temporary room.}",
     "        topic: {type: string, description: Present only if the room has a topic.}",
     "        notify: {enum: [all, mentions, none], description: Present only if the user has set it.}",
-    "        notify_default: {enum: [all, mentions], description: Present only if it has been set.}",
+    "        notify_default: {enum: [all, mentions, none], description: Present only if it has been set.}",
     "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
     "        participants:",
     "          description: The other members of a conversation of several users, if `Prefer` asks for them.",

@@ -59,7 +59,7 @@ struct match_list {
 static bool give_if_matching(const struct user_room *room, const struct room_member *own, void *context) {
     struct match_list *list = context;
     if (room->created <= list->query->after || room->private_since == 0 || room->archived ||
-        room->members != list->match->count)
+        room->temporary != list->query->only_temporary || room->members != list->match->count)
         return true;
     for (unsigned i = 1; i < list->match->count; i++) {
         struct room_member member;

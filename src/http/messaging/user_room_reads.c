@@ -61,6 +61,7 @@ static int write_room(struct store *store, struct json_writer *json, const struc
     json_put_bool(json, "private", room->private_since != 0);
     json_put_text(json, "topic", topic.text);
     json_put_bool(json, "archived", room->archived);
+    if (room->temporary) json_put_bool(json, "temporary", true);
     json_put_int(json, "members", (int64_t)room->members);
     json_put_bool(json, "joined", member->joined != 0);
     int found = with_creator ? store_room_creator(store, room, &creator, err) : 0;
@@ -207,6 +208,16 @@ static bool read_members(struct call *call, const struct user_room_query *query,
     return true;
 }
 
+// Returns false after it has sent an error response.
+static bool read_temporary(struct call *call, struct user_room_query *query) {
+    bool found;
+    if (!call_parameter(call, "temporary", &found, &(struct str){0}) ||
+        !call_switch(call, "temporary", &query->only_temporary))
+        return false;
+    query->omits_temporary = found && !query->only_temporary;
+    return true;
+}
+
 void user_rooms_list(struct call *call) {
     struct room_page rooms = {0};
     struct room_match match;
@@ -214,7 +225,7 @@ void user_rooms_list(struct call *call) {
     struct user_room_query query = {
         .account = call->account.uuid, .own_private = covers_private_rooms(call), .part = part.fold};
     if (!call_switch(call, "all", &query.all) || !read_creator_switch(call, &rooms.with_creator) ||
-        !read_search(call, &part) || !read_members(call, &query, &match))
+        !read_search(call, &part) || !read_temporary(call, &query) || !read_members(call, &query, &match))
         return;
     if (query.all && !call_is_admins(call)) {
         call_problem(call, PROBLEM_FORBIDDEN,

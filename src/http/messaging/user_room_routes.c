@@ -8,7 +8,7 @@
 
 static const struct route routes[] = {
     {METHOD_GET, ROOMS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_list, .limited = true,
-     .query = "q all creator limit after members", .operation = "listRooms", .tag = "rooms",
+     .query = "q all creator limit after members temporary", .operation = "listRooms", .tag = "rooms",
      .summary = "List user rooms",
      .about = "Returns a page of the open rooms and the user's private rooms, in order of creation.",
      .gives = "200 RoomPage"},
@@ -25,7 +25,9 @@ static const struct route routes[] = {
      .body = "RoomChange", .gives = "200 Room,404,409"},
     {METHOD_DELETE, ROOM, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .prepare = user_rooms_delete, WRITE,
      .limited = true, .operation = "deleteRoom", .summary = "Delete a user room",
-     .about = "Deletes a room and its messages. Only admins can. The name stays reserved.",
+     .about =
+         "Deletes a room and its messages. Admins can delete any room. Moderators can delete a temporary "
+         "room, unless an admin has moderated there. The name stays reserved, unless the room was temporary.",
      .gives = "204,404"},
     {METHOD_GET, ROOM "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_members,
      .limited = true, .query = "limit after flagged online status begins users details",
@@ -73,7 +75,9 @@ static const struct openapi_parameter parameters[] = {
     {"creator", "query", "{type: boolean, default: false}", "Add the field `creator`. Only admins can."},
     {"members", "query", "{type: string}",
      "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the "
-     "client's user, except for archived rooms."},
+     "client's user, except for archived rooms. Temporary rooms match only with `temporary=true`."},
+    {"temporary", "query", "{type: boolean}",
+     "Return only temporary rooms, or only other rooms. It needs the feature `program_rooms`."},
     {0},
 };
 
@@ -89,6 +93,9 @@ static const char *const schemas[] = {
     NAME_PROPERTY,
     "        private: {type: boolean, default: false}",
     "        topic: {type: string, description: One line of at most 255 bytes.}",
+    "        temporary:",
+    "          type: boolean",
+    "          description: Moderators can delete the room. It needs the feature `program_rooms`.",
     "    RoomChange:",
     "      type: object",
     "      additionalProperties: false",
@@ -107,6 +114,7 @@ static const char *const schemas[] = {
     "        private: {type: boolean}",
     "        topic: {type: string}",
     "        archived: {type: boolean}",
+    "        temporary: {type: boolean, description: Present only for a temporary room.}",
     "        members: {type: integer, format: int32}",
     "        joined: {type: boolean, description: Whether the user who asks is a member.}",
     "        creator: {$ref: '#/components/schemas/RoomUser'}",

@@ -91,13 +91,16 @@ static bool permit_creation(struct call *call) {
 }
 
 bool user_rooms_create(struct call *call) {
-    struct field body[] = {
-        {.name = "name", .required = true}, {.name = "private", .is_bool = true}, {.name = "topic"}};
+    struct field body[] = {{.name = "name", .required = true},
+                           {.name = "private", .is_bool = true},
+                           {.name = "topic"},
+                           {.name = "temporary", .is_bool = true}};
     struct user_room_change fields = {
         .sets = USER_ROOM_JOINS | USER_ROOM_SETS_PRIVATE | USER_ROOM_SETS_MODERATOR, .moderator = true};
-    if (!permit_creation(call) || !fields_read(call, body, 3) || !take_name(call, &body[0], &fields))
+    if (!permit_creation(call) || !fields_read(call, body, 4) || !take_name(call, &body[0], &fields))
         return false;
     fields.is_private = value_is_true(body[1].value);
+    fields.temporary = value_is_true(body[3].value);
     struct str topic = body[2].value != NULL ? value_text(body[2].value) : STR("");
     if (!topic_is_valid(topic) || !str_copy(topic, fields.topic, sizeof fields.topic))
         return call_refuse(call, PROBLEM_FIELD, TOPIC_RULE, "topic");

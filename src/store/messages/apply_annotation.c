@@ -227,8 +227,12 @@ enum outcome apply_annotation(struct store *store, const struct change *change, 
     if (change->kind == CHANGE_UNREACT)
         return remove_reaction(store, change, &reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
     if (change->kind == CHANGE_EMOJI_CLEAR)
-        return clear_emoji(store, change, &target, answer, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
-    return set_pin(store, change, &target, answer, err);
+        outcome = clear_emoji(store, change, &target, answer, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    else
+        outcome = set_pin(store, change, &target, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    return moderation_protect_room(store, change, &target.message.view.ref, err) == 0 ? OUTCOME_DONE
+                                                                                      : OUTCOME_FAILED;
 }
 
 // --- deleted messages and accounts ---------------------------------------------------------------------------

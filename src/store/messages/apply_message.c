@@ -241,6 +241,8 @@ enum outcome apply_erase(struct store *store, const struct change *change, struc
     outcome = may_erase(store, change, &target, answer, err);
     if (outcome == OUTCOME_DONE) outcome = moderation_permit_deletion(store, change, target.id, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
+    if (!target.is_own && moderation_protect_room(store, change, &target.room, err) != 0)
+        return OUTCOME_FAILED;
     answer->message = target.id;
     answer->whose = target.author;
     answer->message_room = target.room;

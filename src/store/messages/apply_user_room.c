@@ -146,6 +146,10 @@ static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool re
                                                                            before, &after, edit->answer);
     if (outcome != OUTCOME_DONE) return outcome;
     after.locks = member_locks(edit, &after);
+    if (after.locks & ~before->locks & LOCKS_AGAINST_MEMBER &&
+        moderation_protect_room(edit->store, edit->change, &(struct room_ref){.uuid = edit->room.uuid},
+                                edit->err) != 0)
+        return OUTCOME_FAILED;
     int growth = (joined != 0) - (before->joined != 0);
     if (growth != 0 &&
         STORE_RUN(edit->store, STATEMENT_USER_ROOM_GROW, edit->err, AS_NUMBER(room), AS_NUMBER(growth)) != 0)
@@ -313,7 +317,8 @@ static enum outcome release_name(struct room_edit *edit) {
 // --- rooms ---------------------------------------------------------------------------------------------------
 
 static unsigned room_locks(const struct room_edit *edit, unsigned decided, bool archived) {
-    unsigned holding = LOCK_RENAMED | (archived ? LOCK_ARCHIVED : 0u);
+    unsigned holding =
+        LOCK_RENAMED | (archived ? LOCK_ARCHIVED : 0u) | (edit->room.temporary ? LOCK_MODERATED : 0u);
     return (edit->room.locks | moderation_new_locks(edit->change, decided)) & holding;
 }
 
@@ -324,10 +329,12 @@ static enum outcome check_creator(struct room_edit *edit) {
     enum outcome outcome = find_account(edit, NULL);
     if (outcome != OUTCOME_DONE) return outcome == OUTCOME_ABSENT ? OUTCOME_DONE : outcome;
     if (!change->machine)
-        outcome = check_limit(
-            edit, STATEMENT_USER_ROOMS_CREATED, edit->account.created, CREATED_ROOMS_MAX,
-            TRANSLATABLE(
-                "an account can create at most 100 rooms; reuse a room, or ask an admin to delete one"));
+        outcome =
+            check_limit(edit, STATEMENT_USER_ROOMS_CREATED, edit->account.created, CREATED_ROOMS_MAX,
+                        edit->room.temporary ? "an account can create at most 100 rooms; delete one of your "
+                                               "temporary rooms, or ask an admin to delete a room"
+                                             : TRANSLATABLE("an account can create at most 100 rooms; reuse "
+                                                            "a room, or ask an admin to delete one"));
     return outcome == OUTCOME_DONE && edit->fields.sets & USER_ROOM_JOINS ? check_space_for_member(edit)
                                                                           : outcome;
 }
@@ -336,7 +343,8 @@ static enum outcome add_room(struct room_edit *edit) {
     const struct user_room_change *fields = &edit->fields;
     const struct uuid *uuid = &edit->change->uuid;
     bool is_own = false;
-    edit->room = (struct user_room){.uuid = *uuid, .created = next_revision(edit)};
+    edit->room =
+        (struct user_room){.uuid = *uuid, .created = next_revision(edit), .temporary = fields->temporary};
     enum outcome outcome = check_name(edit, &is_own);
     if (outcome == OUTCOME_DONE) outcome = check_creator(edit);
     if (outcome == OUTCOME_DONE)
@@ -347,7 +355,8 @@ static enum outcome add_room(struct room_edit *edit) {
     if (STORE_RUN(edit->store, STATEMENT_USER_ROOM_ADD, edit->err, AS_NATURAL(edit->room.created),
                   AS_ID(uuid), AS_TEXT(fields->name.name), AS_TEXT(fields->name.fold),
                   AS_NUMBER(fields->is_private), AS_NUMBER(fields->archived),
-                  AS_NATURAL(edit->account.created), AS_NUMBER(room_locks(edit, 0, fields->archived))) != 0)
+                  AS_NATURAL(edit->account.created), AS_NUMBER(room_locks(edit, 0, fields->archived)),
+                  AS_NUMBER(fields->temporary)) != 0)
         return OUTCOME_FAILED;
     if (sqlite3_changes(edit->store->db) == 0)
         return refuse(edit, OUTCOME_TAKEN, TRANSLATABLE("a room has this UUID"));
@@ -355,6 +364,10 @@ static enum outcome add_room(struct room_edit *edit) {
                   AS_NUMBER((int64_t)edit->room.created)) != 0 ||
         (fields->topic[0] != '\0' &&
          room_set_topic(edit->store, uuid, str_of(fields->topic), edit->err) != 0))
+        return OUTCOME_FAILED;
+    // The version is 0, so that a merge does not take this default for a moderator's choice.
+    if (fields->temporary && STORE_RUN(edit->store, STATEMENT_ROOM_NOTIFY_PUT, edit->err, AS_ID(uuid),
+                                       AS_NUMBER(NOTIFY_NONE), AS_NUMBER(0)) != 0)
         return OUTCOME_FAILED;
     note_name(edit, fields->name.name);
     if (edit->account.created == 0) return OUTCOME_DONE;
@@ -383,17 +396,30 @@ static enum outcome modify_room(struct room_edit *edit) {
         STORE_RUN(edit->store, STATEMENT_USER_ROOM_MODIFY, edit->err, AS_NATURAL(room->created),
                   AS_NATURAL(next_revision(edit)), AS_TEXT_OR_NULL(renames ? fields->name.name : ""),
                   AS_TEXT_OR_NULL(renames ? fields->name.fold : ""), AS_NATURAL(room->private_since),
-                  AS_NUMBER(archived), AS_NUMBER(room_locks(edit, decided, archived))));
+                  AS_NUMBER(archived), AS_NUMBER(room_locks(edit, decided | LOCK_MODERATED, archived))));
+}
+
+// Returns why the actor cannot delete the room, or NULL.
+static const char *deletion_refusal(const struct room_edit *edit) {
+    if (edit->admin) return NULL;
+    if (!edit->room.temporary)
+        return TRANSLATABLE("only admins can delete a room; a moderator can archive it");
+    if (!moderates(edit))
+        return TRANSLATABLE("only an admin, or a moderator who is not muted, can delete a temporary room");
+    if (edit->room.locks & LOCK_MODERATED)
+        return TRANSLATABLE("an admin has moderated this room, so only an admin can delete it");
+    return NULL;
 }
 
 static enum outcome delete_room(struct room_edit *edit) {
     struct store *store = edit->store;
     int64_t room = (int64_t)edit->room.created;
-    if (!edit->admin)
-        return refuse(edit, OUTCOME_FORBIDDEN,
-                      TRANSLATABLE("only admins can delete a room; a moderator can archive it"));
-    if (reserve_current_name(edit) != 0 ||
-        STORE_RUN(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
+    const char *refusal = deletion_refusal(edit);
+    if (refusal != NULL) return refuse(edit, OUTCOME_FORBIDDEN, refusal);
+    int rc = edit->room.temporary
+                 ? STORE_RUN(store, STATEMENT_ROOM_NAMES_OF_ROOM_RELEASE, edit->err, AS_NUMBER(room))
+                 : reserve_current_name(edit);
+    if (rc != 0 || STORE_RUN(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
         STORE_RUN(store, STATEMENT_ROOM_JOINS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
         STORE_RUN(store, STATEMENT_USER_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
         preferences_drop_room(store, &edit->room.uuid, edit->err) != 0)

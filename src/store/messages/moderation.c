@@ -13,6 +13,13 @@ unsigned moderation_new_locks(const struct change *change, unsigned decided) {
     return change->machine ? change->moderation.locks : decided;
 }
 
+int moderation_protect_room(struct store *store, const struct change *change, const struct room_ref *room,
+                            struct err *err) {
+    if (!admin_allows(change) || room->direct) return 0;
+    return STORE_RUN(store, STATEMENT_TEMPORARY_ROOM_LOCK, err, AS_ID(&room->uuid),
+                     AS_NUMBER(LOCK_MODERATED));
+}
+
 static const char *refusal_of(const struct account *account, const struct room_member *before,
                               const struct room_member *after) {
     bool restricts = (after->muted && !before->muted) || (after->removed && !before->removed) ||

@@ -14,6 +14,10 @@
 bool moderation_restricts(const struct change *change);
 // Returns the locks that the change adds: `decided` for an admin, the stated locks for a merge, and otherwise none.
 unsigned moderation_new_locks(const struct change *change, unsigned decided);
+// Sets LOCK_MODERATED if an admin has allowed the change and the room is temporary, so that its moderators cannot
+// delete the evidence. No batch level selects this effect, because temporary rooms need one. Returns 0 or -1.
+int moderation_protect_room(struct store *store, const struct change *change, const struct room_ref *room,
+                            struct err *err);
 
 // Decides whether a moderator may change another account's relation to a room from `before` to `after`.
 enum outcome moderation_permit_member(const struct change *change, const struct account *account,

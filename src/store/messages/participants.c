@@ -44,7 +44,7 @@ static bool add_member(const struct account *account, const struct membership *m
 int store_participants(struct store *store, const struct uuid *reader, const struct room_view *view,
                        struct participants *others, struct err *err) {
     others->count = 0;
-    if (!view->is_private || !ends_with_number(view->name)) return 0;
+    if (!view->is_private || view->temporary || !ends_with_number(view->name)) return 0;
     // The suggestion is "@room-402917" if no login fits into a name.
     bool is_fallback =
         strlen(view->name) == strlen("@room-") + NUMBER_DIGITS && find_part(view->name, "room") != NULL;

@@ -4,6 +4,7 @@
 // into commits differently. The work per step is bounded, so no transaction delays account changes for long.
 #include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
+#include "store/messages/moderation.h"
 
 #include <stdlib.h>
 
@@ -484,6 +485,7 @@ enum outcome apply_bulk_erase(struct store *store, const struct change *change, 
         int found =
             erase->room.direct ? 0 : room_find(store, &(struct room_user){0}, &erase->room, &access, err);
         if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+        if (moderation_protect_room(store, change, &erase->room, err) != 0) return OUTCOME_FAILED;
     }
     uint64_t until = history_next_id(store, change);
     if (erase->id != 0 && erase->id < until) until = erase->id;

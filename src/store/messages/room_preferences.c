@@ -91,7 +91,8 @@ int store_notify_default(struct store *store, const struct room_ref *room, struc
     if (room->direct) return 0;
     struct row row = ROW_BEGIN(store, STATEMENT_ROOM_NOTIFY, AS_ID(&room->uuid));
     int found = row_next(&row, err);
-    if (found == 1 && row_natural(&row, 0) == NOTIFY_ALL) preset->level = NOTIFY_ALL;
+    uint64_t level = found == 1 ? row_natural(&row, 0) : NOTIFY_DEFAULT;
+    if (level == NOTIFY_ALL || level == NOTIFY_NONE) preset->level = (enum notify_level)level;
     if (found == 1) preset->version = row_natural(&row, 1);
     row_end(&row);
     return found < 0 ? -1 : 0;

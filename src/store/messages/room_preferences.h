@@ -19,10 +19,10 @@ struct room_topic {
 int store_room_topic(struct store *store, const struct uuid *room, struct room_topic *topic, struct err *err);
 
 struct notify_default {
-    enum notify_level level; // NOTIFY_ALL or NOTIFY_MENTIONS
-    uint64_t version;        // The revision of its last change, or 0 if it has never been set.
+    enum notify_level level; // It is never NOTIFY_DEFAULT.
+    uint64_t version;        // The revision of its last change, or 0 if the room has its initial default.
 };
-// Reads the level of the members who have chosen none, without checking permissions. Returns 0 or -1.
+// Reads the level of the members who have not chosen a level, without checking permissions. Returns 0 or -1.
 int store_notify_default(struct store *store, const struct room_ref *room, struct notify_default *preset,
                          struct err *err);
 

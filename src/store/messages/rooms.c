@@ -29,6 +29,7 @@ enum { // the columns of every query for a room
     COLUMN_IMPORTED_CLOCK,
     COLUMN_PRIVATE, // Only the queries for user rooms have the last two columns.
     COLUMN_ARCHIVED,
+    COLUMN_TEMPORARY,
 };
 
 static uint64_t larger(uint64_t a, uint64_t b) {
@@ -103,6 +104,7 @@ static bool copy_access(struct row *row, struct room_access *access) {
     view->user_room = sqlite3_column_count(row->statement) > COLUMN_PRIVATE;
     view->is_private = view->user_room && row_number(row, COLUMN_PRIVATE) != 0;
     view->archived = view->user_room && row_number(row, COLUMN_ARCHIVED) != 0;
+    view->temporary = view->user_room && row_number(row, COLUMN_TEMPORARY) != 0;
     view->lost = row_natural(row, COLUMN_LOST);
     view->since = view->options.past_all ? 0 : since;
     view->floor = row_natural(row, COLUMN_FLOOR);

@@ -12,6 +12,7 @@ enum { // USER_ROOM_COLUMNS
     COLUMN_ARCHIVED,
     COLUMN_MEMBERS,
     COLUMN_LOCKS,
+    COLUMN_TEMPORARY,
     COLUMN_END,
 };
 
@@ -22,6 +23,7 @@ static bool copy_room(struct row *row, struct user_room *room) {
                                .version = row_natural(row, COLUMN_VERSION),
                                .private_since = row_natural(row, COLUMN_PRIVATE_SINCE),
                                .archived = row_number(row, COLUMN_ARCHIVED) != 0,
+                               .temporary = row_number(row, COLUMN_TEMPORARY) != 0,
                                .members = row_natural(row, COLUMN_MEMBERS),
                                .locks = (unsigned)row_natural(row, COLUMN_LOCKS) & LOCKS_ALL};
     return row_uuid(row, COLUMN_UUID, &room->uuid) &&
@@ -81,9 +83,10 @@ static int give_rooms(struct row *row, user_room_callback *each, void *context, 
 
 int store_user_rooms(struct store *store, const struct user_room_query *query, user_room_callback *each,
                      void *context, struct err *err) {
-    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOMS, AS_ID(&query->account), AS_NATURAL(query->after),
-                               AS_NATURAL(query->limit), AS_NUMBER(query->all), AS_NUMBER(query->own_private),
-                               AS_TEXT(query->part));
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_USER_ROOMS, AS_ID(&query->account), AS_NATURAL(query->after),
+                  AS_NATURAL(query->limit), AS_NUMBER(query->all), AS_NUMBER(query->own_private),
+                  AS_TEXT(query->part), AS_NUMBER(query->omits_temporary), AS_NUMBER(query->only_temporary));
     return give_rooms(&row, each, context, err);
 }
 

@@ -21,8 +21,9 @@ struct user_room {
     uint64_t created, version; // The revisions of its creation, and of the last change of its name or flags.
     uint64_t private_since;    // The revision at which the room became private, or 0 if it is open.
     bool archived;
+    bool temporary; // Its moderators can delete it. This never changes, so members know it before they write.
     uint64_t members;
-    unsigned locks; // LOCK_ARCHIVED and LOCK_RENAMED
+    unsigned locks; // LOCK_ARCHIVED, LOCK_RENAMED and LOCK_MODERATED
 };
 
 // An account's relation to a user room. It is all zero for an account that has nothing to do with the room.
@@ -51,6 +52,7 @@ struct user_room_query {
     const char *part;    // The case-folded name must contain this text, which may be empty.
     uint64_t after;      // The `created` of the previous page's last room, or 0.
     unsigned limit;
+    bool omits_temporary, only_temporary;
 };
 typedef bool user_room_callback(const struct user_room *room, const struct room_member *member,
                                 void *context);

@@ -34,21 +34,25 @@
     ") STRICT;"                                                                                              \
     "CREATE INDEX room_names_room ON room_names (room);"
 
+#define TEMPORARY_ROOMS_MIGRATION "ALTER TABLE user_rooms ADD COLUMN temporary INTEGER NOT NULL DEFAULT 0;"
+
 #define USER_ROOMS_DIGEST_QUERIES                                                                            \
     "SELECT predates_user_rooms FROM history", "SELECT * FROM user_rooms ORDER BY id",                       \
         "SELECT * FROM user_room_members ORDER BY account, room", "SELECT * FROM room_names ORDER BY freed"
 
 // The table aliases are `u` for the room and `m` for an account's row of `user_room_members`, which may be missing.
-#define USER_ROOM_COLUMNS   "u.id, u.version, u.uuid, u.name, u.private_since, u.archived, u.members, u.locks "
+#define USER_ROOM_COLUMNS                                                                                    \
+    "u.id, u.version, u.uuid, u.name, u.private_since, u.archived, u.members, u.locks, u.temporary "
 #define ROOM_MEMBER_COLUMNS "m.joined, m.muted, m.moderator, m.removed, m.locks "
 #define ACCOUNT_OF_UUID     "(SELECT created FROM accounts WHERE uuid = ?1) "
 #define ROOMS_OF_MEMBER     "FROM user_room_members m CROSS JOIN user_rooms u ON u.id = m.room "
 
-// The columns of every query for a room (rooms.c), and two more. A removed user counts as muted, because a token can
+// The columns of every query for a room (rooms.c), and three more. A removed user counts as muted, because a token can
 // post on behalf of a user who is not a member.
 #define USER_ROOM_VIEW_COLUMNS                                                                               \
     "u.id, u.uuid, u.name, NULL, u.members, m.joined, m.muted OR m.removed, m.moderator, 0, 0, 1, 0, "       \
-    "r.oldest_ms IS NULL, r.lost, max(r.cleared, r.expired), 0, u.private_since > 0, u.archived "
+    "r.oldest_ms IS NULL, r.lost, max(r.cleared, r.expired), 0, u.private_since > 0, u.archived, "           \
+    "u.temporary "
 
 #define USER_ROOM_STATEMENTS(X)                                                                              \
     X(USER_ROOM, true, "SELECT " USER_ROOM_COLUMNS "FROM user_rooms u WHERE uuid = ?1")                      \
@@ -57,7 +61,7 @@
       "SELECT " USER_ROOM_COLUMNS ", " ROOM_MEMBER_COLUMNS "FROM user_rooms u "                              \
       "LEFT JOIN user_room_members m ON m.room = u.id AND m.account = " ACCOUNT_OF_UUID                      \
       "WHERE u.id > ?2 AND (u.private_since = 0 OR ?4 OR (?5 AND m.joined > 0)) "                            \
-      "AND instr(u.fold, ?6) ORDER BY u.id LIMIT ?3")                                                        \
+      "AND instr(u.fold, ?6) AND NOT iif(u.temporary, ?7, ?8) ORDER BY u.id LIMIT ?3")                       \
     X(USER_ROOMS_OF, true,                                                                                   \
       "SELECT " USER_ROOM_COLUMNS ", " ROOM_MEMBER_COLUMNS ROOMS_OF_MEMBER                                   \
       "WHERE m.account = " ACCOUNT_OF_UUID "AND m.joined > 0 ORDER BY m.room")                               \
@@ -76,12 +80,14 @@
     X(USER_ROOMS_CREATED, false, "SELECT count(*) FROM user_rooms WHERE creator = ?1")                       \
     X(USER_ROOM_ADD, false,                                                                                  \
       "INSERT INTO user_rooms (id, version, uuid, name, fold, private_since, archived, members, creator, "   \
-      "locks) VALUES (?1, ?1, ?2, ?3, ?4, iif(?5, ?1, 0), ?6, 0, ?7, ?8) ON CONFLICT DO NOTHING")            \
+      "locks, temporary) VALUES (?1, ?1, ?2, ?3, ?4, iif(?5, ?1, 0), ?6, 0, ?7, ?8, ?9) ON CONFLICT DO "     \
+      "NOTHING")                                                                                             \
     X(USER_ROOM_ADD_HISTORY, false,                                                                          \
       "INSERT INTO rooms (id, group_uuid, past_all) SELECT id, uuid, 1 FROM user_rooms WHERE id = ?1")       \
     X(USER_ROOM_MODIFY, false,                                                                               \
       "UPDATE user_rooms SET version = ?2, name = coalesce(?3, name), fold = coalesce(?4, fold), "           \
       "private_since = ?5, archived = ?6, locks = ?7 WHERE id = ?1")                                         \
+    X(TEMPORARY_ROOM_LOCK, false, "UPDATE user_rooms SET locks = locks | ?2 WHERE uuid = ?1 AND temporary")  \
     X(USER_ROOM_GROW, false, "UPDATE user_rooms SET members = members + ?2 WHERE id = ?1")                   \
     X(USER_ROOM_DELETE, false, "DELETE FROM user_rooms WHERE id = ?1")                                       \
     X(ROOM_MEMBER, true,                                                                                     \
@@ -112,4 +118,5 @@
     X(ROOM_NAME_RESERVE, false,                                                                              \
       "INSERT INTO room_names (freed, name, fold, room) "                                                    \
       "SELECT ?2, name, fold, id FROM user_rooms WHERE id = ?1")                                             \
+    X(ROOM_NAMES_OF_ROOM_RELEASE, false, "DELETE FROM room_names WHERE room = ?1")                           \
     X(ROOM_NAME_RELEASE, false, "DELETE FROM room_names WHERE fold = ?1")

@@ -8,7 +8,7 @@ from herald_harness.network import network
 from herald_harness.room_requests import await_texts, publish, settled, texts
 from herald_harness.rooms import School
 from herald_harness.survival import Surviving
-from herald_harness.user_rooms import UserRoom
+from herald_harness.user_rooms import UserRoom, ask_as
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
@@ -35,6 +35,7 @@ def test_rooms_members_and_removals_of_both_sides_of_a_partition_are_merged(star
             change_member(other, plot, "ann", "PUT", login)
         publish(alone, school["bob"], "shared", plot.to)
         closed = create(other, school, "ann", "closed")
+        finished, reported = (create(other, school, "ann", name, temporary=True) for name in ("game", "reported"))
         cluster.await_same()
         cluster.cut_off(0)
         cluster.goes_on(0)
@@ -52,6 +53,10 @@ def test_rooms_members_and_removals_of_both_sides_of_a_partition_are_merged(star
         publish(alone, school["bob"], "in the new room", new.to)
         clash, winner = create(alone, school, "ann", "tea", private=True), create(other, school, "bob", "tea")
         publish(alone, school["ann"], "secret", clash.to)
+        assert settled(alone, school["ann"], "DELETE", finished.path, key="finish")[0] == 204
+        game = create(alone, school, "bob", "game", temporary=True)
+        assert settled(alone, school["bob"], "PUT", f"/v1/notify?{game.to}", {"default": "mentions"})[0] == 204
+        assert ask_as(school, None, "PATCH", reported.path, {"archived": False}, alone).status == 200
 
         cluster.come_together()
         alone.wait_log("merged the changes", seconds=60)
@@ -65,6 +70,9 @@ def test_rooms_members_and_removals_of_both_sides_of_a_partition_are_merged(star
             assert new.members(server) == {"dee": {"moderator"}, "bob": set()}
             assert new.get("bob", server=server).json.items() >= {"private": True, "topic": "Plans"}.items()
             assert doomed.get(None, server=server).status == clash.get(None, server=server).status == 404
+            assert game.get("bob", server=server).json["temporary"]
+            assert ask_as(school, "bob", "GET", f"/v1/notify?{game.to}", server=server).json == {"default": "mentions"}
+            assert ask_as(school, "ann", "DELETE", reported.path, server=server).status == 403
         conflicts = eventually(lambda: at_home(cluster, 0, "conflicts").stdout.splitlines(), "the conflict is listed")
         assert [line.split()[1:] for line in conflicts] == [["user_room_add", "@tea"]]
         cluster.await_same()

@@ -95,7 +95,7 @@ def test_moderators_and_admins_set_the_default_level_and_members_are_notified(st
     assert "muted" in set_level(school, "y", room.to, default="all").json["detail"]
     assert room.change("x", archived=True).status == 200
     assert "archived" in set_level(school, "x", room.to, default="all").json["detail"]
-    for body in {}, {"default": "none"}, {"default": None}, {"default": "all", "notify": "all"}:
+    for body in {}, {"default": "some"}, {"default": None}, {"default": "all", "notify": "all"}:
         assert set_level(school, "x", "to=7b", **body).code == "field_invalid"
     assert "direct conversation" in set_level(school, "x", "with=y", default="all").json["detail"]
     assert request(school, None, "PUT", "/v1/notify?to=7b", {"notify": "all"}, token=school.token).code == "forbidden"

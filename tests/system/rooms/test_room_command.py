@@ -47,6 +47,18 @@ def test_users_create_list_join_and_leave_rooms(school):
 
 
 @pytest.mark.long
+def test_a_moderator_deletes_a_temporary_room(school):
+    run(school, "tina", "room", "create", "game", "--temporary")
+    assert run(school, "otto", "room", "list") == "@game: 1 member, temporary\n"
+    assert "moderator" in run(school, "otto", "room", "delete", "game", status=REFUSED)
+    assert run(school, "tina", "room", "delete", "game", "--yes") == "@game: deleted\n"
+    uuid = json.loads(run(school, "tina", "room", "create", "game", "--temporary", "--json"))["uuid"]
+    assert json.loads(run(school, "tina", "room", "delete", uuid, "--json")) == {"room": uuid, "deleted": True}
+    run(school, "tina", "room", "create", "game")
+    assert "only admins" in run(school, "tina", "room", "delete", "game", status=REFUSED)
+
+
+@pytest.mark.long
 def test_the_command_takes_a_saved_password_or_a_token(school):
     run(school, "tina", "login", "--save")
     run(school, None, "room", "create", "lunch", "-u", "tina")

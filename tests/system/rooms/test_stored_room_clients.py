@@ -113,11 +113,13 @@ def test_backends_room_options_and_bulk_deletion(rooms):
     for room in "7b", "@general":
         assert rooms.group("options", room, "--notify", "all").endswith(", notify all\n")
         assert json.loads(rooms.group("options", room, "--json"))["notify_default"] == "all"
+        rooms.group("options", room, "--notify", "none")
+        assert rooms.group("options", room).endswith(", notify none\n")
         assert rooms.group("options", room, "--notify", "mentions").endswith(", notify mentions\n")
         assert "notify" not in rooms.group("options", room)
     rooms.group("options", "7b", "--notify", "all", "--past", "some", status=REFUSED)
     assert "notify" not in rooms.group("options", "7b")
-    assert "all or mentions" in rooms.group("options", "7b", "--notify", "none", status=USAGE)
+    assert "all, mentions or none" in rooms.group("options", "7b", "--notify", "some", status=USAGE)
     assert "not stored" in rooms.post("tina", "--to", "7b", "--key", "live", "hello")
     rooms.group("mute", "@general", "otto")
     rooms.post("otto", "--to", "@general", "hello", status=REFUSED)

@@ -136,6 +136,22 @@ def test_a_reply_reaches_others_than_followers_only_by_name_by_all_or_in_the_roo
 
 
 @pytest.mark.long
+def test_a_quiet_room_notifies_and_counts_only_for_users_who_have_chosen_a_level(site, service):
+    pushed, pushed_by_choice, mailed, mailed_by_choice = users = site.users(4)
+    phones = subscribe(site, service, [pushed, pushed_by_choice])
+    site.manage("PUT", f"/v1/notify?{site.room}", {"default": "none"})
+    for user in pushed_by_choice, mailed_by_choice:
+        site.act(user, "PUT", f"/v1/notify?{site.room}", {"notify": "mentions"})
+    site.say(f"@all @{pushed.login} @{mailed.login}")
+    settle(site.server, site.say("reply", site.start_thread(*users)))
+    site.settle()
+    assert [len(phone.pushes()) for phone in phones] == [0, 2] and site.received(*users) == [0, 0, 0, 1]
+    site.write_to(mailed)
+    site.settle()
+    assert [line for line in site.lines(mailed) if "#stream" not in line] == ["Direct messages: 1"]
+
+
+@pytest.mark.long
 def test_a_week_of_a_team_of_eight(site, service):
     chance = random.Random(8)
     team = site.users(8)

@@ -62,6 +62,7 @@ def test_changes_are_delayed_and_then_refused_only_for_the_flooding_session(star
 
     began, waiting = time.monotonic(), []
     for request in [("DELETE", membership), ("POST", "/v1/rooms", {"name": new_name()}),
+                    ("DELETE", room), ("POST", "/v1/rooms", {"name": new_name(), "temporary": True}),
                     ("PUT", f"/v1/blocks/{other['uuid']}"), ("PUT", f"/v1/notify?to=%40{name}", {"notify": "all"}),
                     ("PATCH", path(identity), {"name": "Changed"}),
                     ("PUT", f"{group}/members/{other['uuid']}", {"muted": True})]:

@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_29(struct store *store) {
+    assert_int_equal(store_exec(store, "ALTER TABLE user_rooms DROP COLUMN temporary", NULL), 0);
+}
+
 static inline void undo_migrations_after_28(struct store *store) {
+    undo_migrations_after_29(store);
     const char *of_follows =
         "DROP TRIGGER follows_after_removal; DROP TRIGGER follows_after_deletion; DROP TABLE follows;"
         "DROP INDEX messages_main; ALTER TABLE messages DROP COLUMN in_room;"

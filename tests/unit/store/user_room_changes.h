@@ -37,6 +37,13 @@ static inline struct change creating_room(unsigned actor, unsigned room, const c
     return changing_room(CHANGE_USER_ROOM_ADD, actor, room, actor, fields);
 }
 
+static inline struct change creating_temporary_room(unsigned actor, unsigned room, const char *name) {
+    struct user_room_change fields = named(name);
+    fields.sets |= USER_ROOM_JOINS | USER_ROOM_SETS_MODERATOR;
+    fields.moderator = fields.temporary = true;
+    return changing_room(CHANGE_USER_ROOM_ADD, actor, room, actor, fields);
+}
+
 static inline struct change renaming_room(unsigned room, const char *name) {
     return changing_room(CHANGE_USER_ROOM_MODIFY, 0, room, 0, named(name));
 }

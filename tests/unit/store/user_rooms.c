@@ -1,5 +1,6 @@
 // The limits of user rooms, and the refusals that requests over HTTP cannot provoke.
 #include "chat.h"
+#include "earlier_schemas.h"
 #include "store/internal.h"
 #include "user_room_changes.h"
 
@@ -118,6 +119,21 @@ static void deleting_a_room_leaves_only_its_reserved_name(void **state) {
     assert_int_equal(rows, 0);
 }
 
+static void the_migration_makes_no_room_temporary_and_the_digest_covers_the_flag(void **state) {
+    struct place *place = *state;
+    done(place->store, creating_room(ANN, LUNCH, "lunch", false));
+    const struct secret_digest before = digest_of(place->store);
+    undo_migrations_after_29(place->store);
+    assert_int_equal(store_exec(place->store, "PRAGMA user_version = 29", NULL), 0);
+    place_reopen(place);
+    struct secret_digest after = digest_of(place->store);
+    assert_memory_equal(&before, &after, sizeof after);
+    expect(place->store, about_member(CHANGE_USER_ROOM_DELETE, ANN, LUNCH, 0), OUTCOME_FORBIDDEN);
+    assert_int_equal(store_exec(place->store, "UPDATE user_rooms SET temporary = 1", NULL), 0);
+    after = digest_of(place->store);
+    assert_memory_not_equal(&before, &after, sizeof after);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(an_account_creates_a_limited_number_of_rooms_until_one_is_deleted),
@@ -126,6 +142,7 @@ int main(void) {
         CHAT_TEST(renaming_reserves_a_limited_number_of_names),
         CHAT_TEST(an_actor_needs_current_credentials_and_cannot_act_as_another_user),
         CHAT_TEST(deleting_a_room_leaves_only_its_reserved_name),
+        CHAT_TEST(the_migration_makes_no_room_temporary_and_the_digest_covers_the_flag),
     };
     return cmocka_run_group_tests_name("user rooms", tests, NULL, NULL);
 }
