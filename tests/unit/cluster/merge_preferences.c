@@ -144,6 +144,17 @@ static void a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_ol
     assert_int_equal(default_of(split->cluster, CHOIR), NOTIFY_MENTIONS);
 }
 
+static void the_default_none_is_left_out_in_an_older_cluster(void **state) {
+    struct split *split = *state;
+    set_default(split->abandoned, TEAM, NOTIFY_NONE);
+    split->merge.level = BATCH_PROGRAM_ROOMS - 1;
+    merge(split);
+    assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_MENTIONS);
+    split->merge.level = BATCH_PROGRAM_ROOMS;
+    merge(split);
+    assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_NONE);
+}
+
 static bool has_opted_out(struct store *store, unsigned account) {
     struct missed_user user;
     struct uuid uuid = id_of(account);
@@ -294,6 +305,7 @@ int main(void) {
         SPLIT(a_block_on_either_side_survives_the_merge),
         SPLIT(an_opt_out_of_emails_survives_the_merge_if_the_cluster_supports_it),
         SPLIT(a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_old),
+        SPLIT(the_default_none_is_left_out_in_an_older_cluster),
         SPLIT(a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not),
         SPLIT(an_avatar_is_merged_unless_the_cluster_has_changed_it),
         SPLIT(the_removal_of_an_avatar_is_merged_and_a_lost_image_is_not),

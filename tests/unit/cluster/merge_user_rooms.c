@@ -2,6 +2,7 @@
 #include "cluster/merge/merge.h"
 
 #include "../store/user_room_changes.h"
+#include "cluster/log/order_batch.h"
 #include "sides.h"
 #include "store/messages/room_joins.h"
 
@@ -308,6 +309,34 @@ static void the_speakers_and_mutes_of_general_are_merged(void **state) {
     assert_true(flags.muted && flags.locks == LOCK_MUTED);
 }
 
+static void a_new_temporary_room_keeps_its_protection(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, creating_temporary_room(ANN, NEW, "new"));
+    apply(split->abandoned, enforcing(flagging_room(NEW, 0), LOCK_MODERATED));
+    apply(split->abandoned, creating_temporary_room(ANN, OTHER, "other"));
+    apply(split->abandoned, about_member(CHANGE_ROOM_MEMBER_REMOVE, ANN, OTHER, BOB));
+    merge(split, 0);
+    assert_true(room_of(split, NEW).temporary && room_of(split, NEW).locks == LOCK_MODERATED);
+    assert_true(room_of(split, OTHER).temporary && room_of(split, OTHER).locks == 0);
+}
+
+static void a_temporary_room_becomes_an_ordinary_room_in_an_older_cluster(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, creating_temporary_room(ANN, NEW, "new"));
+    split->merge.level = BATCH_PROGRAM_ROOMS - 1;
+    assert_int_equal(store_history(split->abandoned, split->merge.shared, 100, merge_one, split, NULL), 1);
+    assert_true(split->conflicts == 1 && room_of(split, NEW).members == 1 && !room_of(split, NEW).temporary);
+}
+
+static void the_deletion_of_a_temporary_room_that_the_cluster_protects_is_a_conflict(void **state) {
+    struct split *split = *state;
+    apply_to_both(split, creating_temporary_room(ANN, NEW, "new"));
+    apply(split->cluster, enforcing(flagging_member(NEW, ANN, USER_ROOM_SETS_MUTED, true), LOCK_MUTED));
+    apply(split->abandoned, about_member(CHANGE_USER_ROOM_DELETE, ANN, NEW, 0));
+    merge(split, 1);
+    assert_true(room_of(split, NEW).temporary);
+}
+
 #define SPLIT(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -326,6 +355,9 @@ int main(void) {
         SPLIT(a_moderators_decisions_do_not_gain_an_admins_weight),
         SPLIT(a_join_is_recorded_once_although_the_user_has_left),
         SPLIT(the_speakers_and_mutes_of_general_are_merged),
+        SPLIT(a_new_temporary_room_keeps_its_protection),
+        SPLIT(a_temporary_room_becomes_an_ordinary_room_in_an_older_cluster),
+        SPLIT(the_deletion_of_a_temporary_room_that_the_cluster_protects_is_a_conflict),
     };
     return cmocka_run_group_tests_name("merge of user rooms", tests, NULL, NULL);
 }
