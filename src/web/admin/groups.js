@@ -2,7 +2,16 @@
 import { box, button, closer, destructive, form, inRow, make, name, toast, when } from "../dom.js";
 import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
-import { confirmRemoval, GENERAL, historyForm, levelChoice, levelControl, pastChoice, saveEachChoice } from "./room_options.js";
+import {
+  confirmRemoval,
+  GENERAL,
+  historyForm,
+  levelChoice,
+  levelControl,
+  pastChoice,
+  saveEachChoice,
+  writeLevel,
+} from "./room_options.js";
 import { readText } from "./settings.js";
 import { unixSection } from "./unix.js";
 import { allGroups, marks } from "./users.js";
@@ -362,10 +371,10 @@ export function createGroup(herald, preset, created) {
           ...(past.input.value === "all" && { past: "all" }),
         });
         await checked;
-        if (!level.whole.hidden && level.input.value === "all")
-          await herald
-            .setNotify({ to: group.uuid }, "all", { default: true })
-            .catch((why) => toast(`The group was created, but it notifies only of mentions: ${why.message}`));
+        if (!level.whole.hidden && level.input.value !== "mentions")
+          await writeLevel(herald, group.uuid, level.input.value).catch((why) =>
+            toast(`The group was created, but it notifies only of mentions: ${why.message}`),
+          );
         if (join.input.checked)
           await herald
             .request("PUT", `/v1/groups/${group.uuid}/members/${herald.me?.uuid}`, {})

@@ -64,6 +64,7 @@ export const levelChoice = (value, label = "Notify members of") =>
     [
       ["all", "All messages"],
       ["mentions", "Mentions"],
+      ["none", "Nothing (quiet room)"],
     ],
     value,
     "Each member can choose another level.",

@@ -10,7 +10,11 @@ import { levelControl } from "./room_options.js";
 const PAGE_SIZE = 100;
 
 /** @param {UserRoom} room */
-const marks = (room) => [room.private && make("span", "mark", "private"), room.archived && make("span", "mark", "archived")];
+const marks = (room) => [
+  room.private && make("span", "mark", "private"),
+  room.temporary && make("span", "mark", "temporary"),
+  room.archived && make("span", "mark", "archived"),
+];
 
 /** @param {Herald} herald */
 function showReservedNames(herald) {
@@ -57,7 +61,7 @@ async function roomPanel(herald, uuid, on) {
   /** @param {string} label @param {import("../chat/chat_room_dialogs.js").RoomDialog} dialog */
   const action = (label, dialog) =>
     make("button", { onclick: () => (async () => dialog(herald, room, on.reload))().catch((why) => toast(why.message)) }, label);
-  const warning = "This deletes the room and all its messages, and cannot be undone. Its name stays reserved.";
+  const warning = `This deletes the room and all its messages, and cannot be undone.${room.temporary ? "" : " Its name stays reserved."}`;
   const whole = panel(on.close, name(room.name), ...marks(room));
   whole.append(
     make("p", "names", room.topic ? formatTopic(room.topic) : make("span", "soft", "No topic")),

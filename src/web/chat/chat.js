@@ -423,7 +423,7 @@ class ChatView {
     if (isStrayTyping(event)) return this.#active?.composer?.focus();
     if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
     else if (step && altKey) {
-      const rooms = this.#sidebar.order.filter((room) => !shiftKey || room.unread > 0 || room === open?.room);
+      const rooms = this.#sidebar.order.filter((room) => !shiftKey || (room.unread > 0 && !room.isQuiet) || room === open?.room);
       location.hash = rooms.at(open ? (rooms.indexOf(open.room) + step) % rooms.length : Math.min(0, step))?.href ?? "";
     } else if (key !== "Escape") return;
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);

@@ -10,10 +10,10 @@ export const meansEveryone = (word, room, people) =>
   !room.isPublic && !room.isDirect && TRANSLATIONS.includes(word.toLowerCase()) && !people.named(word);
 
 // Returns a warning if a text uses such a word instead of @all, or else an empty string. A room that notifies of all
-// messages needs no mention.
+// messages needs no mention, and in a quiet room @all would not help.
 /** @param {string} text @param {Room} room @param {People} people */
 export function everyoneWarning(text, room, people) {
-  if (room.defaultLevel === "all" || !TRANSLATIONS.some((word) => text.toLowerCase().includes(word))) return "";
+  if (room.defaultLevel !== "mentions" || !TRANSLATIONS.some((word) => text.toLowerCase().includes(word))) return "";
   const words = [...mentionedLogins(text, (word) => isEveryone(word) || TRANSLATIONS.includes(word) || people.named(word))],
     word = !words.some(isEveryone) && words.find((one) => meansEveryone(one, room, people));
   return word ? t("{mention} notifies nobody. To notify everyone in this room, write @all.", { mention: `@${word}` }) : "";

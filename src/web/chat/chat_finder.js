@@ -1,6 +1,6 @@
 // The parts of "Go to" and "New direct message" that need the server: further users, open rooms, and writing to several users.
 import { displayName, fold, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
-import { loadRoomBrowser } from "./chat_room_menu.js";
+import { loadRoomBrowser, withoutTemporary } from "./chat_room_menu.js";
 import { roomName, statusSymbol, userRoomSymbol } from "./chat_sidebar.js";
 import { searchUsers } from "./chat_user_search.js";
 import { icon, make, name } from "../dom.js";
@@ -100,7 +100,7 @@ export class Finder {
 
   /** @param {string} query @returns {Promise<{rooms: UserRoom[], next: string | null, can_create: boolean} | null>} */
   #listRooms(query) {
-    return this.#state.herald.attempt("GET", `/v1/rooms?${query}`).catch(() => null);
+    return this.#state.herald.attempt("GET", `/v1/rooms?${query}${withoutTemporary(this.#state)}`).catch(() => null);
   }
 
   async #search() {

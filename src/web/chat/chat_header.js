@@ -29,6 +29,7 @@ function detailsOf({ info, isDirect, isPublic }, about, presence) {
   if (!info) return [];
   if (isDirect) return [info.name && `@${info.with}`, PRESENCE_LABELS[presence], info.blocked && t("Blocked")];
   return [
+    info.temporary && t("Temporary"),
     info.members && memberCount(info.members),
     info.participants?.map(({ login }) => `\u2068@${login}\u2069`).join(", "),
     info.archived && t("Archived"),

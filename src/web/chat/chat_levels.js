@@ -40,7 +40,7 @@ function ask(state, room, { title, scope, levels, selected, field }) {
 /** @param {ChatState} state @param {Room} room */
 export function chooseLevel(state, room) {
   const hasDefault = !room.isDirect && state.features.has("notifications"),
-    [, label] = LEVELS[room.defaultLevel === "all" ? 0 : 1];
+    [, label] = LEVELS.find(([value]) => value === room.defaultLevel) ?? [];
   ask(state, room, {
     title: t("Notification preferences"),
     scope: t("This choice applies on all your devices."),
@@ -55,7 +55,11 @@ export const chooseDefaultLevel = (state, room) =>
   ask(state, room, {
     title: t("Default notifications"),
     scope: t("This applies to all members who have not made their own choice."),
-    levels: LEVELS.slice(0, 2).map(([value, label]) => [value, label]),
+    levels: LEVELS.filter(([value]) => value !== "none" || state.features.has("program_rooms")).map(([value, label]) => [
+      value,
+      label,
+      value === "none" && !room.isPersonal ? t("The room is listed under “Quiet rooms”. Not even mentions notify.") : "",
+    ]),
     selected: room.defaultLevel,
     field: "default",
   });

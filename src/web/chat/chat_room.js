@@ -214,6 +214,11 @@ export class Room {
     return this.info?.notify ?? this.defaultLevel;
   }
 
+  // Whether the sidebar folds the room away, and shows none of its counts.
+  get isQuiet() {
+    return this.defaultLevel === "none" && !this.info?.notify && !this.isPersonal;
+  }
+
   get defaultLevel() {
     return this.info?.notify_default ?? (this.isDirect ? "all" : "mentions");
   }

@@ -1,9 +1,10 @@
-// Finding, creating, joining and leaving user rooms.
+// Finding, creating, joining, leaving and deleting user rooms.
 import { draftOf } from "./chat_drafts.js";
 import { formatTopic, memberCount } from "./chat_header.js";
 import { listNames } from "./chat_people.js";
 import { PARTICIPANTS_MAX } from "./chat_room.js";
 import { addPeople, cleanName, nameField, topicField } from "./chat_room_dialogs.js";
+import { withoutTemporary } from "./chat_room_menu.js";
 import { statusSymbol, userRoomSymbol } from "./chat_sidebar.js";
 import { box, closer, fill, form, inRow, make, name, reopen, toast } from "../dom.js";
 import { t } from "../language.js";
@@ -117,8 +118,9 @@ export async function talkTo(state, users, dialog) {
 }
 
 /** @param {UserRoom} room */
-const summary = ({ members, archived, topic }) => [
+const summary = ({ members, archived, temporary, topic }) => [
   memberCount(members),
+  temporary && " · " + t("Temporary"),
   archived && " · " + t("Archived"),
   topic && " · ",
   topic && formatTopic(topic),
@@ -132,7 +134,7 @@ export function browse(state) {
     const text = cleanName(field.input.value),
       found = await state.herald.request(
         "GET",
-        `/v1/rooms?limit=${PAGE_SIZE}${text && `&q=${encodeURIComponent(text)}`}${after}`,
+        `/v1/rooms?limit=${PAGE_SIZE}${withoutTemporary(state)}${text && `&q=${encodeURIComponent(text)}`}${after}`,
       );
     creator.hidden = !found.can_create;
     return { rows: found.rooms, next: found.next };
@@ -211,6 +213,19 @@ export async function leave(state, room) {
   )
     return;
   await state.herald.leaveRoom(room.uuid);
+  closeRoom(state, room);
+}
+
+/** @param {ChatState} state @param {Room} room */
+export async function deleteRoom(state, room) {
+  const consequence = t("This deletes the room and all its messages for everyone, and cannot be undone.");
+  if (!(await confirmAction(t("Delete {room}?", { room: room.title }), [consequence], t("Delete")))) return;
+  await state.herald.deleteRoom(room.uuid);
+  closeRoom(state, room);
+}
+
+/** @param {ChatState} state @param {Room} room */
+function closeRoom(state, room) {
   room.info = null;
   state.refresh();
   // Another room opens, unless the user has already gone elsewhere.

@@ -112,6 +112,7 @@ export function showDetails(_, room) {
   const facts = [
     [t("Topic"), room.topic ? formatTopic(room.topic) : t("None")],
     [t("Who can read it"), audience(room)],
+    [t("Temporary"), room.temporary && t("Its moderators can delete this room with all its messages.")],
     [t("Address for programs"), room.to && make("code", { translate: false }, room.to)],
     [t("Webhooks"), room.webhooks?.length && name(room.webhooks.join(", "))],
   ];

@@ -7,6 +7,10 @@ export const loadRoomBrowser = () => import("./chat_room_browser.js").catch(expl
 export const loadLevels = () => import("./chat_levels.js").catch(explainImport);
 export const loadBlocks = () => import("../account/blocked_users.js").catch(explainImport);
 
+// Returns the parameter that keeps temporary rooms out of a list of rooms to join.
+/** @param {ChatState} state */
+export const withoutTemporary = (state) => (state.features.has("program_rooms") ? "&temporary=false" : "");
+
 /** @param {ChatState} state @returns {import("./chat_header.js").MenuItem[]} */
 export function roomMenuItems(state) {
   const { herald } = state;
@@ -44,6 +48,11 @@ export function roomMenuItems(state) {
     item(t("Make private…"), (info, room) => manages(info, room) && !info.private, open("makePrivate")),
     item(t("Archive…"), manages, open("archive")),
     item(t("Unarchive"), (info, room) => info.archived && room.isModerator, open("unarchive")),
+    item(
+      t("Delete room…"),
+      (info, room) => info.temporary && room.isModerator,
+      async (room) => (await loadRoomBrowser()).deleteRoom(state, room),
+    ),
     item(
       t("Leave room…"),
       (info) => info.user_room,

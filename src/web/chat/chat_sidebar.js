@@ -14,6 +14,7 @@ import { locale, t, tn } from "../language.js";
 // Older direct conversations without unread messages are reached through the dialog.
 const DIRECT_LISTED_MAX = 30;
 const CHOICES_MAX = 8;
+const NOTHING_NEW = { unread: 0, unreadMentions: 0, hasActivity: false };
 const byName = new Intl.Collator(locale, { numeric: true }).compare;
 
 // User rooms come last, so that no user can place a room among the official ones.
@@ -82,6 +83,13 @@ export class Sidebar {
   order = [];
   #state;
   #groups = make("ul");
+  #quiet = make("ul");
+  #quietToggle = make(
+    "button",
+    { className: "bare sidebar-quiet", hidden: true, "aria-expanded": "false" },
+    icon("expand"),
+    t("Quiet rooms"),
+  );
   #direct = make("ul");
   #public = make("ul");
   #publicSection = make("section", {}, this.#public);
@@ -110,6 +118,8 @@ export class Sidebar {
       {},
       make("div", "sidebar-heading", make("h2", {}, t("Rooms")), this.#add, this.#addMenu()),
       this.#groups,
+      this.#quietToggle,
+      this.#quiet,
     );
     this.#directSection = make(
       "section",
@@ -171,7 +181,10 @@ export class Sidebar {
     // Direct conversations are left out, because the page does not search them for earlier mentions.
     drawBadge(
       this.#mentionsCount,
-      [...rooms.values()].reduce((sum, room) => sum + (room.info && !room.isDirect ? room.unreadMentions : 0), 0),
+      [...rooms.values()].reduce(
+        (sum, room) => sum + (room.info && !room.isDirect && !room.isQuiet ? room.unreadMentions : 0),
+        0,
+      ),
     );
   }
 
@@ -189,7 +202,15 @@ export class Sidebar {
         room.key !== NO_ROOM &&
         (room === current || hasUnsent(room) || (room.info && (room.isDirect ? room.last : !room.info.archived || room.unread))),
     );
-    const groups = listed.filter((room) => !room.isPersonal).sort((a, b) => rank(a) - rank(b) || byName(a.title, b.title));
+    const shared = listed.filter((room) => !room.isPersonal).sort((a, b) => rank(a) - rank(b) || byName(a.title, b.title));
+    const groups = shared.filter((room) => !room.isQuiet),
+      isExpanded = this.#quietToggle.ariaExpanded === "true",
+      quiet = shared.filter((room) => room.isQuiet && (isExpanded || room === current || hasUnsent(room)));
+    this.#quietToggle.hidden = groups.length === shared.length;
+    this.#quietToggle.onclick = () => {
+      this.#quietToggle.ariaExpanded = `${!isExpanded}`;
+      this.render(current, showsThreads);
+    };
     // An empty conversation of several users stays listed, so it is at the top only while it is new or open.
     /** @param {Room} room */
     const recency = (room) => room.last || (room.isDirect || room === current || room.hasActivity ? Infinity : 0);
@@ -202,6 +223,7 @@ export class Sidebar {
     const stream = [this.#state.room(PUBLIC)].filter((room) => (this.#state.publicStream && isInUse(room)) || hasUnsent(room));
     for (const [list, members] of /** @type {const} */ ([
       [this.#groups, groups],
+      [this.#quiet, quiet],
       [this.#direct, direct],
       [this.#public, stream],
     ])) {
@@ -212,10 +234,10 @@ export class Sidebar {
     }
     for (const item of this.#roomItems) item.hidden = !features.has("rooms");
     this.#add.hidden = !features.has("rooms") && !herald.me?.admin;
-    this.#groupSection.hidden = groups.length === 0 && this.#add.hidden;
+    this.#groupSection.hidden = shared.length === 0 && this.#add.hidden;
     this.#directSection.hidden = policy === "off" && direct.length === 0;
     this.#publicSection.hidden = stream.length === 0;
-    this.order = [...groups, ...direct, ...stream];
+    this.order = [...groups, ...quiet, ...direct, ...stream];
   }
 
   /** @param {Room} room @param {boolean} current @param {boolean} unsent */
@@ -225,7 +247,8 @@ export class Sidebar {
       const link = make("a");
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
-    const { title, unread, unreadMentions: mentions, hasActivity, level } = room,
+    const { title, level } = room,
+      { unread, unreadMentions: mentions, hasActivity } = room.isQuiet ? NOTHING_NEW : room,
       // A room that the user has left shows no messages, so nothing else leads to the draft of a thread.
       href = room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
       look = JSON.stringify([
@@ -300,7 +323,7 @@ export function findConversation(state, usersOnly) {
       room.isPersonal ? matchesUser({ login: "", name: room.title }, text) : titleOf(room).includes(fold(text));
     const rooms = [...state.rooms.values()]
       .filter((room) => !usersOnly && !room.isDirect && (room.isPublic ? state.publicStream : room.info) && matches(room))
-      .sort((a, b) => b.unread - a.unread)
+      .sort((a, b) => Number(a.isQuiet) - Number(b.isQuiet) || b.unread - a.unread)
       .map((room) => ({
         // A group precedes a user room with the same name.
         exact: !room.isPersonal && [`#${fold(text)}`, fold(text)].indexOf(titleOf(room)) + 1,

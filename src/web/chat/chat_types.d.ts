@@ -46,12 +46,13 @@ interface RoomInfo extends RoomFields {
   past: string;
   max_age: string | null;
   notify?: "all" | "mentions" | "none";
-  notify_default?: "all" | "mentions";
+  notify_default?: "all" | "mentions" | "none";
   // The other members of a conversation of several users.
   participants?: ChatUser[];
   user_room?: true;
   private?: boolean;
   archived?: boolean;
+  temporary?: true;
   topic?: string;
   webhooks?: string[];
   // The user blocks the other user of this direct conversation.
@@ -62,7 +63,7 @@ interface RoomInfo extends RoomFields {
 // Only a conversation of several users has a `title`, which is shown in place of its name.
 type RoomSummary = { uuid: string; name: string; title?: string } & Pick<
   RoomInfo,
-  "to" | "user_room" | "private" | "topic" | "webhooks"
+  "to" | "user_room" | "private" | "temporary" | "topic" | "webhooks"
 >;
 type UserRoom = import("../herald.js").UserRoom;
 
