@@ -293,20 +293,23 @@ export class Herald {
     /** @param {string} user */
     unblock(user: string): Promise<any>;
     /**
-     * Creates a room, with the user as its moderator.
-     * @param {string} name @param {{private?: boolean, topic?: string}} [options] @returns {Promise<UserRoom>}
+     * Creates a room, with the user as its moderator. A `temporary` room notifies nobody, and its moderators can delete it.
+     * @param {string} name @param {{private?: boolean, temporary?: boolean, topic?: string}} [options] @returns {Promise<UserRoom>}
      */
     createRoom(name: string, options?: {
         private?: boolean | undefined;
+        temporary?: boolean | undefined;
         topic?: string | undefined;
     } | undefined): Promise<UserRoom>;
     /**
      * Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room.
-     * @param {{q?: string, all?: true}} [filter] @returns {Promise<UserRoom[]>}
+     * `temporary` selects or omits temporary rooms.
+     * @param {{q?: string, all?: true, temporary?: boolean}} [filter] @returns {Promise<UserRoom[]>}
      */
     listRooms(filter?: {
         q?: string | undefined;
         all?: true | undefined;
+        temporary?: boolean | undefined;
     } | undefined): Promise<UserRoom[]>;
     /** @param {string} room @returns {Promise<UserRoom>} */
     getRoom(room: string): Promise<UserRoom>;
@@ -316,7 +319,7 @@ export class Herald {
      */
     updateRoom(room: string, changes: Partial<RoomSettings>): Promise<UserRoom>;
     /**
-     * Deletes a room with its messages. It needs an admin.
+     * Deletes a room with its messages. It needs an admin, or a moderator of a temporary room.
      * @param {string} room
      */
     deleteRoom(room: string): Promise<any>;
@@ -484,6 +487,7 @@ export type UserRoom = RoomSettings & {
     topic: string;
     members: number;
     joined: boolean;
+    temporary?: true;
 };
 /**
  * An alias of Message.

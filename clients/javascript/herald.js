@@ -46,7 +46,7 @@
 /** @typedef {RoomMessage | Receipt | Receipt["id" | "name"]} MessageRef A message, its receipt, its `id` or its `name`. */
 /** @typedef {Blob | ArrayBuffer | ArrayBufferView} Bytes It includes a File, a Uint8Array and Node's Buffer. */
 /** @typedef {{name: string, private: boolean, archived: boolean}} RoomSettings */
-/** @typedef {RoomSettings & {uuid: string, to: string, topic: string, members: number, joined: boolean}} UserRoom */
+/** @typedef {RoomSettings & {uuid: string, to: string, topic: string, members: number, joined: boolean, temporary?: true}} UserRoom */
 /** @typedef {Message} Heard An alias of Message. */
 /** @typedef {RoomMessage} Word An alias of RoomMessage. */
 /** @typedef {{replies?: boolean}} TimelineOptions `replies: false` leaves out the replies that were not also sent to the room. */
@@ -2375,8 +2375,8 @@ export class Herald {
   // --- User rooms. The argument `room` is a UUID, or a name in any case, with or without its "@". ---
 
   /**
-   * Creates a room, with the user as its moderator.
-   * @param {string} name @param {{private?: boolean, topic?: string}} [options] @returns {Promise<UserRoom>}
+   * Creates a room, with the user as its moderator. A `temporary` room notifies nobody, and its moderators can delete it.
+   * @param {string} name @param {{private?: boolean, temporary?: boolean, topic?: string}} [options] @returns {Promise<UserRoom>}
    */
   createRoom(name, options) {
     return this.request("POST", "/v1/rooms", { ...options, name: name.replace(/^@/, "") });
@@ -2384,7 +2384,8 @@ export class Herald {
 
   /**
    * Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room.
-   * @param {{q?: string, all?: true}} [filter] @returns {Promise<UserRoom[]>}
+   * `temporary` selects or omits temporary rooms.
+   * @param {{q?: string, all?: true, temporary?: boolean}} [filter] @returns {Promise<UserRoom[]>}
    */
   listRooms(filter) {
     return this.#list("/v1/rooms", "rooms", filter);
@@ -2413,7 +2414,7 @@ export class Herald {
   }
 
   /**
-   * Deletes a room with its messages. It needs an admin.
+   * Deletes a room with its messages. It needs an admin, or a moderator of a temporary room.
    * @param {string} room
    */
   async deleteRoom(room) {

@@ -1,8 +1,12 @@
-// A game lobby without a backend. Each game is a user room, and a player's latest "Ready" message is their state. The server
-// names the author of every message, so nobody can mark another player as ready. docs/develop/clients.md explains how to run it.
-import { Herald } from "../herald.js";
+// A game lobby without a backend. Each game is a temporary room, and a player's latest "Ready" message is their state.
+// The server names the author of every message, so nobody can mark another player as ready.
+// docs/develop/clients.md explains how to run it.
+import { Herald, Refused } from "../herald.js";
 
 const herald = new Herald(document.body.dataset.herald);
+// The topic distinguishes games from the temporary rooms of other programs.
+const TOPIC = "Game lobby";
+let ownUuid = "";
 
 /** @param {string} id */
 const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -31,8 +35,32 @@ function show(screen) {
   element(screen).querySelector("h2")?.focus();
 }
 
+// Only a member can be a moderator, so players stay in the rooms that they have created until they delete them.
+const ownGames = async () => (await herald.rooms()).filter((room) => room.temporary && room.moderator && room.topic === TOPIC);
+
+// Deletes this player's games in which nobody else is online, which frees their names and the player's quota of rooms.
+async function deleteFinishedGames() {
+  for (const { group: room } of await ownGames()) {
+    try {
+      const online = await herald.roomMembers(room, { online: "here" });
+      if (online.every(({ uuid }) => uuid === ownUuid)) await herald.deleteRoom(room);
+    } catch (why) {
+      // An admin has moderated the room, or another tab has deleted it.
+      if (!(why instanceof Refused && [403, 404].includes(why.status))) throw why;
+    }
+  }
+}
+
+/** @param {string} room */
+async function leaveGame(room) {
+  if (!(await ownGames()).some(({ group }) => group === room)) await herald.leaveRoom(room);
+  await deleteFinishedGames();
+}
+
 async function showLobby() {
-  const rooms = (await herald.listRooms()).filter((room) => !room.private && !room.archived);
+  const rooms = (await herald.listRooms({ temporary: true })).filter(
+    (room) => room.topic === TOPIC && !room.private && !room.archived,
+  );
   const rows = rooms.map((room) => {
     const [row, join] = [create("li", ` Players: ${room.members}`), create("button", `Join ${room.name}`)];
     join.onclick = action(() => herald.joinRoom(room.uuid).then(() => showRoom(room)));
@@ -87,7 +115,7 @@ async function showRoom({ uuid: to, name }) {
   element("leave").onclick = action(async () => {
     unsubscribe();
     loads++;
-    await herald.leaveRoom(to).finally(showLobby);
+    await leaveGame(to).finally(showLobby);
   });
   element("room-name").textContent = name;
   draw();
@@ -98,8 +126,11 @@ herald.onError = report;
 element("sign-in").onsubmit = action(async ({ submitter }) => {
   const { login, password } = fieldsOf("sign-in");
   if (submitter === element("register")) await herald.request("POST", "/v1/identities", { login, password });
-  await herald.signIn(String(login), String(password));
+  ownUuid = (await herald.signIn(String(login), String(password))).uuid;
   await showLobby();
 });
 element("refresh").onclick = action(showLobby);
-element("create").onsubmit = action(async () => showRoom(await herald.createRoom(String(fieldsOf("create").name))));
+element("create").onsubmit = action(async () => {
+  await deleteFinishedGames();
+  await showRoom(await herald.createRoom(String(fieldsOf("create").name), { temporary: true, topic: TOPIC }));
+});

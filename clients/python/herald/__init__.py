@@ -42,7 +42,7 @@ import urllib.request
 import uuid
 import zlib
 from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping
-from typing import IO, Any, Concatenate, Literal, NoReturn, ParamSpec, TypedDict, TypeVar, cast
+from typing import IO, Any, Concatenate, Literal, NoReturn, NotRequired, ParamSpec, TypedDict, TypeVar, cast
 
 ANSWER_S = 60  # The default request timeout. Simultaneous sign-ins queue on the server.
 SILENCE_S = 40  # The stream timeout. The server sends a keep-alive every 15 s.
@@ -120,6 +120,7 @@ class UserRoom(TypedDict):
     archived: bool
     members: int
     joined: bool
+    temporary: NotRequired[bool]
 
 
 class StoredFile(TypedDict):
@@ -1047,14 +1048,17 @@ class _Requests(_Client):
     def remove_avatar(self, user: str) -> _Steps[None]:
         yield "DELETE", f"/v1/identities/{(yield from _user_uuid(user))}/avatar", None
 
-    def create_room(self, name: str, *, private: bool = False, topic: str = "") -> _Steps[UserRoom]:
-        """Creates a room, with the user as its moderator."""
-        created: UserRoom = yield "POST", "/v1/rooms", {"name": name.removeprefix("@"), "private": private, "topic": topic}
+    def create_room(self, name: str, *, private: bool = False, topic: str = "", temporary: bool = False) -> _Steps[UserRoom]:
+        """Creates a room, with the user as its moderator. A `temporary` room notifies nobody, and its moderators can delete it."""
+        fields = _given(name=name.removeprefix("@"), private=private, topic=topic, temporary=temporary or None)
+        created: UserRoom = yield "POST", "/v1/rooms", fields
         return created
 
-    def list_rooms(self, q: str | None = None, *, all: bool = False) -> _Steps[list[UserRoom]]:
-        """Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room."""
-        return _all_pages("/v1/rooms", "rooms", q=q, all=all or None)
+    def list_rooms(self, q: str | None = None, *, all: bool = False, temporary: bool | None = None) -> _Steps[list[UserRoom]]:
+        """Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room.
+
+        `temporary` selects or omits temporary rooms."""
+        return _all_pages("/v1/rooms", "rooms", q=q, all=all or None, temporary="false" if temporary is False else temporary)
 
     def get_room(self, room: str) -> _Steps[UserRoom]:
         found: UserRoom = yield "GET", (yield from _room_path(room)), None
@@ -1067,7 +1071,7 @@ class _Requests(_Client):
         return changed
 
     def delete_room(self, room: str) -> _Steps[None]:
-        """Deletes a room with its messages. It needs an admin."""
+        """Deletes a room with its messages. It needs an admin, or a moderator of a temporary room."""
         yield "DELETE", (yield from _room_path(room)), None
 
     def room_members(self, room: str, *, online: bool | Literal["here"] = False,

@@ -83,6 +83,26 @@ def test_python_reacts_pins_types_and_blocks(setup, connect):
     assert ann.publish("Hello.", with_="bob")["id"]
 
 
+@pytest.mark.long
+def test_python_creates_lists_and_deletes_a_temporary_room(connect):
+    ann = connect("ann")
+    lunch, game = ann.create_room("lunch"), ann.create_room("game", temporary=True)
+    assert [ann.list_rooms(temporary=value) for value in (None, True, False)] == [[lunch, game], [game], [lunch]]
+    ann.delete_room("game")
+    assert ann.list_rooms() == [lunch]
+
+
+@pytest.mark.long
+def test_javascript_creates_lists_and_deletes_a_temporary_room(setup):
+    setup.node("""
+        const ann = await signedIn("ann");
+        const lunch = await ann.createRoom("lunch"), game = await ann.createRoom("game", { temporary: true });
+        assert.deepEqual(await ann.listRooms({ temporary: true }), [game]);
+        assert.deepEqual(await ann.listRooms({ temporary: false }), [lunch]);
+        await ann.deleteRoom("game");
+        assert.deepEqual(await ann.listRooms(), [lunch]);""")
+
+
 def test_javascript_reads_the_history_of_a_room_that_a_string_names(setup):
     setup.node("""
         const ann = await signedIn("ann");
