@@ -33,6 +33,8 @@ def test_a_quiet_room_is_folded_away_and_uncounted_until_the_user_chooses_a_leve
     chat.lists("#sensors")
     chat.look(360, 640)
     chat.click(".chat-menu")
+    chat.check_screen("quiet-drawer", [(360, 640)])
+    chat.keys("Escape")
     chat.check_screen("quiet-list")
     chat.wait(f"document.title.startsWith('(1)') && {BADGES} === 1")
     chat.click(".sidebar-quiet")

@@ -57,7 +57,7 @@ static void a_room_and_the_database_have_limited_sizes(void **state) {
             store,
             "UPDATE user_rooms SET members = 100000;"
             "WITH RECURSIVE n (i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 100000) "
-            "INSERT INTO user_rooms SELECT -i, 0, CAST(format('%016d', i) AS BLOB), i, i, 0, 0, 0, 0, 0 "
+            "INSERT INTO user_rooms SELECT -i, 0, CAST(format('%016d', i) AS BLOB), i, i, 0, 0, 0, 0, 0, 0 "
             "FROM n",
             NULL),
         0);
