@@ -62,7 +62,7 @@
     X(user, "rm del", "herald user delete LOGIN")                                                            \
     X(group, "show members", "herald group list GROUP")                                                      \
     X(room, "invite", "herald room add NAME LOGIN")                                                          \
-    X(room, "remove delete kick", "herald help room")                                                        \
+    X(room, "remove kick", "herald help room")                                                               \
     X(settings, "add create put", "herald settings set KEY VALUE")                                           \
     X(settings, "show", "herald settings get KEY")                                                           \
     X(settings, "unset reset", "herald settings delete KEY")                                                 \

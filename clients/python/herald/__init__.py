@@ -1049,7 +1049,7 @@ class _Requests(_Client):
         yield "DELETE", f"/v1/identities/{(yield from _user_uuid(user))}/avatar", None
 
     def create_room(self, name: str, *, private: bool = False, topic: str = "", temporary: bool = False) -> _Steps[UserRoom]:
-        """Creates a room, with the user as its moderator. A `temporary` room notifies nobody, and its moderators can delete it."""
+        """Creates a room, with the user as its moderator. A `temporary` room is quiet, and its moderators can delete it."""
         fields = _given(name=name.removeprefix("@"), private=private, topic=topic, temporary=temporary or None)
         created: UserRoom = yield "POST", "/v1/rooms", fields
         return created

@@ -59,6 +59,7 @@ bool local_token_prepare_write(struct call *call) {
     if (only_adds_room_member(change)) return record_addition(call, change);
     // This kind skips only the check for an archived room, where no message can notify anybody.
     if (change->kind == CHANGE_ROOM_NOTIFY_PUT) return true;
+    if (change->kind == CHANGE_USER_ROOM_DELETE) return true; // It skips no check that applies to an admin.
     if (change_is_of_user_room(change->kind) || change_family(change->kind) == FAMILY_PREFERENCE ||
         change->kind == CHANGE_CREDENTIAL_ADD || change->kind == CHANGE_FILE_ADD)
         return call_refuse(

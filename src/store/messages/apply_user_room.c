@@ -329,12 +329,12 @@ static enum outcome check_creator(struct room_edit *edit) {
     enum outcome outcome = find_account(edit, NULL);
     if (outcome != OUTCOME_DONE) return outcome == OUTCOME_ABSENT ? OUTCOME_DONE : outcome;
     if (!change->machine)
-        outcome =
-            check_limit(edit, STATEMENT_USER_ROOMS_CREATED, edit->account.created, CREATED_ROOMS_MAX,
-                        edit->room.temporary ? "an account can create at most 100 rooms; delete one of your "
-                                               "temporary rooms, or ask an admin to delete a room"
-                                             : TRANSLATABLE("an account can create at most 100 rooms; reuse "
-                                                            "a room, or ask an admin to delete one"));
+        outcome = check_limit(edit, STATEMENT_USER_ROOMS_CREATED, edit->account.created, CREATED_ROOMS_MAX,
+                              edit->room.temporary
+                                  ? TRANSLATABLE("an account can create at most 100 rooms; delete one of "
+                                                 "your temporary rooms, or ask an admin to delete a room")
+                                  : TRANSLATABLE("an account can create at most 100 rooms; reuse "
+                                                 "a room, or ask an admin to delete one"));
     return outcome == OUTCOME_DONE && edit->fields.sets & USER_ROOM_JOINS ? check_space_for_member(edit)
                                                                           : outcome;
 }
