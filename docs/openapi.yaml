@@ -8302,6 +8302,10 @@ components:
         display_name: {type: string, description: Present if the application has a display name.}
         destination: {type: string, description: The registered URI to which the browser will return.}
         protected_site: {type: boolean, description: Present if the sign-in is for a protected site.}
+        rooms:
+          description: With `confirm`, those rooms of a limited application that the user can read.
+          type: array
+          items: {type: string}
         unsent_form: {type: boolean, description: Present if a refused form started the sign-in.}
         login: {type: string, description: The user who is signed in.}
         login_hint: {type: string, description: The username that the application suggests.}
@@ -8413,6 +8417,7 @@ components:
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
         backchannel_logout_uri: {type: [string, 'null'], description: "Receives logout tokens. Needs redirect_uris."}
+        rooms: {type: [array, 'null'], maxItems: 16, items: {type: string}, description: "The only rooms that its tokens can use. An empty array allows none, and null allows all."}
         scopes: {type: array, items: {type: string}, description: "Granted without a request: profile, email and groups."}
         claims: {type: array, maxItems: 32, items: {$ref: '#/components/schemas/ClaimRule'}}
         client_secret: {type: string, description: "Only for a new application, as in AppSecret."}
@@ -8464,6 +8469,7 @@ components:
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
         backchannel_logout_uri: {type: [string, 'null'], description: "Receives logout tokens. Needs redirect_uris."}
+        rooms: {type: [array, 'null'], maxItems: 16, items: {type: string}, description: "The only rooms that its tokens can use. An empty array allows none, and null allows all."}
         scopes: {type: array, items: {type: string}, description: "Granted without a request: profile, email and groups."}
         claims: {type: array, items: {$ref: '#/components/schemas/AppClaim'}}
         client_id: {type: string, description: "The same as name."}

@@ -214,11 +214,20 @@ static void add_lines(struct audit *what, const char *key, char *lines) {
     add_detail(what, L_STR(key, lines));
 }
 
+static const char *format_rooms(const struct room_limit *limit, char text[ROOM_LIMIT_MAX * UUID_TEXT_SIZE]) {
+    for (size_t i = 0; i < limit->count; i++) {
+        if (i > 0) text[i * UUID_TEXT_SIZE - 1] = ' ';
+        uuid_format(&limit->rooms[i], text + i * UUID_TEXT_SIZE);
+    }
+    return limit->count > 0 ? text : "none";
+}
+
 // For changes of applications, answer->account.name holds the application's name.
 static void audit_app(enum audit_event event, const struct change *change, const struct answer *answer,
                       struct audit what) {
     struct app_settings settings;
     char claims[APP_CLAIMS_MAX * (APP_CLAIM_NAME_MAX + 1) + 1] = "", origin[APP_ORIGIN_MAX + 1];
+    char rooms[ROOM_LIMIT_MAX * UUID_TEXT_SIZE];
     size_t len = 0;
     add_detail(&what, L_STR("app", answer->account.name));
     if (app_settings_decode(change->value, &settings) == 0) {
@@ -234,6 +243,7 @@ static void audit_app(enum audit_event event, const struct change *change, const
         add_lines(&what, "allow_origin", settings.allowed_origins);
         if (webhook_url_parse(str_of(settings.backchannel_logout), origin) == NULL)
             add_detail(&what, L_STR("logout_origin", origin));
+        if (settings.rooms.applies) add_detail(&what, L_STR("rooms", format_rooms(&settings.rooms, rooms)));
         add_lines(&what, "claims", claims);
     }
     audit(event, &what);

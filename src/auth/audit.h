@@ -95,7 +95,7 @@ enum audit_event {
 #undef AUDIT_ENUM
 };
 
-#define AUDIT_DETAILS        8
+#define AUDIT_DETAILS        10
 #define AUDIT_CONTROL_SOCKET "control_socket" // a value of `via`
 
 // The fields of one line. Fields that are NULL are left out.

@@ -87,18 +87,19 @@ static int check_key(const struct principal *principal, struct store *store, int
 
 // Loads the token's application, and checks that it may still have the token's scopes.
 static int check_app(const struct principal *principal, struct store *store, struct app *app,
-                     struct err *err) {
+                     struct room_limit *rooms, struct err *err) {
     int found = store_app(store, &principal->app, app, err);
     if (found != 1) return found;
+    *rooms = app->settings.rooms;
     return (principal->scopes & SCOPE_STREAM) == 0 || (app->settings.flags & APP_STREAM) != 0;
 }
 
 static int check_grant_token(const struct principal *principal, struct store *store, int64_t now_ms,
-                             struct account *account, struct err *err) {
+                             struct account *account, struct room_limit *rooms, struct err *err) {
     struct grant grant;
     struct app app;
     int valid = store_grant(store, &principal->source, &grant, account, err);
-    if (valid == 1) valid = check_app(principal, store, &app, err);
+    if (valid == 1) valid = check_app(principal, store, &app, rooms, err);
     if (valid != 1) return valid;
     if (!account_holds(principal, account) || now_ms >= grant.refreshed_ms + grant.lasts_ms ||
         ((app.settings.flags & APP_SECOND_FACTOR) != 0 && grant.factors == 0))
@@ -107,10 +108,10 @@ static int check_grant_token(const struct principal *principal, struct store *st
 }
 
 static int check_client_token(const struct principal *principal, struct store *store, struct account *account,
-                              struct err *err) {
+                              struct room_limit *rooms, struct err *err) {
     struct app app;
     int valid = check_account(principal, store, account, err);
-    if (valid == 1) valid = check_app(principal, store, &app, err);
+    if (valid == 1) valid = check_app(principal, store, &app, rooms, err);
     if (valid != 1) return valid;
     return !account->admin && app.secret_version == principal->secret_version &&
            (app.settings.flags & APP_PUBLIC) == 0 && uuid_equal(&app.settings.account, &account->uuid);
@@ -134,7 +135,7 @@ static int check_session(struct principal *principal, struct store *store, struc
 }
 
 static int check_proof(struct principal *principal, struct store *store, struct signed_in *sessions,
-                       int64_t now_ms, struct account *account, struct err *err) {
+                       int64_t now_ms, struct account *account, struct room_limit *rooms, struct err *err) {
     switch (principal->method) {
     case PRINCIPAL_ANONYMOUS:
     case PRINCIPAL_LOCAL_TOKEN: return 1;
@@ -142,23 +143,32 @@ static int check_proof(struct principal *principal, struct store *store, struct 
     case PRINCIPAL_APP_PASSWORD: return check_app_password(principal, store, account, err);
     case PRINCIPAL_SESSION: return check_session(principal, store, sessions, now_ms, account, err);
     case PRINCIPAL_ADMIN_TOKEN: return store_knows_token(store, &principal->id, err);
-    case PRINCIPAL_GRANT_TOKEN: return check_grant_token(principal, store, now_ms, account, err);
-    case PRINCIPAL_CLIENT_TOKEN: return check_client_token(principal, store, account, err);
+    case PRINCIPAL_GRANT_TOKEN: return check_grant_token(principal, store, now_ms, account, rooms, err);
+    case PRINCIPAL_CLIENT_TOKEN: return check_client_token(principal, store, account, rooms, err);
     case PRINCIPAL_BACKEND_TOKEN: return check_backend_token(principal, store, account, err);
     }
     return 0;
 }
 
-int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
-                    int64_t now_ms, struct account *account, struct err *err) {
+int principal_verify(const struct principal *principal, struct store *store, struct signed_in *sessions,
+                     int64_t now_ms, struct account *account, struct room_limit *rooms, struct err *err) {
+    *rooms = (struct room_limit){0};
     if (expiry_has_passed(principal->expires_ms, now_ms)) return 0;
     struct principal current = *principal;
-    int valid = check_proof(&current, store, sessions, now_ms, account, err);
+    int valid = check_proof(&current, store, sessions, now_ms, account, rooms, err);
     if (valid == 1 && !uuid_is_nil(&principal->key)) valid = check_key(principal, store, now_ms, err);
     if (valid == 1 && principal->method != PRINCIPAL_ANONYMOUS &&
         principal->method != PRINCIPAL_ADMIN_TOKEN && principal->method != PRINCIPAL_LOCAL_TOKEN)
         (void)principal_restrict(&current, store, account);
     return valid;
+}
+
+int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
+                    int64_t now_ms, struct account *account, struct err *err) {
+    struct room_limit rooms;
+    int valid = principal_verify(principal, store, sessions, now_ms, account, &rooms, err);
+    struct uuid fingerprint = room_limit_fingerprint(&rooms);
+    return valid == 1 ? uuid_equal(&fingerprint, &principal->rooms_fingerprint) : valid;
 }
 
 bool principal_needs_polling(const struct principal *principal) {

@@ -19,6 +19,7 @@
 
 struct ended;
 struct request;
+struct room_limit;
 struct signed_in;
 
 enum principal_method {
@@ -57,6 +58,7 @@ struct principal {
     struct uuid app;         // nil for PRINCIPAL_BACKEND_TOKEN
     uint64_t secret_version; // PRINCIPAL_CLIENT_TOKEN: the version of the application's secret
     unsigned scopes;
+    struct uuid rooms_fingerprint; // of the application's room limit at authentication
 };
 
 // Returns the principal of a user who was authenticated at database revision `as_of`.
@@ -74,6 +76,10 @@ bool principal_restrict(const struct principal *principal, struct store *store, 
 // older snapshot, because writes to sessions do not advance the database revision.
 int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
                     int64_t now_ms, struct account *account, struct err *err);
+// The same for a principal that is being authenticated. principal_check takes a changed room limit for a revocation,
+// whereas this function stores the current limit in `rooms`.
+int principal_verify(const struct principal *principal, struct store *store, struct signed_in *sessions,
+                     int64_t now_ms, struct account *account, struct room_limit *rooms, struct err *err);
 bool principal_needs_polling(const struct principal *principal);
 
 // Returns whether one of the changes in the list `ended` revokes the principal.

@@ -9,6 +9,7 @@
 #include "http/steps.h"
 #include "store/directory/directory.h"
 #include "wire/known_settings.h"
+#include "wire/room_limit.h"
 
 #define CALL_PAGE_DEFAULT 100u
 #define CALL_PAGE_MAX     1000u
@@ -93,4 +94,6 @@ struct call {
     uint64_t clock;        // for that clock,
     uint64_t due_ms;       // until; 0: it has not waited
     struct call *prev, *next;
+    struct room_limit rooms;           // of an access token's application (messaging/room_permit.h)
+    char checked_room[UUID_TEXT_SIZE]; // the room that `to` named, if that limit applies
 };

@@ -36,6 +36,15 @@ enum takes {
     TAKES_BYTES,    // any media type
 };
 
+// Where a request names its room, for tokens that are limited to rooms (messaging/room_permit.h).
+enum route_room {
+    ROOM_UNDECLARED, // Such tokens cannot use the route.
+    ROOM_NOT_NEEDED, // The route reveals nothing of any room.
+    ROOM_IN_QUERY,   // the parameter `to`, which the route must read with room_permit_read_to
+    ROOM_IN_PATH,    // the path's {uuid}
+    ROOM_OF_MESSAGE, // the room of the path's {origin}/{number}
+};
+
 // Each row of a route table gives the first five fields by position, so their order matters more than padding.
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 struct route {
@@ -49,6 +58,7 @@ struct route {
     bool (*prepare)(struct call *call);
     const struct step *steps; // The route's own list of steps (steps.h), or NULL for a standard list.
     bool limited;             // Access tokens and other limited credentials may use the route.
+    enum route_room room;     // It matters only with `limited`.
     unsigned scopes;          // An admin token that has scopes needs one of these (TOKEN_SCOPE_...).
     bool optional_body;       // A request without a body needs neither a length nor a media type.
     bool bulk_body;           // The body gets only the share of memory that input_budget.h gives to uploads.

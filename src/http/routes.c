@@ -62,7 +62,7 @@ static const struct route routes[] = {
          "With `signup`, the link replaces all credentials, and the status is 202 if an admin must approve.",
      .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
-     .scopes = TOKEN_SCOPE_ACT_AS,
+     .room = ROOM_NOT_NEEDED, .scopes = TOKEN_SCOPE_ACT_AS,
      .query = "app group inactive without order activity disabled "
               "begins email groups has_password login limit after secrets",
      .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
@@ -86,9 +86,9 @@ static const struct route routes[] = {
      .body = "Value", .gives = "200 Import"},
 
     {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
-     .query = "groups has_password activity", .headers = "If-None-Match", .operation = "getIdentity",
-     .tag = "identities", .summary = "Get a user", .about = "Returns one user account.",
-     .gives = "200 Identity,304,404"},
+     .room = ROOM_NOT_NEEDED, .query = "groups has_password activity", .headers = "If-None-Match",
+     .operation = "getIdentity", .tag = "identities", .summary = "Get a user",
+     .about = "Returns one user account.", .gives = "200 Identity,304,404"},
     {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
      .headers = "If-Match Idempotency-Key Herald-Notify", .operation = "modifyIdentity", .tag = "identities",
      .summary = "Update a user",
@@ -152,7 +152,7 @@ static const struct route routes[] = {
               "belong to. With `name`, returns that one group instead of a page.",
      .gives = "200 GroupOrPage,404"},
     {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .limited = true,
-     .operation = "getGroup", .tag = "groups", .summary = "Get a group",
+     .room = ROOM_IN_PATH, .operation = "getGroup", .tag = "groups", .summary = "Get a group",
      .about = "Returns one group. Only its members and admins can read it. Admins can also read General.",
      .gives = "200 Group,404"},
     {METHOD_PATCH, GROUP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = groups_modify,
@@ -165,7 +165,7 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .limited = true, .query = "limit after flagged online status begins users details",
+     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online status begins users details",
      .operation = "listMembers", .tag = "groups", .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
@@ -181,8 +181,9 @@ static const struct route routes[] = {
      .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
     {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post, .limited = true,
-     .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files thread in_room", .headers = "Idempotency-Key",
-     .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
+     .room = ROOM_IN_QUERY, .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files thread in_room",
+     .headers = "Idempotency-Key", .operation = "postActivity", .tag = "activities",
+     .summary = "Publish a message",
      .about =
          "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "
          "one user. The server sets `authenticated_user` to the sender's login. The response to a room "
@@ -191,7 +192,7 @@ static const struct route routes[] = {
      .body = "Activity", .gives = "202 Accepted,403,404,409,422,500"},
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
-     .limited = true, .query = "since last rooms to with events heartbeat lastEventId",
+     .limited = true, .room = ROOM_IN_QUERY, .query = "since last rooms to with events heartbeat lastEventId",
      .headers = "Last-Event-ID", .operation = "hearActivities", .tag = "activities",
      .summary = "Subscribe to messages (SSE)",
      .about = "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
@@ -202,15 +203,15 @@ static const struct route routes[] = {
      .gives = "200 MessageEvents,404"},
 
     {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
-     .handle = activities_edit, .limited = true, .operation = "editActivity", .tag = "activities",
-     .summary = "Edit a room message",
+     .handle = activities_edit, .limited = true, .room = ROOM_OF_MESSAGE, .operation = "editActivity",
+     .tag = "activities", .summary = "Edit a room message",
      .about = "Replaces the activity of a stored room message. Only its author can edit it. The room's "
               "subscribers receive the new activity.",
      .body = "Activity", .gives = "204,403,404"},
 
     {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
-     .handle = activities_delete, .limited = true, .operation = "deleteActivity", .tag = "activities",
-     .summary = "Delete a message",
+     .handle = activities_delete, .limited = true, .room = ROOM_OF_MESSAGE, .operation = "deleteActivity",
+     .tag = "activities", .summary = "Delete a message",
      .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender, an admin or a "
               "moderator of its room can delete it, on the server where it was published or on any node of "
               "that server's cluster. "
@@ -218,7 +219,7 @@ static const struct route routes[] = {
      .gives = "204,404"},
 
     {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
-     .limited = true, .query = "since last rooms to with events heartbeat lastEventId",
+     .limited = true, .room = ROOM_IN_QUERY, .query = "since last rooms to with events heartbeat lastEventId",
      .headers = "Last-Event-ID", .operation = "openStream", .tag = "activities",
      .summary = "Open a WebSocket",
      .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "

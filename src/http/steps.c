@@ -15,6 +15,7 @@
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/handlers.h"
+#include "http/messaging/room_permit.h"
 #include "http/oauth/access_tokens.h"
 #include "http/ops/privacy.h"
 #include "http/routes.h"
@@ -450,6 +451,7 @@ static enum step_result step_who_or_retry(struct call *call) {
 }
 
 enum step_result step_may(struct call *call) {
+    if (room_permit_may_lag(call) && steps_catch_up(call)) return STEP_WAITING;
     return step_done_if(permit_call(call) && permit_self_service(call));
 }
 

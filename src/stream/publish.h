@@ -14,6 +14,7 @@
 #include "wire/message.h"
 #include "wire/message_change.h"
 #include "wire/room.h"
+#include "wire/room_limit.h"
 
 struct address;
 struct shard;
@@ -41,6 +42,11 @@ struct stream;
       TRANSLATABLE("your credentials do not allow this; sign in with an account that may do it"))            \
     X(NO_DIRECT, "forbidden",                                                                                \
       "these credentials do not cover direct messages; sign in with the account's password")                 \
+    X(OTHER_ROOM, "forbidden",                                                                               \
+      "this application is limited to certain rooms; name one of them with `to`, or ask an admin to add "    \
+      "the room")                                                                                            \
+    X(LIMITED_FILES, "forbidden",                                                                            \
+      "an application that is limited to rooms cannot attach files; send the message without them")          \
     X(KEY_REUSED, "idempotency_key_reused",                                                                  \
       "this key belongs to another message; use a new key for each message")                                 \
     X(TOO_MANY_ROOMS, "full",                                                                                \
@@ -116,6 +122,7 @@ struct sender {
         token;      // The admin token that makes the request, or nil. With `account`, it acts for that user.
     bool admin;     // The sender may delete anybody's message.
     bool no_direct; // The credentials cover neither direct messages nor private user rooms.
+    const struct room_limit *rooms; // the only rooms that the credentials cover, or NULL
     const struct address *from; // The audit log names this address, and `token_label` if there is a token.
     const char *token_label;
     bool local;                          // The admin has the token of the control socket.

@@ -175,10 +175,6 @@ const SAVE_ATTEMPTS = 3;
 /** @param {unknown} value */
 const canonical = (value) => JSON.stringify(value || []);
 
-// Compares two values of a field.
-/** @param {unknown} a @param {unknown} b */
-const same = (a, b) => canonical(a) === canonical(b);
-
 /** Connects a form to an Entry, so that a save sends only the fields that this admin edited. */
 export class Edits {
   #entry;
@@ -200,10 +196,15 @@ export class Edits {
     return this.#differences(this.#initial);
   }
 
+  /** @param {string} field @param {unknown} a @param {unknown} b */
+  #same(field, a, b) {
+    return canonical(a) === canonical(b) && (!a === !b || !this.#controls.nullable?.includes(field));
+  }
+
   /** @param {Record<string, any>} values */
   #differences(values) {
     return Object.entries(this.#controls.read())
-      .filter(([field, value]) => !same(value, values[field]))
+      .filter(([field, value]) => !this.#same(field, value, values[field]))
       .map(([field]) => field);
   }
 
@@ -231,7 +232,9 @@ export class Edits {
   /** @param {string[]} fields @param {Record<string, any>} values */
   #refuseConflicts(fields, values) {
     const { now } = this.#entry;
-    const conflicts = fields.filter((field) => !same(now[field], this.#known[field]) && !same(now[field], values[field]));
+    const conflicts = fields.filter((field) =>
+      [this.#known, values].every((other) => !this.#same(field, now[field], other[field])),
+    );
     if (conflicts.length === 0) return;
     const news = conflicts.map((field) => {
       const parts = [now[field]].flat(),

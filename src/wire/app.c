@@ -2,6 +2,8 @@
 //
 //   flags (2) | account (16) | group count (1) | groups (16 each) | redirect URIs | logout URIs
 //
+// With the flag ENCODED_ROOMS, a room count (1) and rooms (16 each) come next.
+//
 // An extension follows only if one of its fields is set:
 //
 //   scopes (1) | forward | allowed origins | display name | URL | claim rules (app_claims.c)
@@ -14,6 +16,8 @@
 
 #include <ctype.h>
 #include <string.h>
+
+#define ENCODED_ROOMS 0x8000u // This flag encodes rooms.applies.
 
 static bool is_capital(char byte) {
     return byte >= 'A' && byte <= 'Z';
@@ -155,8 +159,17 @@ static void code_extension(struct coder *coder, struct app_settings *settings) {
     coder_require(coder, is_extended(settings) && has_safe_texts(settings));
 }
 
+static void code_rooms(struct coder *coder, struct room_limit *limit) {
+    limit->applies = true;
+    limit->count = (unsigned)code_natural(coder, limit->count, 1);
+    coder_require(coder, limit->count <= ROOM_LIMIT_MAX);
+    if (coder->status == 0) code_bytes(coder, limit->rooms, limit->count * sizeof *limit->rooms);
+}
+
 static void code_settings(struct coder *coder, struct app_settings *settings) {
-    settings->flags = (unsigned)code_natural(coder, settings->flags, 2);
+    unsigned flags = settings->flags | (settings->rooms.applies ? ENCODED_ROOMS : 0);
+    flags = (unsigned)code_natural(coder, flags, 2);
+    settings->flags = flags & ~ENCODED_ROOMS;
     code_bytes(coder, settings->account.bytes, sizeof settings->account.bytes);
     settings->group_count = (unsigned)code_natural(coder, settings->group_count, 1);
     coder_require(coder, settings->flags <= APP_FLAGS_ALL && settings->group_count <= APP_GROUPS_MAX);
@@ -164,6 +177,7 @@ static void code_settings(struct coder *coder, struct app_settings *settings) {
     code_bytes(coder, settings->groups, settings->group_count * sizeof *settings->groups);
     code_lines(coder, settings->redirects, sizeof settings->redirects);
     code_lines(coder, settings->after_logout, sizeof settings->after_logout);
+    if (flags & ENCODED_ROOMS) code_rooms(coder, &settings->rooms);
     if (coder->out != NULL ? is_extended(settings) : coder->left.len > 0) code_extension(coder, settings);
 }
 
@@ -200,4 +214,9 @@ bool app_encoding_replaces_claims(struct str bytes) {
 bool app_encoding_has_logout_url(struct str bytes) {
     struct app_settings settings;
     return app_settings_decode(bytes, &settings) == 0 && settings.backchannel_logout[0] != '\0';
+}
+
+bool app_encoding_limits_rooms(struct str bytes) {
+    struct app_settings settings;
+    return app_settings_decode(bytes, &settings) == 0 && settings.rooms.applies;
 }

@@ -5,6 +5,7 @@
 #include "base/uuid.h"
 #include "wire/app_claims.h"
 #include "wire/app_origin.h"
+#include "wire/room_limit.h"
 
 #define APP_NAME_MAX         64   // bytes
 #define APP_GROUPS_MAX       64   // groups that one application admits
@@ -48,6 +49,7 @@ struct app_settings {
 
     // The http or https URL that receives logout tokens (store/signin/logouts.h), or empty. It needs batch level 21.
     char backchannel_logout[APP_URL_MAX + 1];
+    struct room_limit rooms; // It needs batch level 27 if it applies.
 };
 
 // A name, which is also the client ID, has 1 to APP_NAME_MAX ASCII letters, digits, dots, hyphens and
@@ -73,3 +75,4 @@ bool app_encoding_has_flags(struct str bytes, unsigned flags);
 // Returns whether encoded settings choose the claim `groups` or `preferred_username`, which needs batch level 20.
 bool app_encoding_replaces_claims(struct str bytes);
 bool app_encoding_has_logout_url(struct str bytes);
+bool app_encoding_limits_rooms(struct str bytes);

@@ -514,7 +514,7 @@ static enum exits app_run(struct args *args) {
 #define APP_OPTIONS                                                                                          \
     "--redirect --after-logout --group --everyone --account --public --stream --directory --require-pkce "   \
     "--allow-http --second-factor --forward --app-passwords --allow-origin --display-name --url --scope "    \
-    "--unix --groups-from-rules --backchannel-logout"
+    "--unix --groups-from-rules --backchannel-logout --room"
 
 static const struct cli_row subcommands[] = {
     {"add", "NAME", 1, 1, "register an application or a protected site",

@@ -25,6 +25,7 @@ static const struct app_field {
     {CLI_OPTION_everyone, FIELD_FLAG, "everyone"},
     {CLI_OPTION_public_client, FIELD_FLAG, "public"},
     {CLI_OPTION_stream, FIELD_FLAG, "stream"},
+    {CLI_OPTION_app_room, FIELD_LIST, "rooms"},
     {CLI_OPTION_directory, FIELD_FLAG, "directory"},
     {CLI_OPTION_app_unix, FIELD_FLAG, "unix"},
     {CLI_OPTION_require_pkce, FIELD_FLAG, "require_pkce"},
@@ -76,8 +77,10 @@ static void put_field(struct json_writer *json, const struct args *args, const s
     const char *value = args_listed(args, field->option);
     if (value == NULL && !app_fields_is_unset(args, label_of(field))) return;
     if (field->type == FIELD_FLAG) json_put_bool(json, field->name, value != NULL);
-    if (field->type == FIELD_TEXT) json_put_text(json, field->name, value);
-    if (field->type != FIELD_LIST) return;
+    // An empty list would allow no room, and null allows all.
+    bool is_null = field->option == CLI_OPTION_app_room && value == NULL;
+    if (field->type == FIELD_TEXT || is_null) json_put_text(json, field->name, value);
+    if (field->type != FIELD_LIST || is_null) return;
     json_begin_array(json, field->name);
     for (size_t i = 0; i < args->listed_count; i++)
         if (args->listed[i].option == field->option) put_items(json, field->option, args->listed[i].value);
@@ -95,6 +98,8 @@ int app_fields_add_row(struct buf *out, const char *label, struct str value) {
 static int add_field(struct buf *out, const struct app_field *field, const struct value *app) {
     const struct value *value = value_member(app, field->name), *item;
     struct value_walk walk = value_walk(value);
+    if (field->option == CLI_OPTION_app_room && value != NULL && value_count(value) == 0)
+        return app_fields_add_row(out, label_of(field), STR("(none)"));
     int status =
         app_fields_add_row(out, label_of(field), value_is_true(value) ? STR("yes") : value_text(value));
     while (!status && (item = value_next(&walk)) != NULL)

@@ -102,9 +102,10 @@ static bool makes_room_quiet_or_temporary(const struct change *change) {
 static uint8_t level_of_fields(const struct change *change) {
     static_assert(USER_ATTRIBUTE_COUNT == 2, "a list with the new user attribute needs a new batch level");
     if (makes_room_quiet_or_temporary(change)) return BATCH_PROGRAM_ROOMS;
+    bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
+    if (has_app_settings && app_encoding_limits_rooms(change->value)) return BATCH_PROGRAM_ROOMS;
     uint8_t of_extension = change_extension_level(&change->extension);
     if (of_extension > 0) return of_extension;
-    bool has_app_settings = change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY;
     if (has_app_settings && app_encoding_has_logout_url(change->value)) return BATCH_LEAVERS;
     if (has_app_settings && app_encoding_replaces_claims(change->value)) return BATCH_HISTORY;
     if (has_app_settings && app_encoding_has_flags(change->value, APP_UNIX)) return BATCH_UNIX;

@@ -19,12 +19,24 @@ static void begin_change(const struct logged *logged, struct change *change) {
 
 // --- applications ------------------------------------------------------------------------------------------
 
-// Both sides have changed the settings. The cluster's settings stay, but must not reveal more groups (rule 6).
-static int resolve_settings(const struct app *had, const struct app *has, struct change *change,
-                            struct buf *value, struct err *err) {
+// Leaves out what the cluster cannot store, and returns whether there was anything.
+static bool omit_unsupported(const struct merge *merge, struct app_settings *settings) {
+    bool omits_url = merge_lacks(merge, BATCH_LEAVERS) && settings->backchannel_logout[0] != '\0';
+    if (omits_url) settings->backchannel_logout[0] = '\0';
+    if (!merge_lacks(merge, BATCH_PROGRAM_ROOMS) || !settings->rooms.applies) return omits_url;
+    settings->rooms = (struct room_limit){0};
+    settings->flags &= ~(unsigned)APP_STREAM;
+    return true;
+}
+
+// Both sides have changed the settings. The cluster's settings stay, but must not reveal more groups or rooms.
+static int resolve_settings(const struct merge *merge, const struct app *had, const struct app *has,
+                            struct change *change, struct buf *value, struct err *err) {
     struct app_settings settings = has->settings;
     settings.flags |= had->settings.flags & APP_GROUPS_FROM_RULES;
-    if (settings.flags == has->settings.flags) return MERGE_CONFLICT;
+    bool narrowed =
+        room_limit_intersect(&settings.rooms, &had->settings.rooms) && !omit_unsupported(merge, &settings);
+    if (settings.flags == has->settings.flags && !narrowed) return MERGE_CONFLICT;
     buf_truncate(value, 0);
     if (app_settings_encode(&settings, value) != 0) return out_of_memory(err);
     change->value = buf_str(value);
@@ -32,34 +44,26 @@ static int resolve_settings(const struct app *had, const struct app *has, struct
 }
 
 // Proposes the settings that the application has in the abandoned database. `has` is NULL if the cluster lacks it.
+// A setting that the cluster cannot store becomes a conflict.
 static int propose_settings(const struct merge *merge, const struct app *had, const struct app *has,
                             struct change *change, struct buf *value, struct err *err) {
+    struct app_settings settings = had->settings;
     struct buf theirs = {0};
-    int rc =
-        app_settings_encode(&had->settings, value) || (has && app_settings_encode(&has->settings, &theirs));
+    int advice = omit_unsupported(merge, &settings) ? MERGE_PARTLY : MERGE_PROPOSE;
+    int rc = app_settings_encode(&settings, value) || (has && app_settings_encode(&has->settings, &theirs));
     bool same = str_equal(buf_str(value), buf_str(&theirs));
     buf_free(&theirs);
     if (rc != 0) return out_of_memory(err);
-    if (same) return MERGE_NOTHING;
+    if (same) return advice == MERGE_PARTLY ? MERGE_CONFLICT : MERGE_NOTHING;
     change->kind = has ? CHANGE_APP_MODIFY : CHANGE_APP_ADD;
     change->value = buf_str(value);
-    if (!has) return str_copy(str_of(had->name), change->label, sizeof change->label) ? MERGE_PROPOSE : -1;
+    if (!has) return str_copy(str_of(had->name), change->label, sizeof change->label) ? advice : -1;
     change->expects = true;
     change->expected = has->version;
     // The version cannot decide this, because a new secret raises it too and does not conflict with new settings.
     return merge_has_event(&merge->ends, CHANGE_APP_MODIFY, &had->uuid)
-               ? resolve_settings(had, has, change, value, err)
-               : MERGE_PROPOSE;
-}
-
-// Like propose_settings, but a logout URL that the cluster cannot store becomes a conflict.
-static int propose_supported(const struct merge *merge, struct app *had, const struct app *has,
-                             struct change *change, struct buf *value, struct err *err) {
-    bool drops = merge_lacks(merge, BATCH_LEAVERS) && had->settings.backchannel_logout[0] != '\0';
-    if (drops) had->settings.backchannel_logout[0] = '\0';
-    int advice = propose_settings(merge, had, has, change, value, err);
-    if (drops && advice == MERGE_NOTHING) return MERGE_CONFLICT;
-    return drops && advice == MERGE_PROPOSE ? MERGE_PARTLY : advice;
+               ? resolve_settings(merge, had, has, change, value, err)
+               : advice;
 }
 
 int merge_advise_app(const struct merge *merge, const struct logged *logged, struct change *change,
@@ -77,10 +81,10 @@ int merge_advise_app(const struct merge *merge, const struct logged *logged, str
     if (!now) {
         if (had.created <= merge->shared || merge_has_ended(&merge->ends, &(struct logged){.uuid = had.uuid}))
             return had.version == logged->clock ? MERGE_CONFLICT : MERGE_NOTHING;
-        return logged->kind == CHANGE_APP_ADD ? propose_supported(merge, &had, NULL, change, value, err)
+        return logged->kind == CHANGE_APP_ADD ? propose_settings(merge, &had, NULL, change, value, err)
                                               : MERGE_NOTHING;
     }
-    if (logged->kind != CHANGE_APP_SECRET) return propose_supported(merge, &had, &has, change, value, err);
+    if (logged->kind != CHANGE_APP_SECRET) return propose_settings(merge, &had, &has, change, value, err);
     if (had.secret_version != logged->clock || memcmp(&had.secret, &has.secret, sizeof had.secret) == 0)
         return MERGE_NOTHING;
     return has.secret_version <= merge->shared ? MERGE_PROPOSE : MERGE_CONFLICT;

@@ -10,6 +10,8 @@
 //  5. An account's SSH key has the same ID whenever it is added. A removal on one side wins even if the other
 //     side added the key, or removed it and added it again.
 //  6. If both sides changed an application's settings, it has APP_GROUPS_FROM_RULES if either side has that flag.
+//     It keeps only the rooms that both sides allow.
+//  7. If the cluster cannot store a limit to rooms, the application loses APP_STREAM instead.
 #pragma once
 
 #include "cluster/merge/merge.h"

@@ -79,3 +79,8 @@ void app_write(struct json_writer *json, const struct app_server *server, const 
                const char *secret);
 // Writes the field "apps" with all applications. Returns -1 if the database cannot be read.
 int app_write_all(struct json_writer *json, const struct app_server *server, struct err *err);
+
+// Writes the field `rooms` if the limit applies, and returns the number of names in it. It leaves out deleted rooms,
+// and the rooms that `reader` cannot read unless that is NULL.
+unsigned app_put_rooms(struct json_writer *json, struct store *store, const struct room_limit *limit,
+                       const struct uuid *reader);

@@ -1,5 +1,6 @@
 // What the files that read a request about an application share: app_request.c for the request as a whole,
-// app_site.c for the fields about its site, app_secret.c for its secret, and app_rules.c for its claim rules.
+// app_site.c for the fields about its site, app_rooms.c for its rooms, app_secret.c for its secret, and
+// app_rules.c for its claim rules.
 //
 // Functions that return a bool return false after they have filled the refusal.
 #pragma once
@@ -37,6 +38,11 @@ bool app_check_site(const struct app_reading *reading);
 bool app_check_logout_url(const struct app_reading *reading);
 // Returns whether the protected site has the host name of the issuer, other than on loopback.
 bool app_site_is_on_own_host(const struct app_settings *settings, const char *issuer);
+
+// --- app_rooms.c -------------------------------------------------------------------------------------------
+
+bool app_read_rooms(const struct app_reading *reading, const struct value *list);
+bool app_check_rooms(const struct app_reading *reading, const struct value *body);
 
 // --- app_secret.c ------------------------------------------------------------------------------------------
 

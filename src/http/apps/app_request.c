@@ -196,6 +196,7 @@ static bool read_field(const struct app_reading *reading, const struct value *va
     if (strcmp(field, "after_logout_uris") == 0) return read_uris(reading, value, settings->after_logout);
     if (strcmp(field, "backchannel_logout_uri") == 0) return app_read_logout_url(reading, value);
     if (strcmp(field, "groups") == 0) return read_groups(reading, value);
+    if (strcmp(field, "rooms") == 0) return app_read_rooms(reading, value);
     if (strcmp(field, "account") == 0) return read_account(reading, value);
     if (strcmp(field, "forward") == 0) return app_read_forward(reading, value);
     if (strcmp(field, "allow_origin") == 0) return app_read_allowed_origins(reading, value);
@@ -276,7 +277,7 @@ static bool read_settings(struct app_reading reading, const struct value *body, 
     }
     if (reading.app->name[0] == '\0')
         return app_refuse(reading.refusal, PROBLEM_FIELD, "name", "a required field is missing");
-    return check_settings(&reading);
+    return check_settings(&reading) && app_check_rooms(&reading, body);
 }
 
 static bool read_request(const struct app_reading *reading, const struct app_request *request, bool adds) {
@@ -362,7 +363,9 @@ bool app_explain(const struct answer *answer, struct app_refusal *refusal) {
 void app_explain_version(const struct change *change, struct err *err) {
     struct err cause = *err;
     if (err->code != ERR_VERSION || change_family(change->kind) != FAMILY_APP) return;
-    if (app_encoding_has_logout_url(change->value))
+    if (app_encoding_limits_rooms(change->value))
+        (void)err_set(err, ERR_VERSION, "--room needs Herald 0.5.0 on every node; %s", cause.text);
+    else if (app_encoding_has_logout_url(change->value))
         (void)err_set(err, ERR_VERSION,
                       "--backchannel-logout needs a newer Herald than 0.3.0 on every node; %s", cause.text);
     else if (app_encoding_replaces_claims(change->value))

@@ -261,13 +261,24 @@ static void warn_of_settings(struct json_writer *json, const struct app_settings
             "GROUP, --everyone or --account LOGIN");
 }
 
+static void warn_of_rooms(struct json_writer *json, const struct room_limit *limit, unsigned existing) {
+    warn_if(json, !limit->applies,
+            "the application's tokens cover all rooms of their user, including direct messages; limit them "
+            "under \"Only in these rooms\" in the web UI, or with --room ROOM");
+    warn_if(json, limit->applies && existing == 0,
+            "the application cannot use any room, because its list of rooms is empty or they were deleted; "
+            "name a room in the web UI, or with --room ROOM");
+}
+
 static void warn_of_chosen_groups(struct json_writer *json, const struct app_settings *settings,
                                   unsigned rules) {
     warn_if(json, (rules & RULES_FOR_GROUPS) == 0,
             "the application gets no groups, because it has no rule for the claim groups; add a rule, or "
             "send all groups by turning off \"Groups only from rules\" in the web UI or with herald app "
             "modify NAME --unset groups-from-rules");
-    warn_if(json, (settings->flags & (APP_DIRECTORY | APP_UNIX | APP_STREAM)) != 0,
+    warn_if(json,
+            (settings->flags & (APP_DIRECTORY | APP_UNIX)) != 0 ||
+                (settings->flags & APP_STREAM && !settings->rooms.applies),
             "rules for the claim groups do not hide groups in LDAP or the messaging API; turn off that "
             "access if the application must not see them");
 }
@@ -317,6 +328,7 @@ static void put_app(struct json_writer *json, const struct app_server *server, c
         if (is_set || !app_flag_fields[i].only_if_set) json_put_bool(json, app_flag_fields[i].name, is_set);
     }
     put_site(json, settings);
+    unsigned rooms = app_put_rooms(json, server->store, &settings->rooms, NULL);
     if (settings->scopes != 0) put_scopes(json, settings->scopes);
     unsigned rules = put_rules(json, server->store, &settings->claims);
     json_put_time(json, "created_at", app->created_ms);
@@ -324,6 +336,7 @@ static void put_app(struct json_writer *json, const struct app_server *server, c
     json_begin_array(json, "warnings");
     warn_of_server(json, server, app);
     warn_of_settings(json, settings, admits_any, rules);
+    if (settings->flags & APP_STREAM) warn_of_rooms(json, &settings->rooms, rooms);
     if (settings->flags & APP_GROUPS_FROM_RULES) warn_of_chosen_groups(json, settings, rules);
     warn_of_overridden_rule(json, server->store, &settings->claims);
     if (is_detailed) warn_of_same_site(json, server->store, app);

@@ -152,8 +152,9 @@ static const struct step write_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, AVATAR, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .steps = avatar_read_steps, .limited = true,
-     .query = "v", .headers = "If-None-Match Range If-Range", .operation = "getAvatar", .tag = "identities",
-     .summary = "Get a user's avatar", .about = "Needs a signed-in client that may see the user's name.",
+     .room = ROOM_NOT_NEEDED, .query = "v", .headers = "If-None-Match Range If-Range",
+     .operation = "getAvatar", .tag = "identities", .summary = "Get a user's avatar",
+     .about = "Needs a signed-in client that may see the user's name.",
      .gives = "200 FileContents,206 FileContents,304,404,416"},
     {METHOD_PUT, AVATAR, WHO_OWNER, TAKES_BYTES, AVATAR_MAX, .prepare = put_image, .steps = write_steps,
      .operation = "setAvatar", .tag = "identities", .summary = "Set a user's avatar",

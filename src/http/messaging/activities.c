@@ -17,6 +17,7 @@
 
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/messaging/room_permit.h"
 #include "http/signin/credentials.h"
 #include "stream/publish.h"
 #include "wire/room.h"
@@ -150,7 +151,7 @@ bool activities_room(struct call *call, struct buf *text, struct str *to, struct
     if (has_to && has_with)
         return call_refuse(call, PROBLEM_PARAMETER,
                            "send either `to` for a room or `with` for a user, not both", "with");
-    if (!call_parameter(call, has_to ? "to" : "with", &has_to, &value)) return false;
+    if (has_to && !room_permit_read_to(call, &has_to, &value)) return false;
     buf_truncate(text, 0);
     if (buf_append_str(text, value) != 0)
         return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);

@@ -160,11 +160,16 @@ static bool polls_credentials(const struct follow *follow) {
     return principal_needs_polling(&follow->principal) || (follow->admin && follow->asker == ASKER_ACCOUNT);
 }
 
+// A change of an application must reach its streams within PRINCIPAL_POLL_MS, also on another node and at a late tick.
+static uint64_t poll_interval_ms(const struct follow *follow) {
+    return uuid_is_nil(&follow->principal.app) ? PRINCIPAL_POLL_MS : PRINCIPAL_POLL_MS - 1000;
+}
+
 // Polls the database for credentials that end without a notification. A database error does not end them.
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
     if (expiry_has_passed(follow->principal.expires_ms, clock_wall_ms())) return true;
-    if (!polls_credentials(follow) || now - follow->looked_ms < PRINCIPAL_POLL_MS) return false;
+    if (!polls_credentials(follow) || now - follow->looked_ms < poll_interval_ms(follow)) return false;
     follow->looked_ms = now;
     int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
     if (valid == 1) extension_note_stream(follow->conn, &follow->principal, &follow->extends_ms);
@@ -207,9 +212,11 @@ static void check(struct follow *follow, uint64_t now) {
     struct desk *desk = conn->worker->server->on.desk;
     if (is_revoked(follow, now)) {
         schedule(follow, now);
-        dismiss(conn, follow->principal.method == PRINCIPAL_SESSION
-                          ? "your session has ended; sign in again"
-                          : "your credentials have expired or were revoked; reconnect with new ones");
+        dismiss(
+            conn,
+            follow->principal.method == PRINCIPAL_SESSION
+                ? "your session has ended; sign in again"
+                : "your credentials have expired, or were revoked or changed; reconnect with current ones");
         return;
     }
     if (active_users_has_new_day(uses_table(desk), &follow->active_day))

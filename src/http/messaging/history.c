@@ -145,7 +145,7 @@ static bool prepare_deletion(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
-     .query = "to with before after limit q pinned by mentions thread fold replies",
+     .room = ROOM_IN_QUERY, .query = "to with before after limit q pinned by mentions thread fold replies",
      .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "

@@ -100,6 +100,8 @@ static void respond(const struct publication *publication) {
         [PUBLISH_MISADDRESSED] = {PROBLEM_FIELD, "to", NULL},
         [PUBLISH_FORBIDDEN] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
         [PUBLISH_NO_DIRECT] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
+        [PUBLISH_OTHER_ROOM] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
+        [PUBLISH_LIMITED_FILES] = {PROBLEM_FORBIDDEN, "files", NULL},
         [PUBLISH_KEY_REUSED] = {PROBLEM_KEY_REUSED, "Idempotency-Key", NULL},
         [PUBLISH_TOO_MANY_ROOMS] = {PROBLEM_FULL, "with", NULL},
         [PUBLISH_TOO_LARGE] = {PROBLEM_TOO_LARGE, NULL, NULL},
@@ -205,6 +207,7 @@ static void submit(struct publication *publication, struct message *request) {
                             .token_label = call->label,
                             .no_direct =
                                 publication->on_behalf || (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0,
+                            .rooms = call->rooms.applies ? &call->rooms : NULL,
                             .paid_us = &call->conn->paid_us};
     struct str activity = {0};
     uint64_t wait_ms = 0;

@@ -250,14 +250,14 @@ static bool prepare_marker(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .query = "to with replies", .headers = "Prefer", .operation = "listConversations", .tag = "activities",
-     .summary = "List rooms with unread counts",
+     .room = ROOM_IN_QUERY, .query = "to with replies", .headers = "Prefer", .operation = "listConversations",
+     .tag = "activities", .summary = "List rooms with unread counts",
      .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
               "room.",
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_marker,
-     .steps = authenticated_write_steps, .limited = true, .query = "to with replies", .operation = "markRead",
-     .tag = "activities", .summary = "Mark a room as read",
+     .steps = authenticated_write_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
+     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "
               "second, so the response can take that long.",

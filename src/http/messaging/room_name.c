@@ -4,29 +4,25 @@
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/messaging/room_permit.h"
 #include "http/signin/credentials.h"
 #include "stream/publish.h"
 #include "stream/rooms/room_lookup.h"
 
-static bool read_parameter(struct call *call, const char *parameter, struct room_name *name, bool *found) {
-    struct str value;
-    if (!call_parameter(call, parameter, found, &value)) return false;
-    if (*found && !str_copy(value, name->text, sizeof name->text)) name->text[0] = '\0';
-    return true;
-}
-
 bool room_name_read(struct call *call, struct room_name *name) {
+    struct str room, user;
     bool to;
     *name = (struct room_name){
         .reader = call->account.uuid,
         .scope = call->principal.limits & PRINCIPAL_NO_DIRECT ? ROOMS_NOT_DIRECT : ROOMS_ALL,
         .sees_directory = permit_readers(&call->worker->settings, call->asker, call_is_admins(call)),
     };
-    if (!read_parameter(call, "to", name, &to) || !read_parameter(call, "with", name, &name->direct))
+    if (!room_permit_read_to(call, &to, &room) || !call_parameter(call, "with", &name->direct, &user))
         return false;
     name->given = to || name->direct;
     if (to && name->direct)
         return call_refuse(call, PROBLEM_PARAMETER, "send either to or with, but not both", "with");
+    if (name->given && !str_copy(to ? room : user, name->text, sizeof name->text)) name->text[0] = '\0';
     if (!name->direct || name->scope == ROOMS_ALL) return true;
     room_name_refuse_credentials(call);
     return false;

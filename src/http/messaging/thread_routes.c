@@ -103,15 +103,15 @@ static const struct step update_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/threads", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .query = "to with thread before", .operation = "listThreads", .tag = "activities",
+     .room = ROOM_IN_QUERY, .query = "to with thread before", .operation = "listThreads", .tag = "activities",
      .summary = "List followed threads",
      .about = "Returns up to 100 followed threads that have a readable reply, the most recently active "
               "first. With a room and `thread`, it returns only that thread, followed or not. It needs the "
               "feature `following`.",
      .gives = "200 Threads,404"},
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
-     .steps = update_steps, .limited = true, .query = "to with thread", .operation = "updateThread",
-     .tag = "activities", .summary = "Follow a thread or mark it as read",
+     .steps = update_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",
+     .operation = "updateThread", .tag = "activities", .summary = "Follow a thread or mark it as read",
      .about = "Needs a room, `thread` and the feature `following`. A marker can take a second, never moves "
               "back, and is ignored unless the user follows the thread.",
      .body = "ThreadUpdate", .gives = "204,404,409"},

@@ -17,7 +17,8 @@ static const struct route routes[] = {
      .about = "Creates a room with the user as its moderator. The setting `herald.rooms` decides who may.",
      .body = "NewRoom", .gives = "201 Room,404,409"},
     {METHOD_GET, ROOM, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_get, .limited = true,
-     .query = "creator", .operation = "getRoom", .tag = "rooms", .summary = "Get a user room",
+     .room = ROOM_IN_PATH, .query = "creator", .operation = "getRoom", .tag = "rooms",
+     .summary = "Get a user room",
      .about = "Returns a room. Only its members and admins can see a private room.", .gives = "200 Room,404"},
     {METHOD_PATCH, ROOM, WHO_KNOWN, TAKES_PATCH, JSON_MAX, .prepare = user_rooms_modify, WRITE,
      .limited = true, .operation = "modifyRoom", .summary = "Update a user room",
@@ -30,7 +31,7 @@ static const struct route routes[] = {
          "room, unless an admin has moderated there. The name stays reserved, unless the room was temporary.",
      .gives = "204,404"},
     {METHOD_GET, ROOM "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_members,
-     .limited = true, .query = "limit after flagged online status begins users details",
+     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online status begins users details",
      .operation = "listRoomMembers", .tag = "rooms", .summary = "List the members of a user room",
      .about =
          "Returns a page of members in the order in which they joined. Only members and admins can read the "

@@ -102,7 +102,8 @@ static struct principal principal_of_token(const struct presented_token *token) 
 enum step_result token_check(struct call *call, struct presented_token *token, bool *valid) {
     struct principal principal = principal_of_token(token);
     struct err err;
-    int rc = credentials_check(call->worker, &principal, &token->account, &err);
+    int rc = principal_verify(&principal, worker_store(call->worker), NULL, clock_wall_ms(), &token->account,
+                              &token->rooms, &err);
     *valid = rc == 1;
     if (rc < 0) return step_fail(call, &err);
     if (*valid) return STEP_DONE;
@@ -134,6 +135,8 @@ enum step_result step_access_token(struct call *call) {
     call->account = token.account;
     call->principal = principal_of_token(&token);
     call->principal.as_of = call->worker->held_clock;
+    call->principal.rooms_fingerprint = room_limit_fingerprint(&token.rooms);
+    call->rooms = token.rooms;
     uses_note_principal(call->worker->server->on.desk, &call->principal);
     if (call_is_expected_account(call)) return STEP_DONE;
     return step_refuse(call, PROBLEM_FORBIDDEN,

@@ -12,8 +12,9 @@ enum token_kind { TOKEN_ACCESS, TOKEN_REFRESH };
 // A token that a client has presented.
 struct presented_token {
     struct oauth_token contents;
-    struct uuid key;        // the key that encrypted it
-    struct account account; // its user, once the token has been checked
+    struct uuid key;         // the key that encrypted it
+    struct account account;  // its user, once the token has been checked
+    struct room_limit rooms; // likewise, the limit of its application
 };
 
 // Returns whether `text` starts like a token of this kind. Admin tokens start differently.

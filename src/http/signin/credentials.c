@@ -11,6 +11,7 @@
 #include "http/call_read.h"
 #include "http/factors/credential_routes.h"
 #include "http/handlers.h"
+#include "http/messaging/room_permit.h"
 #include "http/oauth/access_tokens.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/server_private.h"
@@ -486,6 +487,7 @@ bool permit_call(struct call *call) {
             call, PROBLEM_FORBIDDEN,
             "these credentials are limited to messaging and lookups; sign in with the account's password",
             "Authorization");
+    if (!room_permit_call(call)) return false;
     if (!may(call)) return call_refuse(call, problem, cure(call), "Authorization");
     if (!permit_token(call) || !permit_cookie(call)) return false;
     if (call_is_admins(call)) return true;

@@ -11,3 +11,6 @@ int room_lookup(struct store *store, const struct uuid *account, struct str to, 
 // users could otherwise find out which accounts exist.
 int room_is_reachable(struct store *store, const struct uuid *account, const struct room_view *view,
                       bool private_directory, struct err *err);
+// Finds the room of a stored message without checking any permission. It returns 0 for a direct message.
+int room_of_message(struct store *store, struct str origin, uint64_t number, struct uuid *room,
+                    struct err *err);

@@ -181,6 +181,10 @@ static bool is_anonymous(const struct sender *sender) {
     return uuid_is_nil(&sender->account) || str_equal_text(sender->user, LOGIN_ANONYMOUS);
 }
 
+static bool is_beyond_limit(const struct sender *sender, const struct room_ref *room) {
+    return sender->rooms != NULL && (room->direct || !room_limit_covers(sender->rooms, &room->uuid));
+}
+
 int room_find_seat(struct shard *shard, const struct sender *sender, struct str group,
                    const struct seat **seat) {
     struct seats *seats = &shard->rooms.seats;
@@ -295,6 +299,8 @@ static enum publish_progress post_stored(struct shard *shard, const struct sende
 static enum publish_progress post(struct shard *shard, const struct sender *sender,
                                   const struct message *request, struct change *change) {
     struct target target = check_target(shard, sender, request, change);
+    if (target.outcome != OUTCOME_FAILED && is_beyond_limit(sender, &change->message.room))
+        return publish_finish(sender, request, PUBLISH_OTHER_ROOM);
     bool allowed = target.outcome == OUTCOME_DONE || target.outcome == OUTCOME_LIVE_ONLY;
     // A retry gets the first result even if the sender has lost permission since, so only the log can refuse it.
     bool may_be_retry = request->key.len > 0 && target.exists && target.outcome != OUTCOME_FAILED;
@@ -332,29 +338,25 @@ static enum publish_progress edit(struct shard *shard, const struct sender *send
     return submit(shard, sender, request, change, false);
 }
 
-static bool note_room(const struct stored_message *message, void *room) {
-    *(struct uuid *)room = message->group;
-    return true;
-}
-
-// Returns whether credentials that exclude direct messages and private rooms cover the named message. A message that
-// this node does not have yet could be such a message.
-static bool covers_message(struct shard *shard, const struct message_run *name) {
+// Returns whether the credentials cover the named message. A message that this node does not have yet could be in any room.
+static bool covers_message(struct shard *shard, const struct sender *sender, const struct message_run *name) {
     struct seats *seats = &shard->rooms.seats;
-    struct uuid room = {0};
+    struct room_ref room = {0};
     struct user_room user_room = {0};
+    if (!sender->no_direct && sender->rooms == NULL) return true;
     if (seats_hold(seats) != 0) return false;
-    bool known = store_message(seats->store, name->id, name->last, note_room, &room, NULL) == 1 &&
-                 store_user_room(seats->store, &room, &user_room, NULL) >= 0;
+    bool known = room_of_message(seats->store, name->id, name->last, &room.uuid, NULL) == 1 &&
+                 store_user_room(seats->store, &room.uuid, &user_room, NULL) >= 0;
     seats_release(seats);
-    return known && !uuid_is_nil(&room) && user_room.private_since == 0;
+    return known && !is_beyond_limit(sender, &room) && (!sender->no_direct || user_room.private_since == 0);
 }
 
 static enum publish_progress change_message(struct shard *shard, const struct sender *sender,
                                             const struct message *request, struct change *change) {
     if (!message_change_set_name(change, request->name.id, request->name.last) ||
-        (sender->no_direct && !covers_message(shard, &request->name)))
-        return publish_finish(sender, request, PUBLISH_NO_MESSAGE);
+        !covers_message(shard, sender, &request->name))
+        return publish_finish(sender, request,
+                              sender->rooms != NULL ? PUBLISH_OTHER_ROOM : PUBLISH_NO_MESSAGE);
     if (change->kind == CHANGE_EDIT) return edit(shard, sender, request, change);
     change->machine = sender->local;
     if (sender->admin && uuid_is_nil(&sender->token)) {
@@ -376,6 +378,8 @@ static enum publish_progress mark_read(struct shard *shard, const struct sender 
                             shard->settings.private_directory, &view, NULL);
     seats_release(seats);
     if (found == 1 && sender->no_direct && view.is_private) found = 0;
+    if (found == 0 ? sender->rooms != NULL : found == 1 && is_beyond_limit(sender, &view.ref))
+        return publish_finish(sender, request, PUBLISH_OTHER_ROOM);
     if (found != 1)
         return publish_finish(sender, request,
                               found < 0 ? PUBLISH_UNAVAILABLE
@@ -407,6 +411,8 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
                               : direct      ? PUBLISH_NO_USER
                                             : PUBLISH_NO_GROUP);
     if (direct && sender->no_direct) return publish_finish(sender, request, PUBLISH_NO_DIRECT);
+    if (request->file_count > 0 && sender->rooms != NULL)
+        return publish_finish(sender, request, PUBLISH_LIMITED_FILES);
     if (request->has_files) return publish_finish(sender, request, PUBLISH_BAD_FILES);
     if (request->has_thread) return publish_finish(sender, request, PUBLISH_BAD_THREAD);
     if (request->in_room && request->thread == 0) return publish_finish(sender, request, PUBLISH_BAD_IN_ROOM);

@@ -8,7 +8,7 @@ import { gate, link, serverOptions } from "./signin.js";
 import { languageMenu } from "../language_menu.js";
 import { t, withNodes } from "../language.js";
 
-/** @typedef {{step: string, app?: string, login?: string, login_hint?: string, scopes?: string[], location?: string}} Step */
+/** @typedef {{step: string, app?: string, login?: string, login_hint?: string, scopes?: string[], rooms?: string[], location?: string}} Step */
 /** @typedef {Step & {display_name?: string, destination?: string, protected_site?: boolean, unsent_form?: boolean}} Pending */
 /** @typedef {[label: string, action: () => Promise<void>]} Choice */
 
@@ -17,7 +17,7 @@ const SCOPES = {
   profile: t("See your name and username"),
   email: t("See your verified e-mail address"),
   groups: t("See your groups"),
-  stream: t("Read and send messages as you"),
+  stream: t("Read and send messages as you, including your direct messages"),
   offline_access: t("Keep its access after you sign out"),
 };
 
@@ -64,6 +64,14 @@ function openApplication(pending) {
 // Only a protected site gets the fragment, because another application could read it as a part of Herald's response.
 /** @param {Pending} pending */
 const returnsToSite = ({ destination }) => destination?.endsWith("/.herald/callback");
+
+/** @param {string} scope @param {Pending} pending */
+function permission(scope, { rooms }) {
+  if (scope !== "stream" || !rooms) return [SCOPES[scope]];
+  if (rooms.length === 0) return [t("Read and send messages as you, only in rooms that an admin has chosen")];
+  const names = rooms.flatMap((room) => [", ", name(room === "@general" ? t("General") : room.replace(/^@/, "#"))]).slice(1);
+  return withNodes(t("Read and send messages as you, only in {rooms}"), { rooms: make("span", {}, ...names) });
+}
 
 const RECOVER_FORM = t("After you continue, your browser's Back button may restore what you typed.");
 
@@ -170,7 +178,9 @@ async function proceed(about, choice, signedIn = false) {
             RECOVER_FORM,
           ),
         );
-      const rights = (pending.scopes || []).filter((scope) => scope in SCOPES).map((scope) => make("li", {}, SCOPES[scope]));
+      const rights = (pending.scopes || [])
+        .filter((scope) => scope in SCOPES)
+        .map((scope) => make("li", {}, ...permission(scope, pending)));
       return ask(
         form(
           [],

@@ -149,6 +149,7 @@ interface App {
   everyone: boolean;
   public: boolean;
   stream: boolean;
+  rooms?: string[];
   directory: boolean;
   require_pkce: boolean;
   groups_from_rules?: true;
@@ -206,6 +207,8 @@ interface FormControls {
   show: (field: string) => void;
   // Fields that the server interprets together, so that an edit of one sends all of them.
   linked?: string[];
+  // The lists for which an empty array differs from no value.
+  nullable?: string[];
 }
 
 // The value and the label of an option in a drop-down list.

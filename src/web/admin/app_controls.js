@@ -34,6 +34,38 @@ export function flag(field, label, hint) {
   return { whole, read: () => input.checked, show: (on) => (input.checked = !!on) };
 }
 
+// The checkbox tells an empty list, which allows no room, from null, which allows all.
+/** @returns {AppControl} */
+export function roomLimit() {
+  const input = make("textarea", { name: "rooms", rows: 2, ...LITERAL }),
+    list = make(
+      "label",
+      "uris",
+      "Rooms",
+      input,
+      make("small", {}, "One on each line: a group, @general, or a user room as @name."),
+    ),
+    update = () => (list.hidden = !limited.input.checked),
+    limited = checkbox("Only in these rooms", "Otherwise messaging covers all of the user’s rooms, including direct messages.", {
+      name: "limited",
+    });
+  return {
+    whole: make("div", { onchange: update }, limited.whole, list),
+    read: () =>
+      limited.input.checked
+        ? input.value
+            .split("\n")
+            .map((line) => line.trim())
+            .filter(Boolean)
+        : null,
+    show: (rooms) => {
+      limited.input.checked = !!rooms;
+      input.value = rooms?.join("\n") ?? "";
+      update();
+    },
+  };
+}
+
 /** @returns {AppControl} */
 export function defaultScopes() {
   const ticks = Object.entries(SCOPES).map(([value, hint]) => checkbox(value, hint, { name: "scopes", value }));

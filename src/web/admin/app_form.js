@@ -1,6 +1,6 @@
 // The form that adds or edits an application.
 import { claimsEditor } from "./app_claims.js";
-import { admission, defaultScopes, flag, textField, uriList } from "./app_controls.js";
+import { admission, defaultScopes, flag, roomLimit, textField, uriList } from "./app_controls.js";
 import { form, make } from "../dom.js";
 import { Refused } from "../herald.js";
 import { checkbox } from "../panel.js";
@@ -55,6 +55,7 @@ export const FIELD_NAMES = {
   claims: "list of claim rules",
   groups_from_rules: `option “${GROUPS_FROM_RULES}”`,
   account: "account",
+  rooms: "list of rooms",
   everyone: "choice of who can sign in",
   groups: "list of groups",
   ...Object.fromEntries(FLAGS.map(([field, label]) => [field, `option “${label}”`])),
@@ -119,6 +120,7 @@ function check(fields, requires, ofClaims) {
       !("account" in fields) &&
       "Choose at least one group, or “Everyone with an account”.",
     url: fields.url && uriMistake(fields.url, true, SITE),
+    rooms: "name" in fields && fields.rooms?.length === 0 && "Enter at least one room.",
     ...ofClaims,
     after_logout_uris: uris(fields.after_logout_uris),
     second_factor:
@@ -173,6 +175,7 @@ const makeControls = (claims) => ({
     ),
     FOR_USERS,
   ],
+  rooms: [roomLimit(), []],
   scopes: [defaultScopes(), OPENID],
   claims: [claims, [...OPENID, "forward"]],
   groups_from_rules: [
@@ -221,7 +224,7 @@ export function appForm(about, groups, app, send, ...more) {
   const element = (/** @type {string} */ field) => controls[field][0].whole,
     // The flag that makes an application's type is not one of its settings.
     hasValue = (/** @type {string} */ field) => isSet(saved[field]) && !(field === type && ["directory", "unix"].includes(type)),
-    flags = FLAGS.map(([field]) => field);
+    flags = FLAGS.map(([field]) => field).filter((field) => field !== "stream");
   /** @param {string} title @param {string[]} fields @param {HTMLElement[]} content */
   const folded = (title, fields, content = fields.map(element)) => ({
     fields,
@@ -240,16 +243,18 @@ export function appForm(about, groups, app, send, ...more) {
   const showFields = () => {
     for (const [field, [{ whole }, offered]] of Object.entries(controls))
       whole.hidden = !offered.includes(type) && !hasValue(field);
+    const isNewBot = type === "bot" && !app;
+    element("stream").hidden ||= isNewBot;
+    element("rooms").hidden = !isNewBot && (element("stream").hidden || !controls.stream[0].read());
     for (const field of ["redirect_uris", "forward", "account"])
       element(field)
         .querySelector("[name]")
         ?.toggleAttribute("required", isRequired(field, type, app));
     admitted.whole.hidden = type === "bot" && !app?.everyone && !app?.groups.length;
-    for (const { fields, whole } of sections)
-      whole.hidden = fields.every((field) => element(field).hidden) || (type === "bot" && !app);
+    for (const { fields, whole } of sections) whole.hidden = fields.every((field) => element(field).hidden) || isNewBot;
   };
-  showFields();
   for (const [field, [control]] of Object.entries(controls)) control.show(saved[field]);
+  showFields();
 
   const nameField = { name: "name", label: "Name", hint: "Also the client ID. Use A–Z, a–z, 0–9, “.”, “-” and “_”." };
   /** @returns {Record<string, any>} */
@@ -269,6 +274,7 @@ export function appForm(about, groups, app, send, ...more) {
       ...["redirect_uris", "backchannel_logout_uri", "forward", "account"].map(element),
       admitted.whole,
       ...["display_name", "url"].map(element),
+      make("div", { onchange: showFields }, element("stream"), element("rooms")),
       ...sections.map((section) => section.whole),
     ],
     app ? "Save" : "Add application",

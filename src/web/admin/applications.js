@@ -28,6 +28,7 @@ async function application({ herald, about }, id, on) {
   const edits = new Edits(entry, {
     names: FIELD_NAMES,
     linked: ["everyone", "groups"],
+    nullable: ["rooms"],
     read: settings.read,
     show: (field) => settings.show(field, entry.now[field]),
   });

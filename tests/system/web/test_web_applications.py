@@ -7,6 +7,7 @@ from herald_harness import Http, control, new_name
 from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, signed_in, tick, with_admin
 from herald_harness.browser import Driver
 from herald_harness.linux_host import NEW_SECRET, disconnect_command
+from herald_harness.openid import Provider
 from herald_harness.server import reserve_port
 
 SAVE = "aside form > .row > .main"
@@ -476,3 +477,49 @@ def test_a_logout_url_is_checked_saved_and_removed(window, server):
     window.click(SAVE)
     window.reads("Saved.")
     assert field not in ask(server, "GET", f"/v1/apps/{name}")
+
+
+@pytest.mark.long
+def test_the_form_limits_an_application_to_rooms_and_tells_no_room_from_all_rooms(window, server):
+    name, robot = new_name("bot"), ask(server, "POST", "/v1/identities", {"login": new_name()})["login"]
+    group = ask(server, "POST", "/v1/groups", {"name": new_name("green house")})
+
+    def rooms():
+        return ask(server, "GET", f"/v1/apps/{name}").get("rooms")
+
+    begin_adding(window, name)
+    tick(window, "Bot")
+    window.type("dialog [name=account]", robot)
+    window.reads("including direct messages")
+    tick(window, "Only in these rooms")
+    submit(window)
+    window.reads("Enter at least one room.")
+    window.keys("absent")
+    submit(window)
+    window.reads("There is no such room")
+    window.keys("Control+a", group["name"], "Enter", "@general")
+    check_screen(window, "app-rooms")
+    submit(window)
+    take_secret(window)
+    assert rooms() == [group["name"], "@general"]
+
+    window.click("aside [name=rooms]")
+    window.keys("Control+a", "Backspace")
+    for expected, warning in ([], "cannot use any room"), (None, "cover all rooms"), ([], "cannot use any room"):
+        window.click(SAVE)
+        window.reads(warning)
+        assert rooms() == expected
+        tick(window, "Only in these rooms")
+
+
+def test_the_consent_page_names_the_rooms_or_includes_direct_messages(window, server):
+    site, group = Provider(server), ask(server, "POST", "/v1/groups", {"name": new_name("others")})["name"]
+    try:
+        for rooms, text in ((None, "as you, including your direct messages"), (["@general", group], "as you, only in General"),
+                            ([group], "as you, only in rooms that an admin has chosen")):
+            response = site.authorize(site.add_app(stream=True, rooms=rooms), scope="openid stream", prompt="consent")
+            window.ask("POST", "/url", {"url": response.header("location")})
+            window.reads(text)
+            assert group not in window.text()
+    finally:
+        window.ask("POST", "/url", {"url": site.issuer})

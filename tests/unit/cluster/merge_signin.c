@@ -132,6 +132,51 @@ static void an_older_cluster_gets_an_application_without_its_logout_url(void **s
     }
 }
 
+static struct change limited_to(enum change_kind kind, unsigned number, unsigned room, unsigned other_room) {
+    struct change change = change_app(kind, number, 0, 0);
+    struct app_settings settings = {.flags = APP_STREAM,
+                                    .rooms = {true, 2, {id_of(room), id_of(other_room)}}};
+    struct buf encoded = {0};
+    assert_int_equal(app_settings_encode(&settings, &encoded), 0);
+    change.value = borrowed(encoded.data, encoded.len);
+    buf_free(&encoded);
+    return change;
+}
+
+static bool reaches_room(struct store *store, unsigned app, unsigned room) {
+    struct uuid id = id_of(room);
+    assert_int_equal(has_app(store, app), 1);
+    return (found_app.settings.flags & APP_STREAM) != 0 && room_limit_covers(&found_app.settings.rooms, &id);
+}
+
+static void an_application_keeps_only_the_rooms_that_both_sides_allow(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, limited_to(CHANGE_APP_MODIFY, WIKI, 1, 2));
+    apply(split->cluster, change_app(CHANGE_APP_MODIFY, WIKI, APP_STREAM | APP_EVERYONE, 0));
+    assert_int_equal(merge(split), 1);
+    for (unsigned room = 1; room <= 4; room++)
+        assert_int_equal(reaches_room(split->cluster, WIKI, room), room <= 2);
+    for (unsigned first = 2; first <= 3; first++) {
+        apply(split->cluster, limited_to(CHANGE_APP_MODIFY, WIKI, first, 4));
+        assert_int_equal(merge(split), 1);
+        for (unsigned room = 1; room <= 4; room++)
+            assert_int_equal(reaches_room(split->cluster, WIKI, room), room == 2 && first == 2);
+    }
+}
+
+static void an_older_cluster_gets_a_limited_application_without_messaging(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, limited_to(CHANGE_APP_ADD, CHAT, 1, 2));
+    apply(split->abandoned, limited_to(CHANGE_APP_MODIFY, WIKI, 1, 2));
+    apply(split->cluster, change_app(CHANGE_APP_MODIFY, WIKI, APP_STREAM | APP_EVERYONE, 0));
+    split->merge.level = BATCH_PROGRAM_ROOMS - 1;
+    for (unsigned pass = 0; pass < 2; pass++) assert_int_equal(merge(split), 2);
+    for (unsigned app = WIKI; app <= CHAT; app++) {
+        assert_false(reaches_room(split->cluster, app, 1));
+        assert_false(found_app.settings.rooms.applies);
+    }
+}
+
 static void a_merged_claim_rule_stays_limited_to_a_group_that_the_cluster_lacks(void **state) {
     struct split *split = *state;
     struct uuid group = id_of(NEW);
@@ -461,6 +506,8 @@ int main(void) {
         TEST(a_merged_own_password_repeats_its_removal_of_ssh_keys),
         TEST(a_new_password_in_the_cluster_keeps_a_new_ssh_key_out),
         TEST(an_older_cluster_gets_an_application_without_its_logout_url),
+        TEST(an_application_keeps_only_the_rooms_that_both_sides_allow),
+        TEST(an_older_cluster_gets_a_limited_application_without_messaging),
         TEST(a_token_keeps_its_users),
         TEST(a_token_keeps_its_scopes),
         TEST(a_revocation_counts_as_the_first_change_that_the_cluster_lacks),
