@@ -49,6 +49,8 @@ const struct cli_row *subcommand_counterpart(enum cli_command command, const str
 
 bool subcommand_synonym(enum cli_command command, const struct cli_row *subcommand,
                         char name[SUBCOMMAND_NAME_SIZE]) {
+    // `room add` adds a member, so `room remove` must not delete the room.
+    if (command == CLI_room && subcommand_is(subcommand, "delete")) return false;
     return swap_verb(subcommand, name) && subcommand_counterpart(command, subcommand) == NULL;
 }
 
