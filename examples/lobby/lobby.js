@@ -7,6 +7,8 @@ const herald = new Herald(document.body.dataset.herald);
 // The topic distinguishes games from the temporary rooms of other programs.
 const TOPIC = "Game lobby";
 let ownUuid = "";
+// The games that this page has left. The player can still be online there, for example through an open chat.
+const leftGames = new Set();
 
 /** @param {string} id */
 const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -38,12 +40,12 @@ function show(screen) {
 // Only a member can be a moderator, so players stay in the rooms that they have created until they delete them.
 const ownGames = async () => (await herald.rooms()).filter((room) => room.temporary && room.moderator && room.topic === TOPIC);
 
-// Deletes this player's games in which nobody else is online, which frees their names and the player's quota of rooms.
+// Deletes this player's games in which nobody is online, which frees their names and the player's quota of rooms.
 async function deleteFinishedGames() {
   for (const { group: room } of await ownGames()) {
     try {
       const online = await herald.roomMembers(room, { online: "here" });
-      if (online.every(({ uuid }) => uuid === ownUuid)) await herald.deleteRoom(room);
+      if (online.every(({ uuid }) => uuid === ownUuid && leftGames.has(room))) await herald.deleteRoom(room);
     } catch (why) {
       // An admin has moderated the room, or another tab has deleted it.
       if (!(why instanceof Refused && [403, 404].includes(why.status))) throw why;
@@ -53,7 +55,9 @@ async function deleteFinishedGames() {
 
 /** @param {string} room */
 async function leaveGame(room) {
-  if (!(await ownGames()).some(({ group }) => group === room)) await herald.leaveRoom(room);
+  leftGames.add(room);
+  if ((await ownGames()).some(({ group }) => group === room)) await herald.publish({ type: "Leave" }, { to: room });
+  else await herald.leaveRoom(room).catch((why) => why.status === 404 || Promise.reject(why));
   await deleteFinishedGames();
 }
 
@@ -74,13 +78,14 @@ async function showLobby() {
 /** @param {import("../herald.js").UserRoom} room */
 async function showRoom({ uuid: to, name }) {
   const checkbox = /** @type {HTMLInputElement} */ (element("ready"));
-  /** @type {Map<string | undefined, boolean>} Whether each author is ready. */
+  /** @type {Map<string | undefined, boolean>} Whether each author who has not left is ready. */
   const ready = new Map();
   /** @type {Record<string, any>[]} */
-  let players = [];
+  let members = [];
   let loads = 0;
 
   function draw() {
+    const players = members.filter(({ uuid }) => ready.has(uuid));
     const rows = players.map(({ uuid, login }) => create("li", `${login}: ${ready.get(uuid) ? "ready" : "not ready"}`));
     element("players").replaceChildren(...rows);
     element("start").textContent = players.length > 1 && players.every(({ uuid }) => ready.get(uuid)) ? "Everyone is ready." : "";
@@ -90,7 +95,7 @@ async function showRoom({ uuid: to, name }) {
     const load = ++loads;
     const online = await herald.roomMembers(to, { online: "here" });
     if (load !== loads) return; // A newer request has overtaken this one.
-    players = online;
+    members = online;
     draw();
   }
   const publishState = () => herald.publish({ type: "Ready", ready: checkbox.checked }, { to });
@@ -102,6 +107,7 @@ async function showRoom({ uuid: to, name }) {
       to,
       room({ author, activity }) {
         if (activity.type === "Ready") ready.set(author, activity.ready === true);
+        if (activity.type === "Leave") ready.delete(author);
         draw();
       },
       connected: loadPlayers,

@@ -1,11 +1,14 @@
 """Two players use examples/lobby in Chromium, on another origin than Herald."""
 
+from urllib.request import Request, urlopen
+
 import pytest
 from herald import Herald
 from herald_harness import Server, admin, new_secret
 from herald_harness.browser import Driver
 from herald_harness.command import url
 from herald_harness.example_site import ExampleSite
+from herald_harness.http import basic
 
 
 def enter(driver, address, login, password, button):
@@ -14,6 +17,14 @@ def enter(driver, address, login, password, button):
     window.type("[name=password]", password)
     window.press(button)
     return window
+
+
+def open_stream(server, password, query):
+    """Keeps Ann online, as another tab would."""
+    stream = urlopen(Request(f"{url(server)}/v1/activities?{query}",
+                             headers={"Authorization": basic(("ann", password)), "Accept": "text/event-stream"}), timeout=30)
+    stream.readline()
+    return stream
 
 
 def shows_players(window, *rows):
@@ -54,8 +65,9 @@ def test_two_players_meet_in_a_room_and_get_ready(start, tmp_path):
         shows_players(ann, "ann: ready")
         bob.press("Join chess")
         shows_players(ann, "ann: ready", "bob: not ready")
-        ann.press("Leave room")  # The game stays, because Bob is online.
-        shows_players(bob, "bob: not ready")
+        with open_stream(server, password, "rooms=all"):
+            ann.press("Leave room")  # The game stays, because Bob is online.
+            shows_players(bob, "bob: not ready")
         ann.press("Join chess")
         shows_players(bob, "ann: not ready", "bob: not ready")
         ann.click("#ready")
@@ -103,15 +115,15 @@ def test_the_lobby_deletes_abandoned_games_but_no_other_rooms(start, tmp_path):
     server = start(allow_origin=site.origin)
     assert server.registers("ann", password)
     ann = start.keep(Herald(url(server), "ann", password))
-    for name, topic in ("other", ""), ("moderated", "Game lobby"), ("abandoned", "Game lobby"):
+    for name, topic in ("other", ""), ("moderated", "Game lobby"), ("abandoned", "Game lobby"), ("waiting", "Game lobby"):
         ann.create_room(name, temporary=True, topic=topic)
     start.keep(Herald(url(server), token=admin(server))).update_room("moderated", archived=True)
-    with Driver() as driver:
+    with open_stream(server, password, "to=@waiting"), Driver() as driver:
         window = enter(driver, site.page("lobby", url(server)), "ann", password, "Sign in")
         window.reads("Join abandoned")
         assert "Join other" not in window.text()
         window.run(PLAY, "abandoned")
-    assert [room["name"] for room in ann.list_rooms()] == ["other", "moderated"]
+    assert [room["name"] for room in ann.list_rooms()] == ["other", "moderated", "waiting"]
 
 
 @pytest.mark.long
