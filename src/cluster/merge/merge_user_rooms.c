@@ -170,6 +170,8 @@ static int advise(struct comparison *room) {
     bool deleted =
         room->has.created == 0 &&
         (!is_new(room) || merge_has_ended(&room->merge->ends, &(struct logged){.group = logged->group}));
+    if (deleted && room->had.temporary && room->had_member.locks & LOCKS_AGAINST_MEMBER)
+        return MERGE_CONFLICT;
     if (deleted) return logged->clock == room->had.version ? MERGE_CONFLICT : MERGE_NOTHING;
     if (change_family(logged->kind) == FAMILY_ROOM_MEMBER) return advise_member(room);
     if (room->has.created == 0)

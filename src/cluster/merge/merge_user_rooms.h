@@ -12,6 +12,7 @@
 //  6. The record of a joining (store/messages/room_joins.h) is merged even if the membership has ended.
 //  7. A temporary room in which an admin has moderated on either side stays protected from its moderators. If the cluster
 //     protects it, its deletion is a conflict, because the change log does not say whether an admin deleted it.
+//     A deletion in the cluster cannot be undone, so an admin's restriction of a member is then a conflict.
 //     In a cluster that is too old, a temporary room becomes an ordinary room.
 #pragma once
 

@@ -27,7 +27,7 @@ enum { // the columns of every query for a room
     COLUMN_LOST,
     COLUMN_FLOOR,
     COLUMN_IMPORTED_CLOCK,
-    COLUMN_PRIVATE, // Only the queries for user rooms have the last two columns.
+    COLUMN_PRIVATE, // Only the queries for user rooms have the last three columns.
     COLUMN_ARCHIVED,
     COLUMN_TEMPORARY,
 };

@@ -337,6 +337,14 @@ static void the_deletion_of_a_temporary_room_that_the_cluster_protects_is_a_conf
     assert_true(room_of(split, NEW).temporary);
 }
 
+static void an_admins_mute_in_a_temporary_room_that_the_cluster_deleted_is_a_conflict(void **state) {
+    struct split *split = *state;
+    apply_to_both(split, creating_temporary_room(ANN, NEW, "new"));
+    apply(split->abandoned, enforcing(flagging_member(NEW, ANN, USER_ROOM_SETS_MUTED, true), LOCK_MUTED));
+    apply(split->cluster, about_member(CHANGE_USER_ROOM_DELETE, ANN, NEW, 0));
+    merge(split, 1);
+}
+
 #define SPLIT(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -358,6 +366,7 @@ int main(void) {
         SPLIT(a_new_temporary_room_keeps_its_protection),
         SPLIT(a_temporary_room_becomes_an_ordinary_room_in_an_older_cluster),
         SPLIT(the_deletion_of_a_temporary_room_that_the_cluster_protects_is_a_conflict),
+        SPLIT(an_admins_mute_in_a_temporary_room_that_the_cluster_deleted_is_a_conflict),
     };
     return cmocka_run_group_tests_name("merge of user rooms", tests, NULL, NULL);
 }
